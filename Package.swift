@@ -202,9 +202,12 @@ let package = Package(
             exclude: ["Chaos/dlock.py", "FakeClock/clock.c"],
             swiftSettings: swiftSettings
         ),
+        // Runs all tasks on one thread, for the tests with a manual clock.
+        .target(name: "COneThread", path: "Tests/COneThread"),
         .testTarget(
             name: "DistributedLocksTests",
             dependencies: [
+                "COneThread",
                 "DistributedLocks",
                 "DistributedLocksTesting",
                 .product(name: "InMemoryLogging", package: "swift-log"),
@@ -381,9 +384,4 @@ if let libFuzzer = Context.environment["DISTRIBUTED_LOCKS_FUZZING"] {
 if let sysroot = Context.environment["DISTRIBUTED_LOCKS_SYSROOT"] {
     let options = ["--sysroot=\(sysroot)", "--gcc-toolchain=/usr"].flatMap { ["-Xclang-linker", $0] }
     package.targets.first { $0.name == "dlock" }?.linkerSettings = [.unsafeFlags(options)]
-}
-
-// Only scripts/lint, which writes the documentation, needs the plugin.
-if Context.environment["DISTRIBUTED_LOCKS_DOCUMENTATION"] != nil {
-    package.dependencies.append(.package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0"))
 }

@@ -26,6 +26,8 @@ class Part:
     """How many tests run at a time. More of those that compute would only make each other wait."""
     is_quick: bool = False
     """Whether it is among those of `--quick`."""
+    has_one_thread: bool = False
+    """Whether all its tasks run on one thread, as a manual clock needs it (Tests/COneThread). Not with `--soak`."""
 
 
 SIMULATIONS = r"(Simulation|Flaw|CutSweep)Tests"
@@ -40,6 +42,14 @@ ZOOKEEPER_VALUES = (
     r"|Node|OpCode|Operation|PermitContender|Reply|ServerError|Session|SharedOrder|Upgrade|WaitingClaims|Watch|Xid"
     r"|ZooKeeper(Configuration|Password|Path|URL))\w*Tests"
 )
+# Tests beside those of the core that move a manual clock while tasks run.
+MANUAL_CLOCK = (
+    r"\.(FaultyStore|FullServer|ManualClock|Screen)Tests|\.TestingPromises/.Time|\.MemoryStoreConformanceTests/.*manual clock"
+)
+
+IS_SOAK = "DLOCK_SOAK" in os.environ
+SILENCE_LIMIT = 86_400 if IS_SOAK else 600
+"""For how many seconds no test of a part may begin or end. A limit for the whole part would end it on a slow machine."""
 
 # The longest first. Those that mostly wait, for servers, sessions and elections, stand between those that compute.
 PARTS = [
@@ -47,23 +57,24 @@ PARTS = [
     Part(
         "zookeeper",
         r"^ZooKeeperLocksTests\.",
-        rf"{ZOOKEEPER_VALUES}|ZooKeeper{SIMULATIONS}|ChaosTests|EnsembleTests|ContentionTests|ScaleTests|\.ConformanceTests",
+        rf"{ZOOKEEPER_VALUES}|{MANUAL_CLOCK}|ZooKeeper{SIMULATIONS}"
+        r"|ChaosTests|EnsembleTests|ContentionTests|ScaleTests|\.ConformanceTests",
         width=8,
     ),
     Part("redis", r"^RedisLocksTests\.", rf"{REDIS_VALUES}|Redis{SIMULATIONS}|ChaosTests|ConformanceTests", width=4),
     Part("redis-simulation", rf"^RedisLocksTests\.Redis{SIMULATIONS}"),
-    Part("command", r"^DLockCommandsTests\."),
+    Part("command", r"^DLockCommandsTests\.", MANUAL_CLOCK),
     Part("zookeeper-ensembles", r"^ZooKeeperLocksTests\.(Test)?EnsembleTests", width=4),
     Part("chaos", r"\.(File|Redis|ZooKeeper)ChaosTests", width=1),
     Part("protocols", rf"{REDIS_VALUES}|{ZOOKEEPER_VALUES}", is_quick=True),
     Part("zookeeper-contests", r"^ZooKeeperLocksTests\.(\w*ContentionTests|ScaleTests)", width=2),
     Part("redis-fake", r"^RedisLocksTests\.FakeConformanceTests"),
     Part("conformance", r"^(FileLocks|RedisLocks|ZooKeeperLocks)Tests\.(FileStore)?ConformanceTests", width=6, is_quick=True),
-    Part("schedules", r"^DistributedLocksTestingTests\.ScheduleTests"),
+    Part("schedules", r"^DistributedLocksTestingTests\.ScheduleTests", has_one_thread=True),
     Part("files", r"^FileLocksTests\.", "ChaosTests|ConformanceTests"),
-    Part("testing", r"^(DistributedLocksTesting|HistoryChecking)Tests\.", "ScheduleTests", is_quick=True),
-    Part("stores", r"^(LockStores|Examples|Fuzz|Promise)Tests\.", is_quick=True),
-    Part("core", r"^DistributedLocksTests\.", is_quick=True),
+    Part("testing", r"^(DistributedLocksTesting|HistoryChecking)Tests\.", f"ScheduleTests|{MANUAL_CLOCK}", is_quick=True),
+    Part("stores", r"^(LockStores|Examples|Fuzz|Promise)Tests\.", MANUAL_CLOCK, is_quick=True),
+    Part("core", rf"^DistributedLocksTests\.|{MANUAL_CLOCK}", is_quick=True, has_one_thread=True),
     Part("network", r"^NetworkSupportTests\.", is_quick=True),
 ]
 
@@ -88,17 +99,17 @@ class Outcome:
         return int(total[-1]) if total else 0, max(failed, int(self.exit_code != 0))
 
     def failures(self) -> str:
-        """What the log says of each failure. If it says nothing, the process itself has failed: its last words, and its tests."""
+        """What the log says of each failure. If the process did not get to its end: its last words, and its open tests."""
         lines = self.text().splitlines()
         signs = re.compile(r"recorded an issue|^error:|Fatal error|: FAILED, see")
         shown = sorted({n for i, line in enumerate(lines) if signs.search(line) for n in range(i, min(i + 7, len(lines)))})
-        if shown:
-            return "\n".join(lines[n][:1000] for n in shown[:200])
-        begun = [
-            line[7:-9] for line in lines if line.startswith("◇ Test ") and line.endswith(" started.") and "Test run" not in line
-        ]
+        report = [lines[n][:1000] for n in shown[:200]]
         ended = "\n".join(line for line in lines if line[:1] in "✔✘➜")
-        return "\n".join([*lines[-20:], "-- begun, and not ended:", *(test for test in begun if test not in ended)])
+        if report and "Test run with" in ended:
+            return "\n".join(report)
+        begun = (match[1] for line in lines if (match := re.fullmatch(r"◇ Test (?!run |case )(.+) started\.", line)))
+        open_tests = [test for test in begun if not re.search(rf"{re.escape(test)} (with .+ )?(passed|failed|was) ", ended)]
+        return "\n".join([*report, "-- the last lines:", *lines[-20:], "-- begun, and not ended:", *open_tests])
 
 
 def check_parts(bundle: str) -> None:
@@ -115,13 +126,29 @@ def minutes(seconds: float) -> str:
     return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
 
+def ends(process: subprocess.Popen[bytes], log: pathlib.Path) -> bool:
+    """Waits for a process for as long as its tests go on beginning and ending."""
+    events, since = 0, time.monotonic()
+    while time.monotonic() - since < SILENCE_LIMIT:
+        try:
+            process.wait(10)
+            return True
+        except subprocess.TimeoutExpired:
+            # Other lines do not count: a client that hangs may go on writing warnings.
+            present = len(re.findall("^[◇✔✘]", log.read_text(errors="replace"), re.MULTILINE))
+            if present > events:
+                events, since = present, time.monotonic()
+    return False
+
+
 def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     """Runs the tests of a part; what hangs is ended."""
-    limit = 86_400 if "DLOCK_SOAK" in os.environ else 1_500
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command = ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
     command += [bundle, "--testing-library", "swift-testing", "--filter", part.filter]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
+    if part.has_one_thread and not IS_SOAK:
+        environment["DLOCK_ONE_THREAD"] = "1"
     log = logs / f"{part.name}.log"
     start = time.monotonic()
     with log.open("w") as output:
@@ -132,12 +159,10 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
             stderr=subprocess.STDOUT,
             env=environment | os.environ,
         )
-        try:
-            process.wait(limit)
-        except subprocess.TimeoutExpired:
+        if not ends(process, log):
             process.kill()
             process.wait()
-            output.write(f"\nerror: {part.name} did not end within {minutes(limit)}\n")
+            output.write(f"\nerror: {part.name} hangs: no test has begun or ended for {minutes(SILENCE_LIMIT)}\n")
     outcome = Outcome(part, log, process.returncode, time.monotonic() - start)
     total, failed = outcome.counts()
     print(f"{part.name:22}{total:6} tests {minutes(outcome.seconds):>7}{f'   {failed} FAILED' if failed else ''}", flush=True)

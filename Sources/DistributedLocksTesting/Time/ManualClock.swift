@@ -91,7 +91,8 @@ public final class ManualClock: Clock, Sendable {
     /// wait or sleep again.
     ///
     /// All work that is due is done when this returns, as far as it depends on this clock and on tasks only; for work
-    /// that waits for a socket or another process use ``settle(_:)``.
+    /// that waits for a socket or another process use ``settle(_:)``. Use it also where the system may hold up a
+    /// thread for long, as on a busy machine: the clock cannot see the task on that thread.
     public func advance(by duration: Duration) async {
         await advance(to: now.advanced(by: duration))
     }
