@@ -30,6 +30,8 @@ import Testing
     @Test func `The first example works`() async throws {
         // One machine. For many: RedisStore("redis://db1") or ZooKeeperStore("zookeeper://zk1/locks").
         let locks = LockService(try FileStore(directory: FileStore.defaultDirectory()))
+        // Other tests use these names in the same folder, in other processes.
+        let turn = try await locks.lock("tests/first-example").acquire()
 
         try await locks.lock("orders/42").withLock { lease in  // waits its turn
             try await db.save(order, ifNewerThan: lease.fencingToken)
@@ -51,6 +53,7 @@ import Testing
         }
         #expect(done == "written")
         #expect(text == "written")
+        await turn.release()
         await locks.close()
     }
 

@@ -19,6 +19,8 @@ import Testing
 
     @Test func `The first example of the README works`() async throws {
         let locks = LockService(try FileStore(directory: FileStore.defaultDirectory()))
+        // Other tests use these names in the same folder, in other processes.
+        let turn = try await locks.lock("tests/first-example").acquire()
 
         try await locks.lock("orders/42").withLock { lease in  // waits its turn
             try await db.save(order, ifNewerThan: lease.fencingToken)
@@ -36,9 +38,9 @@ import Testing
         } catch let error as LockError {
             print(error)  // a sentence, as error.localizedDescription
         }
-        // The folder is that of all programs of this user: another one may have had the lock at that moment.
-        #expect(done == "written" || done == nil)
+        #expect(done == "written")
         #expect(text == "written")
+        await turn.release()
         await locks.close()
     }
 
