@@ -5,6 +5,17 @@
 # everything anew when that order has changed. With this the order stays.
 export SWIFT_DETERMINISTIC_HASHING=1
 
+# build_quietly [OPTION...]: `swift build` with DLOCK_BUILD_OPTIONS. Its thousands of lines are shown only with an error.
+build_quietly() {
+    local options
+    read -ra options <<<"${DLOCK_BUILD_OPTIONS:-}"
+    mkdir -p .build
+    [ ! -t 2 ] || echo "building (the first time for some minutes); the output is in .build/build.log" >&2
+    swift build "${options[@]}" "$@" >.build/build.log 2>&1 && return 0
+    grep -v '^\[[0-9]*/[0-9]*\] ' .build/build.log >&2
+    return 1
+}
+
 # Runs a command as root, with sudo where that is needed and possible.
 as_root() {
     if [ "$(id -u)" = 0 ]; then
