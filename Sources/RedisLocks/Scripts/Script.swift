@@ -28,7 +28,7 @@ struct Script: Hashable, Sendable {
         sha1: "32d1592198b9b1ce3838d0ef3081faf89993195a"
     )
     /// Extends leases.
-    static let renew = Script("renew", PackageResources.renew_lua, sha1: "26822f701a5c9106a1a53905e3910a91acc6adaa")
+    static let renew = Script("renew", PackageResources.renew_lua, sha1: "b9a278458e89ea32ce45e706740171f32428ec41")
     /// Reads the holders and the waiters.
     static let status = Script("status", PackageResources.status_lua, sha1: "3993aed412c2a76e5f724716c17f7a1e8aa15de9")
     /// Finds the names that are in use.

@@ -3,6 +3,24 @@
 -- ARGV  for each lock: owner, lease in ms, or 0 to change nothing
 -- Returns for each lock: 1 held, 2 held while other claims wait, 0 not held by that owner. Only a check looks whether the waiters are
 -- alive: a renewal is frequent.
+
+-- The usual case, with as few steps as possible: a lock with one holder is renewed, and its fence lasts long enough.
+local call, reply = redis.call, {}
+for i = 1, #KEYS / 4 do
+    local lock, owner, ttl = KEYS[4 * i - 3], ARGV[2 * i - 1], ARGV[2 * i]
+    local value = ttl ~= '0' and redis.pcall('GETRANGE', lock, '0', '37')
+    local is_alone = value == owner .. ' dlock'
+    if not is_alone and value ~= owner .. ' queue' or call('PTTL', KEYS[4 * i - 2]) < ttl + 1800000 then
+        break
+    end
+    call('PEXPIRE', lock, ttl)
+    -- Another read of the lock has the server report its next change, on connections with client-side caching.
+    reply[i] = is_alone and call('EXISTS', lock) or call('EXISTS', lock, KEYS[4 * i - 1])
+end
+if #reply == #KEYS / 4 then
+    return reply
+end
+
 -- @include holders.lua
 -- @include waiters.lua
 
@@ -39,7 +57,6 @@ local function extend(lock, fence, queue, clients, owner, ttl)
         end
         redis.call('PEXPIRE', lock, ttl)
         keep_fence(fence, ttl)
-        -- Another read of the lock has the server report its next change, on connections with client-side caching.
         return may_be_awaited and redis.call('EXISTS', lock, queue) or redis.call('EXISTS', lock)
     elseif string.sub(value.err, 1, 9) ~= 'WRONGTYPE' then
         return value
@@ -62,8 +79,7 @@ local function extend(lock, fence, queue, clients, owner, ttl)
     return 1 + redis.call('EXISTS', queue)
 end
 
-local reply = {}
-for i = 1, #KEYS / 4 do
+for i = #reply + 1, #KEYS / 4 do
     reply[i] = extend(KEYS[4 * i - 3], KEYS[4 * i - 2], KEYS[4 * i - 1], KEYS[4 * i], ARGV[2 * i - 1], ARGV[2 * i])
 end
 return reply

@@ -86,7 +86,7 @@ struct ComparedStepWriter {
                 )
             case 8...12: (.release, Self.keys, [Self.owner(owner)] + (chance(6) ? [ttl()] : []))
             case 13...14: (.heartbeat, Self.keys, (0...number(3)).flatMap { claim((owner + $0) % 5) })
-            case 15: (.renew, [lock, clients], [Self.owner(owner), ttl()])
+            case 15: (.renew, Self.keys, [Self.owner(owner), chance(4) ? "0" : ttl()])
             case 16...17: (.free, [lock], ["\(Self.owner(owner)) dlock"])
             case 18...19:
                 (.status, [lock, queue, clients], ["0", one(["-1", "0", "1"]), "0", one(["-1", "0", "1"])])
