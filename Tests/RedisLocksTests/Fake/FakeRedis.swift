@@ -1,11 +1,14 @@
 import DistributedLocks
 import DistributedLocksTesting
 import NIOCore
+import Synchronization
 import TestSupport
 
 /// Redis servers without I/O, in a time that is set from outside: a primary and its replicas. They run the real scripts
 /// on a real Lua, and send the bytes that real servers would send.
 final class FakeRedis {
+    private static let hashes = Mutex<[[UInt8]: String]>([:])
+
     let options: FakeOptions
     let commands: [String: FakeCommand]
     /// The present, in nanoseconds.
@@ -26,7 +29,6 @@ final class FakeRedis {
     private var outputs: [SimulatedOutput] = []
     private var connections: [Int: FakeConnection] = [:]
     private var lastConnection = 0
-    private var hashes: [[UInt8]: String] = [:]
     var replication: [FakeReplication]
     private var lastHistory = 0
 
@@ -52,11 +54,11 @@ final class FakeRedis {
         return FakeSHA1.hexadecimal(.init(word: "history \(lastHistory)"))
     }
 
-    /// The SHA-1 of a script; computed once.
+    /// The SHA-1 of a script; computed once for all simulations.
     func sha1(of source: [UInt8]) -> String {
-        if let known = hashes[source] { return known }
+        if let known = Self.hashes.withLock({ $0[source] }) { return known }
         let sha = FakeSHA1.hexadecimal(source)
-        hashes[source] = sha
+        Self.hashes.withLock { $0[source] = sha }
         return sha
     }
 
