@@ -30,6 +30,7 @@ extension HistoryChecker {
     }
 
     mutating func grant(_ id: LockEvent.RequestID, _ token: FencingToken?, at time: Duration) {
+        if let name = open[id]?.name { checkVacancy(of: name, at: time) }
         guard let request = open.removeValue(forKey: id) else {
             return violate(.answers, "#\(id) is granted, and was not open", of: [id], at: time)
         }
@@ -132,26 +133,39 @@ extension HistoryChecker {
         }
     }
 
+    /// Looks whether a name has been without a holder for too long, in the eyes of its oldest waiter.
+    mutating func checkVacancy(of name: String, at time: Duration) {
+        let state = names[name] ?? NameState()
+        guard let limit = promises.vacancyLimit, let ended = faultsEnded, state.holders.isEmpty else { return }
+        let waiters = open.filter { $0.value.name == name && $0.value.wait == .unlimited }
+        guard let (id, oldest) = waiters.min(by: { $0.value.number < $1.value.number }) else { return }
+        let vacancy = time - max(ended, state.vacated, oldest.time)
+        if vacancy > limit {
+            violate(.liveness, "#\(id) waits for \(name), which has had no holder for \(vacancy)", of: [id], at: time)
+        }
+    }
+
     mutating func end(_ id: LockEvent.RequestID, at time: Duration) {
         guard let request = held[id] else {
             return violate(.answers, "#\(id) ends, and was not held", of: [id], at: time)
         }
-        retire(id, request)
+        retire(id, request, at: time)
     }
 
     mutating func finish(_ id: LockEvent.RequestID, at time: Duration) {
         guard let request = held.removeValue(forKey: id) else {
             return violate(.answers, "#\(id) has been released, and was not held", of: [id], at: time)
         }
-        retire(id, request)
+        retire(id, request, at: time)
     }
 
     /// The user no longer relies on the lock.
-    private mutating func retire(_ id: LockEvent.RequestID, _ request: HeldRequest) {
+    private mutating func retire(_ id: LockEvent.RequestID, _ request: HeldRequest, at time: Duration) {
         guard request.isRelied else { return }
         held[id]?.isRelied = false
         var state = names[request.name] ?? NameState()
         state.holders.removeAll { $0 == id }
+        state.vacated = time
         if let token = request.token { state.largestEnded = max(state.largestEnded ?? token, token) }
         names[request.name] = state
     }
@@ -163,10 +177,10 @@ extension HistoryChecker {
         }
     }
 
-    mutating func end(_ process: String) {
+    mutating func end(_ process: String, at time: Duration) {
         for (id, request) in open where request.process == process { open[id] = nil }
         for (id, request) in held where request.process == process {
-            retire(id, request)
+            retire(id, request, at: time)
             held[id] = nil
         }
     }

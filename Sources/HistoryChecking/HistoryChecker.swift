@@ -8,8 +8,9 @@ public import DistributedLocks
 ///
 /// It checks everything that needs no knowledge of a store: exclusion by mode and permits at every moment, tokens that
 /// increase from holder to holder, order among claims that exclude each other, loss before the server forgets the
-/// holder, one answer for each request, an end of all waits once faults have ended, and that nothing remains. It does
-/// not search for a linearization, since the fencing tokens show the order of the grants.
+/// holder, one answer for each request, an end of all waits once faults have ended, the time that the dead cost a
+/// waiter, and that nothing remains. It does not search for a linearization, since the fencing tokens show the order of
+/// the grants.
 public struct HistoryChecker: Sendable {
     /// The promises that are checked.
     public let promises: LockPromises
@@ -54,7 +55,7 @@ public struct HistoryChecker: Sendable {
         case .released(let id): finish(id, at: time)
         case .revoked(let name, let token): names[name, default: NameState()].revoked.insert(token)
         case .expired(let name, let token): expire(name, token, at: time)
-        case .died(let process): end(process)
+        case .died(let process): end(process, at: time)
         case .orderLost: for id in open.keys { open[id]?.queuedAfter = nil }
         case .faultsEnded: faultsEnded = time
         case .remains(let what): violate(.remains, "\(what) remains", at: time)
@@ -86,6 +87,7 @@ public struct HistoryChecker: Sendable {
     ///
     /// - Parameter time: The present, since the history began.
     public mutating func checkLiveness(at time: Duration) {
+        for name in Set(open.values.map(\.name)).sorted() { checkVacancy(of: name, at: time) }
         guard let limit = promises.livenessLimit, let ended = faultsEnded else { return }
         for (id, request) in open.sorted(by: { $0.key < $1.key }) where request.wait == .unlimited {
             let start = max(ended, request.time)

@@ -29,6 +29,8 @@ struct HeldRequest: Sendable {
 struct NameState: Sendable {
     /// The requests that users rely on.
     var holders: [LockEvent.RequestID] = []
+    /// When the last holder ceased to rely on the name.
+    var vacated = Duration.zero
     /// The largest token of each mode.
     var largestByMode: [LockMode.Kind: FencingToken] = [:]
     /// The largest token.

@@ -4,6 +4,11 @@ public struct LockPromises: Sendable {
     public var isFIFO: Bool
     /// How long a request without a time limit may take after faults have ended; `nil` if that is not checked.
     public var livenessLimit: Duration?
+    /// How long a name may be without a holder while a request without a time limit waits for it, after faults have
+    /// ended; `nil` if that is not checked.
+    ///
+    /// This is what the dead may cost, however many they are: on Redis one lease, and 15 s for all dead waiters.
+    public var vacancyLimit: Duration?
 
     /// Makes promises.
     public init(isFIFO: Bool = false, livenessLimit: Duration? = nil) {

@@ -12,7 +12,7 @@ public struct LockViolation: Hashable, Sendable, CustomStringConvertible {
         case loss
         /// A request was answered twice, or by an answer that does not fit, or not at all.
         case answers
-        /// A request took too long after faults had ended.
+        /// A request took too long, or its name had no holder for too long, after faults had ended.
         case liveness
         /// A remnant that should be gone.
         case remains

@@ -167,6 +167,37 @@ import Testing
         #expect(checker.violations.map(\.promise) == [.liveness])
     }
 
+    /// The broken promises of a history with a time in seconds for each event; the dead may cost 15 s.
+    private func checkVacancies(_ events: KeyValuePairs<Int, LockEvent.Kind>, until end: Int = 0) -> [String] {
+        var promises = LockPromises()
+        promises.vacancyLimit = .seconds(15)
+        var checker = HistoryChecker(promises)
+        for (second, kind) in events { checker.take(LockEvent(kind, at: .seconds(second))) }
+        checker.checkLiveness(at: .seconds(end))
+        return checker.violations.map(\.description)
+    }
+
+    @Test(arguments: [LockEvent.Kind.releasing(1), .lost(1, reason: "expired"), .died(process: "p")])
+    func `The dead cost a waiter no more than the limit, from the end of the last holder`(_ end: LockEvent.Kind) {
+        func violations(grantedAt time: Int) -> [String] {
+            checkVacancies([
+                0: ask(1), 0: grant(1, 1), 1: ask(2, process: "dead"), 2: ask(3, process: "q"),
+                3: .died(process: "dead"), 3: .faultsEnded, 100: end, time: grant(3, 2),
+            ])
+        }
+        #expect(violations(grantedAt: 115) == [])
+        #expect(violations(grantedAt: 116) == ["liveness: #3 waits for a, which has had no holder for 16.0 seconds"])
+    }
+
+    @Test func `A vacancy counts after faults have ended, and while a request without a time limit waits`() {
+        #expect(checkVacancies([0: ask(1)], until: 100) == [])
+        #expect(checkVacancies([0: ask(1), 90: .faultsEnded], until: 100) == [])
+        #expect(checkVacancies([0: .faultsEnded, 90: ask(1)], until: 100) == [])
+        #expect(checkVacancies([0: .faultsEnded, 0: ask(1, "a", .exclusive, .limited)], until: 100) == [])
+        #expect(checkVacancies([0: .faultsEnded, 0: ask(1), 0: grant(1, 1), 0: ask(2)], until: 100) == [])
+        #expect(checkVacancies([0: .faultsEnded, 0: ask(1), 90: ask(2)], until: 100).count == 1)
+    }
+
     @Test func `What remains is a violation`() {
         #expect(check([.remains("the key a")]) == ["remains: the key a remains"])
     }

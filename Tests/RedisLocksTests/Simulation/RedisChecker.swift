@@ -37,7 +37,7 @@ final class RedisChecker: SimulationChecker {
 
     init(_ simulation: RedisSimulation) {
         self.simulation = simulation
-        super.init(simulation, LockPromises(isFIFO: simulation.conditions.troubles.isEmpty))
+        super.init(simulation, isFIFO: simulation.conditions.troubles.isEmpty)
     }
 
     private var conditions: RedisConditions { simulation.conditions }

@@ -8,7 +8,7 @@ import TestSupport
 struct RedisConditions: SimulationConditions {
     typealias Trouble = RedisTrouble
 
-    let servers: FakeOptions
+    var servers: FakeOptions
     var configuration: RedisConfiguration
     var processes: Int
     let leaseTime: Duration

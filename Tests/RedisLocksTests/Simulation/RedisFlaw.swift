@@ -83,7 +83,7 @@ enum RedisFlaw: String, CaseIterable {
             [
                 ("'PX', ARGV[3])", "'PX', string.format('%.0f', ARGV[3] * 0.7))"),
                 ("call('SET', lock, held, 'PX', ttl)", "call('SET', lock, held, 'PX', digits(ttl * 0.7))"),
-                ("call('PEXPIRE', lock, ttl)", "call('PEXPIRE', lock, digits(ttl * 0.7))"),
+                ("call('PEXPIRE', lock, ttl)", "call('PEXPIRE', lock, string.format('%.0f', ttl * 0.7))"),
             ]
         case .unconditionalRelease:
             [
@@ -143,7 +143,8 @@ enum RedisFlaw: String, CaseIterable {
         }
     }
 
-    private static func edited(_ changes: [(String, String)]) -> [String: String] {
+    /// The scripts with these changes, by the SHA-1 of the project's.
+    static func edited(_ changes: [(String, String)]) -> [String: String] {
         var result: [String: String] = [:]
         for script in Script.all {
             var text = script.source

@@ -25,6 +25,7 @@ final class Scenario {
     ///   - latency: How long a message is under way at most.
     ///   - replicas: How many replicas there are, which have to confirm.
     ///   - troubles: What the test lets go wrong, so that the checks allow for it.
+    ///   - changes: What is written in the scripts in the place of other texts: a deliberate mistake.
     ///   - configure: Changes how the stores are configured.
     init(
         processes: Int,
@@ -32,9 +33,11 @@ final class Scenario {
         latency: Duration = .milliseconds(1),
         replicas: Int = 0,
         troubles: [RedisTrouble] = [.requests],
+        changes: [(String, String)] = [],
         configure: (inout RedisConfiguration) -> Void = { _ in }
     ) {
         var conditions = RedisConditions(.uncontended, replicas: replicas)
+        conditions.servers.replacements = RedisFlaw.edited(changes)
         conditions.processes = processes
         conditions.storm = duration
         conditions.latency = latency
@@ -94,6 +97,16 @@ final class Scenario {
             process.note("is killed")
             process.die()
             simulation.checker.died(process)
+        }
+    }
+
+    /// A process ends with its machine: the servers do not learn of the ends of its connections until it is calm.
+    func killUnnoticed(_ number: Int, at time: Duration) {
+        at(time) { [self] in
+            let process = simulation.storeProcesses[number]
+            process.pause(for: simulation.conditions.storm - time)
+            simulation.checker.died(process)
+            simulation.after(simulation.conditions.storm - time - .milliseconds(1)) { process.die() }
         }
     }
 

@@ -20,9 +20,12 @@ open class SimulationChecker {
     ///
     /// - Parameters:
     ///   - simulation: The simulation.
-    ///   - promises: What users expect.
-    public init(_ simulation: StoreSimulation, _ promises: LockPromises = LockPromises()) {
+    ///   - isFIFO: Whether users expect to be served in their order.
+    public init(_ simulation: StoreSimulation, isFIFO: Bool = false) {
         self.simulation = simulation
+        var promises = LockPromises(isFIFO: isFIFO)
+        // The lease of a dead holder, and what all dead waiters may cost together.
+        promises.vacancyLimit = simulation.settings.leaseTime + .seconds(15)
         history = HistoryChecker(promises)
     }
 
@@ -90,6 +93,9 @@ open class SimulationChecker {
 
     /// A process was killed.
     package func died(_ process: StoreProcess) { record(.died(process: "c\(process.number)")) }
+
+    /// No fault lasts longer than until this time of the simulation.
+    package func faultsEnd(at time: Int64) { history.take(LockEvent(.faultsEnded, at: .nanoseconds(time))) }
 
     // MARK: At any moment
 

@@ -106,6 +106,9 @@ open class StoreSimulation: NetworkSimulation {
         note("=== calm")
         isCalm = true
         repair()
+        // Processes that stand still, or are cut off, go on in their own time.
+        let end = living.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
+        checker.faultsEnd(at: end)
         for user in users { user.endSoon() }
         after(settings.livenessLimit) { self.checker.livenessLimitReached() }
         watchForEnd(isQuiet: false)

@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import HistoryChecking
 import TestSupport
 import Testing
 
@@ -94,6 +95,30 @@ import Testing
             scenario.grants.map(\.user).starts(with: [0, 6]) && scenario.grants.count == 7,
             "those that go on wait again"
         )
+    }
+
+    /// Eight waiters are killed while the server believes that they listen. The next one waits behind them.
+    private func silentCrowd(changes: [(String, String)] = []) -> Scenario {
+        let scenario = Scenario(processes: 10, lasting: .seconds(60), changes: changes)
+        scenario.want(by: 0, at: .zero, for: .seconds(3))
+        for process in 1...8 {
+            scenario.want(by: process, at: .milliseconds(100 * process))
+            scenario.killUnnoticed(process, at: .seconds(2))
+        }
+        scenario.want(by: 9, at: .seconds(1))
+        scenario.at(.seconds(2)) { scenario.simulation.checker.record(.faultsEnded) }
+        return scenario
+    }
+
+    @Test func `Waiters that have died unnoticed cost one lease together, and the checker sees if each costs one`()
+        throws
+    {
+        let scenario = silentCrowd()
+        scenario.run()
+        #expect(try #require(scenario.grant(of: 9)) < .milliseconds(7_200))
+        let flawed = silentCrowd(changes: [("math.min(math.max(ttl, 300), 15000)", "86400000")])
+        flawed.simulation.run()
+        #expect(flawed.simulation.violation?.contains("#9 waits for a, which has had no holder for") == true)
     }
 
     @Test func `A waiter that listens, and sends a heartbeat every five seconds, is not passed over`() {
