@@ -52,7 +52,7 @@ import Testing
                     #expect(next.fencingToken > young.fencingToken)
                     await next.release()
                     try await waitUntil("all waiters") { try await replica.waiterCount("old") == 4 }
-                    #expect(old.state == .held)
+                    try await old.waitUntilConfirmed()
                     await old.release()
                     let turns = try await line.finish()
                     #expect(turns.map(\.number) == Array(0..<4))
@@ -135,7 +135,7 @@ import Testing
                         let turns = try await line.finish()
                         #expect(turns.map(\.number) == [0, 1, 2])
                         #expect(turns.allSatisfy { $0.token > young.fencingToken })
-                        #expect(old.state == .held)
+                        try await old.waitUntilConfirmed()
                         #expect(await old.release() == .released)
                     }
                 }

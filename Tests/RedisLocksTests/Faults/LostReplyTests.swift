@@ -116,7 +116,7 @@ import Testing
             let kind = outcome.lockError?.kind
             #expect(kind == "timedOut" || kind == "unreachable", "\(outcome)")
             try await scene.waitUntilQueued(0)
-            #expect(obstacle.state == .held)
+            try await obstacle.waitUntilConfirmed()
             await obstacle.release()
             try await scene.expectHealthy(after: obstacle.fencingToken)
         }
@@ -186,7 +186,7 @@ import Testing
                 guard let status = try? await service.status(of: FaultScene.name) else { return false }
                 return status.holders.count == 1
             }
-            #expect(obstacle.state == .held)
+            try await obstacle.waitUntilConfirmed()
             await obstacle.release()
             try await scene.expectHealthy(after: obstacle.fencingToken)
         }
@@ -202,7 +202,7 @@ import Testing
             }
             #expect(outcome.lockError?.kind == "unreachable")
             if fault == .requestLost {
-                #expect(victim.state == .held)
+                try await victim.waitUntilConfirmed()
                 await victim.release()
             } else {
                 try await waitUntil("the loss") { victim.state.lossReason == .revoked }

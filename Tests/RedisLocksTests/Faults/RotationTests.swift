@@ -29,7 +29,7 @@ import Testing
         try await rotate()
         // Both are needed for this: the holder's to release, the waiter's for its grant.
         try await waitUntil("the waiter's connection") { try await services[1].status(of: "job").waiters.count == 1 }
-        #expect(lease.state == .held)
+        try await lease.waitUntilConfirmed()
         #expect(await lease.release() == .released)
         let next = try await waiter.value
         #expect(next.fencingToken > lease.fencingToken)
@@ -117,7 +117,7 @@ import Testing
             #expect(error?.description.contains("key file (key) \(key)") == true, "\(String(describing: error))")
             _ = try folder.file("key", Descriptors.contents(client.key))
             try await waitUntil("the connection") { (try? await service.status(of: "job"))?.holders.count == 1 }
-            #expect(lease.state == .held)
+            try await lease.waitUntilConfirmed()
             #expect(await lease.release() == .released)
             await service.close()
         }

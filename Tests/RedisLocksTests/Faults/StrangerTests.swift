@@ -153,7 +153,7 @@ import Testing
             }
             try await scene.server.command(["CLIENT", "KILL", "TYPE", "pubsub"])
             _ = try await service.status(of: "other")
-            #expect(lease.state == .held)
+            try await lease.waitUntilConfirmed()
             await obstacle.release()
             let next = try await waiter.value
             #expect(next.fencingToken > obstacle.fencingToken)

@@ -91,7 +91,7 @@ import Testing
                 try await store.forceRelease(LockName(FaultScene.name), from: .owner(owner))
             }
             #expect(outcome.lockError?.kind == "unreachable")
-            if fault == .requestLost { #expect(victim.state == .held) }
+            if fault == .requestLost { try await victim.waitUntilConfirmed() }
             var cutOff: [Holder]?
             try await waitUntil("an answer") {
                 do {

@@ -118,7 +118,7 @@ extension EnsembleTests {
                             try await crowd.allHaveTurns()
                         }
                     }
-                    #expect(lease.state == .held)
+                    try await lease.waitUntilConfirmed()
                     #expect(await lease.release() == .released)
                     try await scene.expectHealthy(services)
                 }

@@ -173,7 +173,7 @@ extension LostReplyTests {
             }.get()
             let node = try #require(try await scene.contenders().first)
             try await waitUntil("a watch") { try await scene.server.watchers(of: node.path).count == 1 }
-            #expect(lease.state == .held)
+            try await lease.waitUntilConfirmed()
             try await scene.server.inspector().delete(node.path)
             try await waitUntil("the loss") { lease.loss == .removed }
             await lease.release()

@@ -17,7 +17,7 @@ import Testing
         try await waitUntil("the connections") {
             try await services[1].status(of: "job").waiters.count == 1
         }
-        #expect(lease.state == .held)
+        try await lease.waitUntilConfirmed()
         #expect(await lease.release() == .released)
         let next = try await waiter.value
         #expect(next.fencingToken > lease.fencingToken)
@@ -62,7 +62,7 @@ import Testing
             #expect(error?.sort == "unreachable" && error?.description.contains(file) == true)
             #expect(rename("\(file).new", file) == 0)
             try await waitUntil("the connection") { (try? await service.status(of: "job"))?.holders.count == 1 }
-            #expect(lease.state == .held)
+            try await lease.waitUntilConfirmed()
             #expect(await lease.release() == .released)
             await service.close()
         }

@@ -202,7 +202,7 @@ import Testing
             write.cancel()
             await #expect(throws: CancellationError.self) { try await write.value }
             slow.letGo()
-            #expect(lease.state == .held)
+            try await lease.waitUntilConfirmed()
             try await scene.store.write(
                 [.setData(path: scene.data, data: Array("again".utf8), version: 1)],
                 while: lease
