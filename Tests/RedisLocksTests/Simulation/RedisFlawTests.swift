@@ -12,18 +12,7 @@ import Testing
         #expect(RedisSimulation.failure(in: failed.toldStory, flaw)?.violation == failed.violation)
     }
 
-    @Test func `A run that fails is made smaller, and says how to repeat it`() async throws {
-        let flaw = RedisFlaw.unconditionalAcquire
-        let found = await RedisSimulation.first(of: 0..<1_000, with: flaw) { $0.story.troubles.count > 2 }
-        let failed = try #require(found)
-        let first = failed.toldStory
-        let report = RedisSimulation.report(failed, maximumRuns: 40)
-        let line = try #require(report.split(separator: "\n").first { $0.hasPrefix("smallest run that fails: ") })
-        let story = try #require(SimulatedStory(String(line.dropFirst("smallest run that fails: ".count))))
-        #expect(story.troubles.count < first.troubles.count)
-        #expect(story.processes <= first.processes)
-        #expect(RedisSimulation.failure(in: story, flaw) != nil)
-        #expect(report.contains("DLOCK_STORY='\(story)' scripts/test --filter RedisSimulationTests"))
-        #expect(report.contains("asks for"))
+    @Test func `A run that fails is made smaller, and the report says how to repeat it`() async throws {
+        try await RedisSimulation.expectSmallerRun(with: .unconditionalAcquire)
     }
 }

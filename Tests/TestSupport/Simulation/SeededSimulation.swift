@@ -62,22 +62,6 @@ extension SeededSimulation {
 
     // MARK: Many runs
 
-    /// Runs the simulations of some seeds.
-    ///
-    /// - Returns: How often locks were granted, and the reports of the runs that break a promise.
-    package static func tell(_ seeds: Range<UInt64>) async -> (grants: Int, failures: [String]) {
-        var told = (grants: 0, failures: [String]())
-        for seed in seeds {
-            let simulation = Self(seed: seed)
-            simulation.run()
-            told.grants += simulation.checker.grants
-            if simulation.violation != nil { told.failures.append(report(simulation)) }
-            // Beside others, who need a processor too.
-            await Task.yield()
-        }
-        return told
-    }
-
     /// Runs simulations with a flaw until it is found.
     ///
     /// - Returns: The simulation in which a promise is broken; `nil` if there is none.

@@ -17,19 +17,6 @@ import Testing
     }
 
     @Test func `A run that fails is made smaller, and the report says how to repeat it`() async throws {
-        let flaw = ZooKeeperFlaw.earlyToken
-        let found = await ZooKeeperSimulation.first(of: flaw.firstSeed..<flaw.firstSeed + 1_000, with: flaw) {
-            $0.story.troubles.count > 2
-        }
-        let failed = try #require(found)
-        let first = failed.toldStory
-        let report = ZooKeeperSimulation.report(failed, maximumRuns: 40)
-        let line = try #require(report.split(separator: "\n").first { $0.hasPrefix("smallest run that fails: ") })
-        let smallest = try #require(SimulatedStory(String(line.dropFirst("smallest run that fails: ".count))))
-        #expect(smallest.troubles.count < first.troubles.count)
-        #expect(smallest.processes <= first.processes)
-        #expect(ZooKeeperSimulation.failure(in: smallest, flaw) != nil)
-        #expect(report.contains("DLOCK_STORY='\(smallest)' scripts/test --filter ZooKeeperSimulationTests"))
-        #expect(report.contains("asks for"))
+        try await ZooKeeperSimulation.expectSmallerRun(with: .earlyToken)
     }
 }

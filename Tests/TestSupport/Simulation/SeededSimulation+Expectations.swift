@@ -1,0 +1,55 @@
+import DistributedLocksTesting
+import Testing
+
+/// The tests that the simulation of every store has to pass.
+extension SeededSimulation {
+    /// No run of these seeds breaks a promise, and there are grants to look at.
+    package static func expectPromises(in seeds: Range<UInt64>) async {
+        var grants = 0
+        for seed in seeds {
+            let simulation = Self(seed: seed)
+            simulation.run()
+            grants += simulation.checker.grants
+            if simulation.violation != nil { Issue.record("\(report(simulation))") }
+            // Other tests need a processor, too.
+            await Task.yield()
+        }
+        #expect(grants > 3 * seeds.count || seeds.count < SimulationSeeds.chunkSize, "these are not worth running")
+    }
+
+    /// The same seed makes the same run, also within the limits that the seed draws.
+    package static func expectRepeatableRuns() async {
+        for seed: UInt64 in 0..<20 {
+            let drawn = Self(seed: seed, isTraced: true)
+            let timeline = drawn.timeline()
+            #expect(Self(seed: seed, isTraced: true).timeline() == timeline)
+            for story in seed < 5 ? [drawn.story, drawn.toldStory] : [] {
+                #expect(Self(story, isTraced: true).timeline() == timeline)
+            }
+            await Task.yield()
+        }
+    }
+
+    /// The run of `DLOCK_STORY` breaks no promise.
+    package static func expectPromisesInGivenStory() throws {
+        let text = try #require(SimulationSeeds.story)
+        let simulation = Self(try #require(SimulatedStory(text)), isTraced: true)
+        let timeline = simulation.timeline()
+        if simulation.violation != nil { Issue.record("\(timeline)") }
+    }
+
+    /// A run that fails by a flaw is made smaller, and the report says how to repeat it.
+    package static func expectSmallerRun(with flaw: Conditions.Flaw) async throws {
+        let found = await first(of: 0..<1_000, with: flaw) { $0.story.troubles.count > 2 }
+        let failed = try #require(found)
+        let (first, report) = (failed.toldStory, report(failed, maximumRuns: 40))
+        let head = "smallest run that fails: "
+        let line = try #require(report.split(separator: "\n").first { $0.hasPrefix(head) })
+        let smallest = try #require(SimulatedStory(String(line.dropFirst(head.count))))
+        #expect(smallest.troubles.count < first.troubles.count)
+        #expect(smallest.processes <= first.processes)
+        #expect(failure(in: smallest, flaw) != nil)
+        #expect(report.contains("DLOCK_STORY='\(smallest)' scripts/test --filter \(Self.self)Tests"))
+        #expect(report.contains("asks for"))
+    }
+}
