@@ -18,12 +18,12 @@ enum ChildExit: Sendable, Hashable {
     /// Whether a signal ended the command, or a command that it was waiting for: a shell whose foreground job dies of a
     /// signal exits with 128 plus the number of the signal. Ctrl-C reaches a command that has the terminal without
     /// passing through this process.
-    var wasEndedBySomebody: Bool {
+    var wasEndedOnPurpose: Bool {
         [SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGKILL].contains(exitCode - 128)
     }
 
     /// Whether another process has ended the command, and not the terminal, which reaches its whole process group.
-    var wasEndedFromAfar: Bool { wasEndedBySomebody && !wasEndedAtTerminal }
+    var wasEndedFromAfar: Bool { wasEndedOnPurpose && !wasEndedAtTerminal }
 
     /// Whether the user at the terminal has ended the command, or has gone; also if it is a shell whose foreground job
     /// was ended so.

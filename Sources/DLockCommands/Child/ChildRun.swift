@@ -1,11 +1,11 @@
 import SystemCLibrary
 
-/// The run of one child: performs what a ``RunMachine`` decides.
+/// The run of one child: performs what a ``ChildMachine`` decides.
 struct ChildRun: Sendable {
     /// How the child ended; `nil` until the run has finished.
     private(set) var exit: ChildExit?
 
-    private var machine: RunMachine
+    private var machine: ChildMachine
     private let child: ChildProcess
     private let terminal: Terminal?
     private let signals: SignalSource
@@ -40,7 +40,7 @@ struct ChildRun: Sendable {
         mark: String?,
         mayContinue: @escaping @Sendable () -> Bool
     ) {
-        machine = RunMachine(
+        machine = ChildMachine(
             hasTerminal: hasTerminal,
             isOnTerminal: terminal != nil,
             endsBackground: endsBackground
@@ -89,8 +89,8 @@ struct ChildRun: Sendable {
     /// - Parameters:
     ///   - event: What happened.
     ///   - omitted: An effect that is not performed, since another process has caused it already.
-    mutating func handle(_ event: RunEvent, without omitted: RunEffect? = nil) async {
-        var next: RunEvent? = event
+    mutating func handle(_ event: ChildMachine.Event, without omitted: ChildMachine.Effect? = nil) async {
+        var next: ChildMachine.Event? = event
         while let event = next {
             next = nil
             for effect in machine.handle(event) where effect != omitted {
@@ -105,7 +105,7 @@ struct ChildRun: Sendable {
     ///
     /// - Parameter effect: What to do.
     /// - Returns: The answer the machine waits for, if the effect has one.
-    private mutating func perform(_ effect: RunEffect) async -> RunEvent? {
+    private mutating func perform(_ effect: ChildMachine.Effect) async -> ChildMachine.Event? {
         switch effect {
         case .send(let signal):
             child.send(signal)

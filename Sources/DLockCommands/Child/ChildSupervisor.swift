@@ -8,7 +8,7 @@ struct ChildSupervisor: Sendable {
         case signals
         case child(ChildEvent)
         case order(ChildOrder)
-        case group(RunEvent)
+        case group(ChildMachine.Event)
     }
 
     private let command: [ByteString]

@@ -7,7 +7,7 @@ final class GroupDrain: Sendable {
     private let limit: Duration?
     private let clock: LeaseClock
     private let announce: @Sendable () -> Void
-    private let report: @Sendable (RunEvent) -> Void
+    private let report: @Sendable (ChildMachine.Event) -> Void
     private let timers = Mutex<[Task<Void, Never>]>([])
     private let repetition = Mutex<Task<Void, Never>?>(nil)
 
@@ -20,12 +20,13 @@ final class GroupDrain: Sendable {
     ///   - limit: How long the group has to end by itself; `nil` if for ever.
     ///   - clock: The clock of that time.
     ///   - announce: Called when the group takes long.
-    ///   - report: Called with ``RunEvent/groupEnded``, ``RunEvent/groupLingers`` and ``RunEvent/groupLimitReached``.
+    ///   - report: Called with
+    ///     ``ChildMachine/Event/groupEnded``, ``ChildMachine/Event/groupLingers`` and ``ChildMachine/Event/groupLimitReached``.
     init(
         limit: Duration?,
         clock: LeaseClock,
         announce: @escaping @Sendable () -> Void,
-        report: @escaping @Sendable (RunEvent) -> Void
+        report: @escaping @Sendable (ChildMachine.Event) -> Void
     ) {
         self.limit = limit
         self.clock = clock
@@ -53,7 +54,7 @@ final class GroupDrain: Sendable {
     }
 
     /// Reports an event after a pause. An earlier event that still waits for its pause is dropped.
-    func report(_ event: RunEvent, after delay: Duration) {
+    func report(_ event: ChildMachine.Event, after delay: Duration) {
         let timer = timer(delay) { [report] in report(event) }
         repetition.withLock { last in
             last?.cancel()

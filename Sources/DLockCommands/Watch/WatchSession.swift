@@ -40,7 +40,7 @@ struct WatchSession: Sendable {
         var count = 0
         while true {
             if isScreen { screen.show(now) }
-            for event in WatchEvent.between(seen, now) {
+            for event in StatusChange.between(seen, now) {
                 if !isScreen { Console.line(line(event)) }
                 count += 1
                 if count == changes { return }
@@ -93,7 +93,7 @@ struct WatchSession: Sendable {
         }
     }
 
-    private func line(_ event: WatchEvent) -> String {
+    private func line(_ event: StatusChange) -> String {
         let now = WallClock.system.now
         let name = event.name
         if output == .json {

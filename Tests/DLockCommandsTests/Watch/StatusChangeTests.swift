@@ -3,7 +3,7 @@ import Testing
 
 @testable import DLockCommands
 
-@Suite struct WatchEventTests {
+@Suite struct StatusChangeTests {
     private func participant(_ number: UInt64?, pid: Int32 = 1) -> LockStatus.Participant {
         LockStatus.Participant(
             holder: Holder(host: "h", processID: pid),
@@ -19,8 +19,8 @@ import Testing
         LockStatus(name: try LockName(name), holders: holders, waiters: waiters)
     }
 
-    private func kinds(_ before: [LockStatus], _ after: [LockStatus]) -> [WatchEvent.Kind] {
-        WatchEvent.between(before, after).map(\.kind)
+    private func kinds(_ before: [LockStatus], _ after: [LockStatus]) -> [StatusChange.Kind] {
+        StatusChange.between(before, after).map(\.kind)
     }
 
     @Test func `Equal looks have no events`() throws {
@@ -42,7 +42,7 @@ import Testing
 
     @Test func `Events come in the order of names`() throws {
         let after = [try status("b", holders: [participant(1)]), try status("a", holders: [participant(2)])]
-        #expect(WatchEvent.between([], after).map(\.name.text) == ["a", "b"])
+        #expect(StatusChange.between([], after).map(\.name.text) == ["a", "b"])
     }
 
     @Test func `Holders without an owner differ by host, process and label`() throws {

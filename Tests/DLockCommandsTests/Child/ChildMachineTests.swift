@@ -3,13 +3,13 @@ import Testing
 
 @testable import DLockCommands
 
-@Suite struct RunMachineTests {
+@Suite struct ChildMachineTests {
     /// One step of a scenario: an event, and the actions it has to cause.
     struct Step: Sendable {
-        let event: RunEvent
-        let actions: [RunEffect]
+        let event: ChildMachine.Event
+        let actions: [ChildMachine.Effect]
 
-        init(_ event: RunEvent, _ actions: RunEffect...) {
+        init(_ event: ChildMachine.Event, _ actions: ChildMachine.Effect...) {
             self.event = event
             self.actions = actions
         }
@@ -32,7 +32,7 @@ import Testing
 
     @Test(arguments: scenarios)
     func `The machine reacts as documented`(_ scenario: Scenario) {
-        var machine = RunMachine(hasTerminal: scenario.hasTerminal, isOnTerminal: scenario.isOnTerminal)
+        var machine = ChildMachine(hasTerminal: scenario.hasTerminal, isOnTerminal: scenario.isOnTerminal)
         for (index, step) in scenario.steps.enumerated() {
             #expect(machine.handle(step.event) == step.actions, "step \(index): \(step.event)")
         }
@@ -40,12 +40,12 @@ import Testing
 
     @Test(arguments: [SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGTSTP, SIGCONT, SIGWINCH])
     func `Every other signal is passed on unchanged`(signal: Int32) {
-        var machine = RunMachine(hasTerminal: false, isOnTerminal: true)
+        var machine = ChildMachine(hasTerminal: false, isOnTerminal: true)
         #expect(machine.handle(.received(signal)) == [.send(signal)])
     }
 }
 
-extension RunMachineTests {
+extension ChildMachineTests {
     static let endings = [
         Scenario(
             "an end is final",

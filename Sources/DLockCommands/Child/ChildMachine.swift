@@ -13,7 +13,7 @@ import SystemCLibrary
 ///
 /// The machine has no side effects. The caller feeds it events one at a time, and performs the effects it gets back in
 /// their order.
-struct RunMachine: Sendable, Hashable {
+struct ChildMachine: Sendable, Hashable {
     private enum Phase: Sendable, Hashable {
         case running
         /// The child is stopped, by the signal of this number, and this process is about to stop.
@@ -67,7 +67,7 @@ struct RunMachine: Sendable, Hashable {
     ///
     /// - Parameter event: What happened.
     /// - Returns: The effects to perform, in this order; none once the run has finished.
-    mutating func handle(_ event: RunEvent) -> [RunEffect] {
+    mutating func handle(_ event: Event) -> [Effect] {
         guard !isFinished else { return [] }
         if isDraining { return handleWhileDraining(event) }
         return switch event {
@@ -87,8 +87,8 @@ struct RunMachine: Sendable, Hashable {
 
 // MARK: - Signals and orders
 
-extension RunMachine {
-    private mutating func received(_ signal: Int32) -> [RunEffect] {
+extension ChildMachine {
+    private mutating func received(_ signal: Int32) -> [Effect] {
         if SignalSource.isEnding(signal) { wasAskedToEnd = true }
         switch signal {
         case SIGCONT:
@@ -108,7 +108,7 @@ extension RunMachine {
         }
     }
 
-    private mutating func ordered(_ new: ChildOrder) -> [RunEffect] {
+    private mutating func ordered(_ new: ChildOrder) -> [Effect] {
         if case .notify(let signal) = new { return order == nil && !isDraining ? [.sendToCommand(signal)] : [] }
         guard order != .kill, order != new else { return [] }
         order = new
@@ -120,8 +120,8 @@ extension RunMachine {
     /// A command that ended by itself may leave background processes on purpose; they go on without the lock, unless
     /// they are to end with the command. After a command that was ended, the rest of its group is about to end, and the
     /// lock lasts until it has.
-    private mutating func ended(_ exit: ChildExit) -> [RunEffect] {
-        let wasEnded = order != nil || wasAskedToEnd || exit.wasEndedBySomebody
+    private mutating func ended(_ exit: ChildExit) -> [Effect] {
+        let wasEnded = order != nil || wasAskedToEnd || exit.wasEndedOnPurpose
         guard wasEnded || endsBackground else { return finish(exit) }
         phase = .draining(exit)
         guard wasEnded else { return [.send(SIGTERM), .send(SIGCONT), .limitGroup, .awaitGroup] }
@@ -133,7 +133,7 @@ extension RunMachine {
 
     /// Reacts to an event while the rest of the group ends. The child has been reaped, so it can neither stop nor go
     /// on.
-    private mutating func handleWhileDraining(_ event: RunEvent) -> [RunEffect] {
+    private mutating func handleWhileDraining(_ event: Event) -> [Effect] {
         guard case .draining(let exit) = phase else { return [] }
         switch event {
         case .received(SIGTSTP): return []
@@ -148,7 +148,7 @@ extension RunMachine {
         }
     }
 
-    private mutating func finish(_ exit: ChildExit) -> [RunEffect] {
+    private mutating func finish(_ exit: ChildExit) -> [Effect] {
         let wasSignalled = if case .signalled = exit { true } else { false }
         phase = .finished
         return (hasTerminal ? [.takeTerminal(restoringModes: wasSignalled)] : []) + [.finish(exit)]
@@ -157,8 +157,8 @@ extension RunMachine {
 
 // MARK: - Stops
 
-extension RunMachine {
-    private mutating func stopped(_ signal: Int32, isForeground: Bool) -> [RunEffect] {
+extension ChildMachine {
+    private mutating func stopped(_ signal: Int32, isForeground: Bool) -> [Effect] {
         let needsTerminal = signal == SIGTTIN || signal == SIGTTOU
         if needsTerminal, isForeground {
             return [giveTerminal(), .send(SIGCONT)]
@@ -180,8 +180,8 @@ extension RunMachine {
     }
 
     /// Stops this process after the child.
-    private mutating func stop(_ effect: RunEffect, for signal: Int32) -> [RunEffect] {
-        let taking: [RunEffect] = hasTerminal ? [.takeTerminal(restoringModes: true)] : []
+    private mutating func stop(_ effect: Effect, for signal: Int32) -> [Effect] {
+        let taking: [Effect] = hasTerminal ? [.takeTerminal(restoringModes: true)] : []
         wantsTerminal = hasTerminal || wantsTerminal
         hasTerminal = false
         hasPassedOnStop = false
@@ -190,7 +190,7 @@ extension RunMachine {
     }
 
     /// Continues the child after this process was resumed.
-    private mutating func resumed(mayContinue: Bool, isForeground: Bool) -> [RunEffect] {
+    private mutating func resumed(mayContinue: Bool, isForeground: Bool) -> [Effect] {
         guard phase != .running else { return [] }
         phase = .running
         guard order == nil else { return [.send(SIGCONT)] }
@@ -199,7 +199,7 @@ extension RunMachine {
     }
 
     /// Treats the child as the kernel would treat this process, whose process group is orphaned.
-    private mutating func stopRefused(mayContinue: Bool, isForeground: Bool) -> [RunEffect] {
+    private mutating func stopRefused(mayContinue: Bool, isForeground: Bool) -> [Effect] {
         guard case .stopping(let signal) = phase else { return [] }
         switch signal {
         case SIGTSTP:
@@ -218,13 +218,13 @@ extension RunMachine {
     }
 
     /// Handles a `SIGCONT` that another process has sent to the child; the echo of the own `SIGCONT` needs no reaction.
-    private mutating func continued(isForeground: Bool) -> [RunEffect] {
+    private mutating func continued(isForeground: Bool) -> [Effect] {
         guard phase == .stopped else { return [] }
         phase = .running
         return wantsTerminal && isForeground ? [giveTerminal()] : []
     }
 
-    private mutating func giveTerminal() -> RunEffect {
+    private mutating func giveTerminal() -> Effect {
         hasTerminal = true
         wantsTerminal = false
         hasPassedOnStop = false

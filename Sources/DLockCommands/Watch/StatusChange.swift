@@ -1,7 +1,7 @@
 import DistributedLocks
 
 /// A difference between two looks at a store.
-struct WatchEvent: Hashable {
+struct StatusChange: Hashable {
     /// What happened.
     enum Kind: String, Codable {
         /// A new holder.
@@ -30,7 +30,7 @@ struct WatchEvent: Hashable {
 
     /// What changed from `before` to `after`, names in order; for each name first the participants that left, then the
     /// new ones.
-    static func between(_ before: [LockStatus], _ after: [LockStatus]) -> [WatchEvent] {
+    static func between(_ before: [LockStatus], _ after: [LockStatus]) -> [StatusChange] {
         let old = Dictionary(before.map { ($0.name, $0) }) { first, _ in first }
         let new = Dictionary(after.map { ($0.name, $0) }) { first, _ in first }
         return Set(old.keys).union(new.keys).sorted().flatMap { name in
@@ -38,11 +38,12 @@ struct WatchEvent: Hashable {
         }
     }
 
-    private static func changes(_ old: LockStatus, _ new: LockStatus) -> [WatchEvent] {
+    private static func changes(_ old: LockStatus, _ new: LockStatus) -> [StatusChange] {
         func ids(_ participants: [LockStatus.Participant]) -> Set<Identity> { Set(participants.map(Identity.init)) }
-        func events(_ kind: Kind, _ list: [LockStatus.Participant], absentFrom others: Set<Identity>) -> [WatchEvent] {
+        func events(_ kind: Kind, _ list: [LockStatus.Participant], absentFrom others: Set<Identity>) -> [StatusChange]
+        {
             list.filter { !others.contains(Identity($0)) }.map {
-                WatchEvent(kind: kind, name: new.name, participant: $0)
+                StatusChange(kind: kind, name: new.name, participant: $0)
             }
         }
         return events(.released, old.holders, absentFrom: ids(new.holders))

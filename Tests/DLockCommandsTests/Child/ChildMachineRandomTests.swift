@@ -5,8 +5,8 @@ import Testing
 @testable import DLockCommands
 
 /// Random events in any order, answers to questions included.
-@Suite struct RunMachineRandomTests {
-    private static func event(using generator: inout SeededGenerator) -> RunEvent {
+@Suite struct ChildMachineRandomTests {
+    private static func event(using generator: inout SeededGenerator) -> ChildMachine.Event {
         let signals = [SIGINT, SIGTERM, SIGHUP, SIGTSTP, SIGCONT, SIGWINCH]
         let stops = [SIGTSTP, SIGSTOP, SIGTTIN, SIGTTOU]
         let isForeground = Bool.random(using: &generator)
@@ -36,7 +36,7 @@ import Testing
 
     private func checkInvariants(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
-        var machine = RunMachine(hasTerminal: Bool.random(using: &generator), isOnTerminal: true)
+        var machine = ChildMachine(hasTerminal: Bool.random(using: &generator), isOnTerminal: true)
         var isFinished = false
         var isOrdered = false
         var isDraining = false
@@ -64,7 +64,7 @@ import Testing
             }
             switch event {
             case .ended(let exit) where !isFinished && !isDraining:
-                if isOrdered || mustDrain || exit.wasEndedBySomebody {
+                if isOrdered || mustDrain || exit.wasEndedOnPurpose {
                     #expect(actions.last == .awaitGroup, "seed \(seed)")
                     #expect(actions.first == (isOrdered ? .send(SIGKILL) : .limitGroup), "seed \(seed)")
                     isDraining = true
@@ -90,7 +90,7 @@ import Testing
 
     private func checkTerminal(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
-        var machine = RunMachine(hasTerminal: false, isOnTerminal: true)
+        var machine = ChildMachine(hasTerminal: false, isOnTerminal: true)
         var isLent = false
         for _ in 0..<40 {
             for action in machine.handle(Self.event(using: &generator)) {
@@ -107,7 +107,7 @@ import Testing
     }
 
     /// An action that is answered has to be the last one.
-    private func checkQuestions(in actions: [RunEffect]) {
+    private func checkQuestions(in actions: [ChildMachine.Effect]) {
         #expect(!actions.dropLast().contains { [.stopSelf, .stopJob, .checkResumption].contains($0) })
     }
 }
