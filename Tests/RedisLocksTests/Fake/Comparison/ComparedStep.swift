@@ -125,8 +125,10 @@ struct ComparedStepWriter {
     }
 
     private mutating func setting(_ key: String) -> [String] {
-        if chance(4) { return ["GETRANGE", key, integer(), integer()] }
-        if chance(6) { return ["SETRANGE", key, one(["0", "2", "-1", "x"]), one(["", "ab"])] }
+        // The keys of the scripts hold times. A part of a time differs between servers, and is not known as one.
+        let timeless = Self.keys.contains(key) ? "a" : key
+        if chance(4) { return ["GETRANGE", timeless, integer(), integer()] }
+        if chance(6) { return ["SETRANGE", timeless, one(["0", "2", "-1", "x"]), one(["", "ab"])] }
         var words = ["SET", key, one(["", "1", "10", "text", "x y"])]
         for _ in 0..<number(3) {
             words +=
