@@ -26,6 +26,8 @@ class Part:
     """How many tests run at a time. More of those that compute would only make each other wait."""
     is_quick: bool = False
     """Whether it is among those of `--quick`."""
+    only_computes: bool = False
+    """Whether no real time counts in it. It then leaves the processors to the part beside it, whose leases are short."""
     has_one_thread: bool = False
     """Whether all its tasks run on one thread, as a manual clock needs it (Tests/COneThread). Not with `--soak`."""
 
@@ -53,7 +55,7 @@ SILENCE_LIMIT = 86_400 if IS_SOAK else 600
 
 # The longest first. Those that mostly wait, for servers, sessions and elections, stand between those that compute.
 PARTS = [
-    Part("zookeeper-simulation", rf"^ZooKeeperLocksTests\.ZooKeeper{SIMULATIONS}"),
+    Part("zookeeper-simulation", rf"^ZooKeeperLocksTests\.ZooKeeper{SIMULATIONS}", only_computes=True),
     Part(
         "zookeeper",
         r"^ZooKeeperLocksTests\.",
@@ -62,7 +64,7 @@ PARTS = [
         width=8,
     ),
     Part("redis", r"^RedisLocksTests\.", rf"{REDIS_VALUES}|Redis{SIMULATIONS}|ChaosTests|ConformanceTests", width=4),
-    Part("redis-simulation", rf"^RedisLocksTests\.Redis{SIMULATIONS}"),
+    Part("redis-simulation", rf"^RedisLocksTests\.Redis{SIMULATIONS}", only_computes=True),
     Part("command", r"^DLockCommandsTests\.", MANUAL_CLOCK),
     Part("zookeeper-ensembles", r"^ZooKeeperLocksTests\.(Test)?EnsembleTests", width=4),
     Part("chaos", r"\.(File|Redis|ZooKeeper)ChaosTests", width=1),
@@ -126,10 +128,10 @@ def minutes(seconds: float) -> str:
     return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
 
-def ends(process: subprocess.Popen[bytes], log: pathlib.Path) -> bool:
+def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int) -> bool:
     """Waits for a process for as long as its tests go on beginning and ending."""
     events, since = 0, time.monotonic()
-    while time.monotonic() - since < SILENCE_LIMIT:
+    while time.monotonic() - since < limit:
         try:
             process.wait(10)
             return True
@@ -145,10 +147,13 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     """Runs the tests of a part; what hangs is ended."""
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command = ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
+    command += ["nice", "-n", "10"] if part.only_computes else []
     command += [bundle, "--testing-library", "swift-testing", "--filter", part.filter]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
     if part.has_one_thread and not IS_SOAK:
         environment["DLOCK_ONE_THREAD"] = "1"
+    # A single simulation test computes for minutes, in the time that other parts leave to it.
+    limit = SILENCE_LIMIT * (3 if part.only_computes else 1)
     log = logs / f"{part.name}.log"
     start = time.monotonic()
     with log.open("w") as output:
@@ -159,10 +164,10 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
             stderr=subprocess.STDOUT,
             env=environment | os.environ,
         )
-        if not ends(process, log):
+        if not ends(process, log, limit):
             process.kill()
             process.wait()
-            output.write(f"\nerror: {part.name} hangs: no test has begun or ended for {minutes(SILENCE_LIMIT)}\n")
+            output.write(f"\nerror: {part.name} hangs: no test has begun or ended for {minutes(limit)}\n")
     outcome = Outcome(part, log, process.returncode, time.monotonic() - start)
     total, failed = outcome.counts()
     print(f"{part.name:22}{total:6} tests {minutes(outcome.seconds):>7}{f'   {failed} FAILED' if failed else ''}", flush=True)

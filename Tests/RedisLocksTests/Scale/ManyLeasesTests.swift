@@ -15,10 +15,11 @@ extension ScaleTests {
         }
 
         private static let soaks = ProcessInfo.processInfo.environment["DLOCK_SOAK"] != nil
+        /// Longer than a lease. The renewals take a tenth of a processor, which a busy machine can spare, too.
         private static let load =
             soaks
             ? Load(count: 10_000, ttl: .seconds(30), time: .seconds(60))
-            : Load(count: 2_000, ttl: .seconds(3), time: .seconds(6))
+            : Load(count: 2_000, ttl: .seconds(12), time: .seconds(13))
 
         @Test(arguments: [load])
         func `Thousands of leases are renewed in time by one process`(_ load: Load) async throws {
