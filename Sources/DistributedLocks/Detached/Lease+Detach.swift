@@ -28,7 +28,7 @@ extension LeaseKeeper {
     /// Stops renewing a lease, and leaves its claim in the store.
     fileprivate func detach(_ record: LeaseRecord) async throws {
         try checkDetaching()
-        let change = apply(to: record) { machine, now in machine.detach(at: now) }
+        let change = handle(record) { machine, now in machine.detach(at: now) }
         if let reason = change.state.lossReason { throw LockError.lost(record.name, reason) }
         // Another call has released or detached the lease before.
         guard change.effects.contains(.announce) else { throw LockError.released(record.name) }

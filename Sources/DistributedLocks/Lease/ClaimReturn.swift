@@ -44,7 +44,7 @@ struct ClaimReturn: Sendable {
                 if let result = finalResult(error, attempts: attempts) { return result }
                 log.releaseFailed(claim, error)
             }
-            if case .expiring = store.capabilities.lifetime, store.clock.now >= start.advanced(by: ttl * 2) {
+            if store.capabilities.lifetime.expires, store.clock.now >= start.advanced(by: ttl * 2) {
                 return .pending
             }
             // A claim to be kept is not renewed meanwhile: the request must reach the store well before the lease ends.

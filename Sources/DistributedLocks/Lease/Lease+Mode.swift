@@ -121,6 +121,6 @@ extension LeaseKeeper {
 
     /// The store no longer holds the claim.
     private func lose(_ record: LeaseRecord) {
-        _ = apply(to: record) { machine, _ in machine.lossReported(.removed) }
+        handle(record) { machine, _ in machine.lossReported(.removed) }
     }
 }

@@ -77,9 +77,7 @@ final class LeaseKeeper: Sendable {
     ///
     /// - Returns: The state; a lost lease must not be handed out.
     func handOut(_ record: LeaseRecord) -> LeaseState {
-        let change = record.apply(on: clock) { machine, now in machine.handOut(at: now) }
-        if !change.effects.isEmpty, carryOut(change, of: record) { renew([record]) }
-        return change.state
+        handle(record) { machine, now in machine.handOut(at: now) }.state
     }
 
     /// The state of a lease by the clock; acts on it if a timer is late.
@@ -131,9 +129,9 @@ final class LeaseKeeper: Sendable {
     /// task is cancelled.
     func drain() async {
         for record in inOrder where record.isLingering {
-            await record.released.valueUnlessCancelled()
+            _ = try? await record.released.value()
         }
-        await releases.idle.valueUnlessCancelled()
+        try? await releases.idle.value()
     }
 
     /// Ends every lease, and waits until the store has the claims back: no longer than
@@ -154,30 +152,21 @@ final class LeaseKeeper: Sendable {
 }
 
 extension LeaseKeeper {
-    /// Passes an event after which no renewal is due to a lease, and carries out its effects.
-    func apply(
-        to record: LeaseRecord,
-        _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects
-    ) -> LeaseRecord.Change {
-        let change = record.apply(on: clock, event)
-        _ = carryOut(change, of: record)
-        return change
-    }
-
     /// Passes an event to a lease, and carries out its effects.
-    private func handle(
+    @discardableResult
+    func handle(
         _ record: LeaseRecord,
         onCallersThread: Bool = false,
         _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects
-    ) {
+    ) -> LeaseRecord.Change {
         let change = record.apply(on: clock, event)
-        if carryOut(change, of: record, onCallersThread: onCallersThread) { renew([record]) }
+        carryOut(change, of: record, onCallersThread: onCallersThread)
+        if change.effects.contains(.renew) { renew([record]) }
+        return change
     }
 
-    /// Carries out the effects of an event except the renewal.
-    ///
-    /// - Returns: Whether a renewal is due.
-    private func carryOut(_ change: LeaseRecord.Change, of record: LeaseRecord, onCallersThread: Bool = false) -> Bool {
+    /// Carries out the effects of an event except the renewal, which may go out together with others.
+    private func carryOut(_ change: LeaseRecord.Change, of record: LeaseRecord, onCallersThread: Bool = false) {
         if change.effects.contains(.announce) { announce(record, change) }
         if !change.effects.isDisjoint(with: [.giveBack, .giveBackLater]) {
             giveBack(onCallersThread: onCallersThread) {
@@ -195,7 +184,6 @@ extension LeaseKeeper {
         // The user may have dropped the service; the record keeps the keeper and its timers alive until `holdAtLeast`.
         if record.isLingering { record.keepAlive(self) }
         record.reschedule(in: timers)
-        return change.effects.contains(.renew)
     }
 
     private func timersFired(_ due: [Timer]) {
@@ -207,7 +195,8 @@ extension LeaseKeeper {
             case .lease(let record, let wake):
                 record.timerFired(wake)
                 let change = record.apply(on: clock) { machine, now in machine.clockReached(now) }
-                if carryOut(change, of: record) { renewals.append(record) }
+                carryOut(change, of: record)
+                if change.effects.contains(.renew) { renewals.append(record) }
             }
         }
         if !renewals.isEmpty { renew(renewals) }

@@ -118,7 +118,7 @@ final class LeaseRecord: Sendable {
         inner.withLock { inner in
             let wanted = inner.machine.nextWake
             guard wanted != inner.wake?.at else { return }
-            if let wake = inner.wake.take() { timers.cancel(wake.ticket) }
+            timers.cancel(inner.wake.take()?.ticket)
             guard let wanted else { return }
             let number = inner.nextWake
             inner.nextWake += 1
@@ -144,7 +144,7 @@ extension LeaseRecord {
     /// - Throws: `CancellationError`.
     func beginModeChange() async throws {
         while let earlier = earlierModeChange() {
-            await earlier.valueUnlessCancelled()
+            try await earlier.value()
             try Task.checkCancellation()
         }
     }

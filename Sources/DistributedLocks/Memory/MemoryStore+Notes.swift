@@ -4,7 +4,7 @@ extension MemoryStore {
     /// The note beside `name`; see ``LockStore/note(of:)``. The time is that of the injected wall clock.
     public func note(of name: LockName) async throws -> LockNote {
         let bytes = try state.withLock { state throws(LockError) in
-            guard !state.isClosed else { throw .closed(store: label) }
+            guard !state.claims.isClosed else { throw .closed(store: label) }
             return state.notes[name] ?? []
         }
         return LockNote(bytes: bytes, storeTime: wallClock.now)
@@ -15,9 +15,9 @@ extension MemoryStore {
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
         try LockNote.check(bytes)
         guard claim.mode == .exclusive else { return false }
-        return try changeOrThrow(claim.name) { _, step in
-            guard !step.state.isClosed else { throw LockError.closed(store: self.label) }
-            guard step.state.claims[claim.owner]?.held != nil else { return false }
+        return try change(claim.name) { _, step in
+            guard !step.state.claims.isClosed else { throw LockError.closed(store: self.label) }
+            guard step.state.claims[claim.owner]?.hold != nil else { return false }
             step.state.notes[claim.name] = bytes.isEmpty ? nil : bytes
             return true
         }

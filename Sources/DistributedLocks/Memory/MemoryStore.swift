@@ -23,26 +23,14 @@ public final class MemoryStore: LockStore {
 
         /// The wall-clock time at an instant, by the clock of the requesting process.
         func wallTime(at now: LeaseClock.Instant) -> UnixTime? {
-            guard let waitingSince else { return nil }
-            let (seconds, attoseconds) = arrival.duration(to: now).components
-            return UnixTime(
-                microseconds: waitingSince.microseconds &+ seconds &* 1_000_000 + attoseconds / 1_000_000_000_000
-            )
+            waitingSince.map { UnixTime(microseconds: $0.microseconds &+ arrival.duration(to: now).wholeMicroseconds) }
         }
-    }
-
-    /// How a wait ended.
-    enum Outcome: Sendable {
-        case granted(Grant)
-        case withdrawn
-        case outOfTime(Contention)
-        case closed
     }
 
     /// The first answer to a request.
     enum Answer: Sendable {
         case granted(Grant)
-        case waiting(WaitSlot<Outcome>, Contention)
+        case waiting(WaitSlot<Grant>, Contention)
         case refused(Contention)
     }
 
@@ -61,29 +49,12 @@ public final class MemoryStore: LockStore {
         var watch: (ticket: TimerQueue<Timer>.Ticket, due: LeaseClock.Instant)?
     }
 
-    /// A claim that is held, or waits.
-    struct Claim {
-        var place: QueuePlace
-        let ttl: Duration
-        /// The slot in which its tasks wait; `nil` once it is held.
-        var slot: WaitSlot<Outcome>?
-        var held: Held?
-    }
-
-    /// The grant of a holder.
-    struct Held {
-        var token: FencingToken
-        let signal = LossSignal()
-        let contention = ContentionSignal()
-    }
-
     struct State {
         var records: [LockName: QueueRecord] = [:]
-        var claims: [OwnerID: Claim] = [:]
+        var claims = ClaimTable<QueuePlace, WaitSlot<Grant>, FencingToken>()
         /// The highest token of names that are idle now, so that their tokens keep growing.
         var lastToken = FencingToken(rawValue: 0)
         var notes: [LockName: [UInt8]] = [:]
-        var isClosed = false
     }
 
     /// Always `memory:`.
@@ -110,7 +81,6 @@ public final class MemoryStore: LockStore {
         wallClock: WallClock = .system
     ) {
         self.clock = clock
-        let expires = if case .expiring = lifetime { true } else { false }
         self.wallClock = wallClock
         capabilities = StoreCapabilities(
             modes: Set(LockMode.Kind.allCases),
@@ -121,7 +91,7 @@ public final class MemoryStore: LockStore {
             signalsLoss: true,
             releasesLater: true,
             signalsContention: true,
-            detachesLeases: expires,
+            detachesLeases: lifetime.expires,
             keepsNotes: true,
             changesModes: true,
             signalsChanges: true,
@@ -148,8 +118,8 @@ public final class MemoryStore: LockStore {
     /// Extends claims that expire; see ``LockStore/renew(_:)``.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
         requests.map { request in
-            change(request.claim.name) { record, step -> Renewal in
-                guard step.state.claims[request.claim.owner]?.held != nil else { return .refused(.removed) }
+            let renewal = try? change(request.claim.name) { record, step -> Renewal in
+                guard step.state.claims[request.claim.owner]?.hold != nil else { return .refused(.removed) }
                 let expiry = self.expiry(ttl: request.ttl, now: step.now)
                 let isHeld = try record.queue.retag(
                     request.claim.owner,
@@ -157,44 +127,35 @@ public final class MemoryStore: LockStore {
                     step.context,
                     &step.news
                 ) { tag in tag.expiring(expiry) }
-                step.news.moved = []
                 return isHeld ? .confirmed(self.validity(ttl: request.ttl, now: step.now)) : .refused(.removed)
-            } ?? .refused(.removed)
+            }
+            return renewal ?? .refused(.removed)
         }
     }
 
     /// Attaches a detached claim; see ``LockStore/attach(_:token:)``.
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
         guard case .confirmed(let validity) = await renew([request]).first,
-            let held = state.withLock({ $0.claims[request.claim.owner]?.held })
+            case .held(let token, let signals) = state.withLock({ $0.claims[request.claim.owner]?.state })
         else { return nil }
-        return Grant(
-            claim: request.claim,
-            token: held.token,
-            validity: validity,
-            lossSignal: held.signal,
-            contentionSignal: held.contention
-        )
+        return signals.grant(request.claim, token, validity)
     }
 
     /// Gives back a claim, or withdraws it, which ends its wait with `CancellationError`; see
     /// ``LockStore/release(_:)``.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
-        let slot = Mutex<WaitSlot<Outcome>?>(nil)
-        let outcome = change(claim.name) { record, step -> ClaimRemoval in
-            let removal = try record.queue.remove(claim.owner, step.place(of: claim), step.context, &step.news)
-            let former = step.state.claims.removeValue(forKey: claim.owner)
-            slot.withLock { $0 = former?.slot }
-            return removal == .absent ? .notFound : .removed
+        let (removal, slot) = try change(claim.name) { record, step in
+            let former = step.state.claims.remove(claim.owner)
+            return (try record.queue.remove(claim.owner, former?.place, step.context, &step.news), former?.wait)
         }
-        slot.withLock { $0 }?.finish(.withdrawn)
-        return outcome ?? .notFound
+        slot?.open(.withdrawn)
+        return removal == .absent ? .notFound : .removed
     }
 
     /// Gives back a held claim once `delay` has passed; see ``LockStore/release(_:after:)``. A kept claim ends with the
     /// store object.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        let outcome = change(claim.name) { record, step -> ClaimRemoval in
+        try change(claim.name) { record, step -> ClaimRemoval in
             let expiry = step.now.advanced(by: delay)
             let isHeld = try record.queue.retag(claim.owner, step.place(of: claim), step.context, &step.news) { tag in
                 tag.expiring(expiry)
@@ -204,26 +165,24 @@ public final class MemoryStore: LockStore {
             record.nextExpiry = min(record.nextExpiry ?? expiry, expiry)
             return .removed
         }
-        return outcome ?? .notFound
     }
 
     /// Changes the mode of a held claim; see ``LockStore/changeMode(of:to:)``.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
-        let answer = change(claim.name) { record, step -> ModeChange in
-            guard step.state.claims[claim.owner]?.held != nil else { return .notHeld }
+        try change(claim.name) { record, step -> ModeChange in
+            guard step.state.claims[claim.owner]?.hold != nil else { return .notHeld }
             let place = step.place(of: claim)
             let answer = try record.queue.setMode(mode, of: claim.owner, place, step.context, &step.news)
-            if case .changed(let token) = answer { step.state.claims[claim.owner]?.held?.token = token }
+            if case .changed(let token) = answer { step.state.claims[claim.owner]?.hold = token }
             return answer
         }
-        return answer ?? .notHeld
     }
 
     /// Takes the name away from its holders; see ``LockStore/forceRelease(_:from:)``.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
-        let (holders, signals) = try changeOrThrow(name) { record, step -> ([Holder], [LossSignal]) in
+        let (holders, signals) = try change(name) { record, step -> ([Holder], [LossSignal]) in
             let entries = try record.queue.removeHolders(meantBy: condition, of: name, step.context, &step.news)
-            let signals = entries.compactMap { step.state.claims.removeValue(forKey: $0.owner)?.held?.signal }
+            let signals = entries.compactMap { step.state.claims.remove($0.owner)?.signals?.loss }
             return (entries.map(\.holder), signals)
         }
         for signal in signals { signal.raise(.revoked) }
@@ -232,7 +191,9 @@ public final class MemoryStore: LockStore {
 
     /// The holders and waiters of `name`; see ``LockStore/status(of:)``.
     public func status(of name: LockName) async throws -> LockStatus {
-        try changeOrThrow(name) { record, step in try self.status(of: name, &record.queue, at: step.now) }
+        try change(name) { record, step in
+            try record.queue.status(of: name) { [now = step.now] tag in tag.expiry.map { now.duration(to: $0) } }
+        }
     }
 
     /// The same status, and a signal for the next change; see ``LockStore/status(of:raising:)``.
@@ -243,21 +204,19 @@ public final class MemoryStore: LockStore {
 
     /// All names in use; see ``LockStore/list()``.
     public func list() async throws -> [LockStatus] {
-        let names = state.withLock { Array($0.records.keys) }.sorted()
-        return try names.map { name in
-            try changeOrThrow(name) { record, step in try self.status(of: name, &record.queue, at: step.now) }
-        }.filter { !$0.isIdle }
+        var all: [LockStatus] = []
+        for name in state.withLock({ Array($0.records.keys) }).sorted() { all.append(try await status(of: name)) }
+        return all.filter { !$0.isIdle }
     }
 
     /// Ends all waits and gives up all claims; see ``LockStore/close()``.
     public func close() async {
         let claims = state.withLock { state in
-            defer { state = State(lastToken: state.lastToken, isClosed: true) }
-            return Array(state.claims.values)
+            (state.records, state.notes) = ([:], [:])
+            return state.claims.close()
         }
         timers.close()
         observers.raiseAll()
-        for claim in claims { claim.slot?.finish(.closed) }
-        for claim in claims { claim.held?.signal.raise(.closed) }
+        claims.announce(.closed) { $0.open(.closed(label)) }
     }
 }

@@ -8,8 +8,6 @@ struct MemoryQueue<Tag: Hashable & Sendable>: QueueStorage, Sendable {
     var control = QueueControl()
     private var ring = [Slot](repeating: .gone(previous: nil, next: 0), count: 4)
 
-    init() {}
-
     var capacity: UInt64 { UInt64(ring.count) }
     var nextCapacity: UInt64 { capacity * 2 }
 

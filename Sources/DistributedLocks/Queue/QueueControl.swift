@@ -27,9 +27,6 @@ struct QueueControl: Hashable, Sendable {
     /// The highest token handed out so far, or the one before.
     var lastToken = FencingToken(rawValue: 0)
 
-    /// The bounds of an empty queue.
-    init() {}
-
     /// Whether the queue has neither holders nor waiters.
     var isIdle: Bool { first == tail }
 

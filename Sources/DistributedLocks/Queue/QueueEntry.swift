@@ -3,7 +3,7 @@ struct QueueEntry<Tag: Sendable & Hashable>: Sendable, Hashable {
     /// The owner of the claim.
     let owner: OwnerID
     /// The mode in which the claim holds, or wants to hold, the name.
-    let mode: LockMode
+    var mode: LockMode
     /// The process and its user.
     var holder: Holder
     /// The store's own data.
@@ -11,17 +11,13 @@ struct QueueEntry<Tag: Sendable & Hashable>: Sendable, Hashable {
     /// Set when the entry becomes a holder.
     var token: FencingToken?
 
-    /// Makes an entry.
-    init(owner: OwnerID, mode: LockMode, holder: Holder, tag: Tag, token: FencingToken? = nil) {
-        self.owner = owner
-        self.mode = mode
-        self.holder = holder
-        self.tag = tag
-        self.token = token
-    }
-
     /// The entry without the data that only a status shows.
     var mark: QueueMark<Tag> { QueueMark(owner: owner, mode: mode, tag: tag, token: token) }
+
+    /// The entry as a status shows it.
+    func participant(remaining: Duration?) -> LockStatus.Participant {
+        LockStatus.Participant(holder: holder, mode: mode, owner: owner, token: token, remaining: remaining)
+    }
 }
 
 /// The part of an entry by which the queue decides.
@@ -34,14 +30,6 @@ struct QueueMark<Tag: Sendable & Hashable>: Sendable, Hashable {
     let tag: Tag
     /// The token of a holder; `nil` for a waiter.
     let token: FencingToken?
-
-    /// Makes a mark.
-    init(owner: OwnerID, mode: LockMode, tag: Tag, token: FencingToken?) {
-        self.owner = owner
-        self.mode = mode
-        self.tag = tag
-        self.token = token
-    }
 }
 
 /// The content of one position of a queue.
@@ -59,10 +47,4 @@ struct QueuePlace: Hashable, Sendable {
     let epoch: UInt64
     /// The position.
     let position: UInt64
-
-    /// Makes a place.
-    init(epoch: UInt64, position: UInt64) {
-        self.epoch = epoch
-        self.position = position
-    }
 }

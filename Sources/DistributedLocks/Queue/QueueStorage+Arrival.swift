@@ -93,12 +93,7 @@ extension QueueStorage {
 
     mutating func checkLimit(_ mode: LockMode, _ context: QueueContext<Tag>) throws(LockError) {
         guard case .permit(let limit) = mode, control.permits > 0, control.limit != Int64(limit) else { return }
-        var count: UInt32 = 0
-        try walk(allPositions) { _, mark in
-            if case .permit = mark.mode, !context.isGone(mark) { count += 1 }
-            return true
-        }
-        if count > 0 {
+        if try marks(in: allPositions).contains(where: { $1.mode.kind == .permit && !context.isGone($1) }) {
             throw .invalid("the semaphore is in use with \(control.limit) permits; \(limit) were asked for")
         }
         control.permits = 0
@@ -122,11 +117,7 @@ extension QueueStorage {
 
     /// Moves to a larger ring; if most entries are gone, moves the others together.
     mutating func makeRoom() throws(LockError) {
-        var positions: [UInt64] = []
-        try walk(allPositions) { position, _ in
-            positions.append(position)
-            return true
-        }
+        let positions = try marks(in: allPositions).map { $0.position }
         guard positions.count * 2 <= Int(capacity) else {
             return try rebuild(capacity: nextCapacity, moves: allPositions.map { ($0, $0) })
         }

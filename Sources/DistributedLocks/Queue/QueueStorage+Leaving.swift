@@ -95,12 +95,8 @@ extension QueueStorage {
         _ news: inout QueueNews<Tag>,
         where isLeaving: (QueueMark<Tag>) -> Bool
     ) throws(LockError) -> [QueueMark<Tag>] {
-        var leaving: [(UInt64, QueueMark<Tag>)] = []
         try settle()
-        try walk(allPositions) { position, mark in
-            if isLeaving(mark) { leaving.append((position, mark)) }
-            return true
-        }
+        let leaving = try marks(in: allPositions).filter { isLeaving($0.mark) }
         try leave(leaving, &news)
         try countHolders(context)
         try promote(context, &news)
@@ -117,14 +113,9 @@ extension QueueStorage {
         _ context: QueueContext<Tag>,
         _ news: inout QueueNews<Tag>
     ) throws(LockError) -> [QueueEntry<Tag>] {
-        var victims: [(UInt64, QueueMark<Tag>)] = []
         try settle()
-        try walk(holderPositions) { position, mark in
-            if condition.matches(owner: mark.owner, token: mark.token) { victims.append((position, mark)) }
-            return true
-        }
-        var entries: [QueueEntry<Tag>] = []
-        for (position, _) in victims { if let entry = try entry(at: position) { entries.append(entry) } }
+        let victims = try marks(in: holderPositions).filter { condition.matches(owner: $1.owner, token: $1.token) }
+        let entries = try entries(of: victims)
         let others = try holders(atMost: .max)
         guard !victims.isEmpty || others.isEmpty else {
             throw .busy(name, Contention(holders: others.map(\.holder), ahead: nil))
@@ -254,10 +245,7 @@ extension QueueStorage {
 
     /// Removes several entries in the order of their positions, the last one first, so that each finds the entry behind
     /// it at once. An entry that is named twice is removed once.
-    mutating func leave(
-        _ leaving: [(position: UInt64, mark: QueueMark<Tag>)],
-        _ news: inout QueueNews<Tag>
-    ) throws(LockError) {
+    mutating func leave(_ leaving: [Found], _ news: inout QueueNews<Tag>) throws(LockError) {
         var last: UInt64?
         for (position, mark) in leaving.reversed() where position != last {
             try leave(position, mark, &news)

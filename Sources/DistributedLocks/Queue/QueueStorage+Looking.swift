@@ -3,32 +3,40 @@
 extension QueueStorage {
     /// The holders in the order of their tokens, found within a limited number of positions.
     mutating func holders(atMost limit: UInt64) throws(LockError) -> [QueueEntry<Tag>] {
-        let range = holderPositions
-        var positions: [UInt64] = []
-        try walk(range.lowerBound..<min(range.upperBound, range.lowerBound + min(limit, UInt64(range.count)))) {
-            position,
-            _ in
-            positions.append(position)
-            return true
-        }
-        return try entries(at: positions)
+        try entries(of: marks(in: holderPositions.prefix(Int(clamping: limit))))
     }
 
     /// All waiters, in their order.
     mutating func waiters() throws(LockError) -> [QueueEntry<Tag>] {
-        var positions: [UInt64] = []
         try settle()
-        try walk(control.granted..<control.tail) { position, _ in
-            positions.append(position)
-            return true
-        }
-        return try entries(at: positions)
+        return try entries(of: marks(in: control.granted..<control.tail))
     }
 
-    mutating func entries(at positions: [UInt64]) throws(LockError) -> [QueueEntry<Tag>] {
+    mutating func entries(of found: [Found]) throws(LockError) -> [QueueEntry<Tag>] {
         var entries: [QueueEntry<Tag>] = []
-        for position in positions { if let entry = try entry(at: position) { entries.append(entry) } }
+        for (position, _) in found { if let entry = try entry(at: position) { entries.append(entry) } }
         return entries
+    }
+
+    /// The holders and waiters. `remaining` says when the claim of a holder ends by itself.
+    mutating func status(of name: LockName, remaining: (Tag) -> Duration?) throws(LockError) -> LockStatus {
+        LockStatus(
+            name: name,
+            holders: try holders(atMost: .max).map { $0.participant(remaining: remaining($0.tag)) },
+            waiters: try waiters().map { $0.participant(remaining: nil) }
+        )
+    }
+
+    /// The contention of a waiter, with the number of waiters ahead if they are few enough to count.
+    mutating func contention(
+        of owner: OwnerID,
+        _ hint: QueuePlace?,
+        _ context: QueueContext<Tag>
+    ) throws(LockError) -> Contention {
+        guard let (position, mark) = try locate(owner, hint, context), mark.token == nil,
+            position >= control.granted, position - control.granted <= queueAheadLimit
+        else { return try contention(ahead: nil) }
+        return try contention(ahead: marks(in: control.granted..<position).count)
     }
 
     /// The contention of a request with the given number of waiters ahead.
@@ -40,12 +48,7 @@ extension QueueStorage {
     /// (https://zookeeper.apache.org/doc/current/recipes.html#sc_recipes_Locks); the first waiter watches all holders.
     mutating func targets(of position: UInt64) throws(LockError) -> [QueueMark<Tag>] {
         if let (_, mark) = try predecessor(of: position), mark.token == nil { return [mark] }
-        var holders: [QueueMark<Tag>] = []
         try settle()
-        try walk(holderPositions) { _, mark in
-            holders.append(mark)
-            return true
-        }
-        return holders
+        return try marks(in: holderPositions).map { $0.mark }
     }
 }

@@ -38,10 +38,8 @@ extension QueueStorage {
     }
 
     mutating func rewrite(_ position: UInt64, _ mode: LockMode, _ token: FencingToken) throws(LockError) {
-        guard let old = try entry(at: position) else { return }
-        try put(
-            QueueEntry(owner: old.owner, mode: mode, holder: old.holder, tag: old.tag, token: token),
-            at: position
-        )
+        guard var entry = try entry(at: position) else { return }
+        (entry.mode, entry.token) = (mode, token)
+        try put(entry, at: position)
     }
 }

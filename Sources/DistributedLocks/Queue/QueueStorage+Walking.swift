@@ -1,6 +1,9 @@
 // Walks over the slots of a queue.
 
 extension QueueStorage {
+    /// An entry, and where it stands.
+    typealias Found = (position: UInt64, mark: QueueMark<Tag>)
+
     /// The place of a position, for later.
     func place(_ position: UInt64) -> QueuePlace {
         QueuePlace(epoch: control.epoch, position: position)
@@ -23,13 +26,23 @@ extension QueueStorage {
         }
     }
 
+    /// The holders and waiters between two positions, in their order.
+    mutating func marks(in range: Range<UInt64>) throws(LockError) -> [Found] {
+        var found: [Found] = []
+        try walk(range) { position, mark in
+            found.append((position, mark))
+            return true
+        }
+        return found
+    }
+
     /// All positions of holders and waiters.
     var allPositions: Range<UInt64> { control.first..<control.tail }
     /// The positions of holders; gone entries may stand between them.
     var holderPositions: Range<UInt64> { control.first..<control.granted }
 
     /// The entry before `position`.
-    mutating func predecessor(of position: UInt64) throws(LockError) -> (UInt64, QueueMark<Tag>)? {
+    mutating func predecessor(of position: UInt64) throws(LockError) -> Found? {
         var position = position
         while position > control.first {
             position -= 1
@@ -44,8 +57,8 @@ extension QueueStorage {
     }
 
     /// The entry behind `position`.
-    mutating func successor(of position: UInt64) throws(LockError) -> (UInt64, QueueMark<Tag>)? {
-        var found: (UInt64, QueueMark<Tag>)?
+    mutating func successor(of position: UInt64) throws(LockError) -> Found? {
+        var found: Found?
         guard position < control.tail else { return nil }
         try walk(position + 1..<max(control.tail, position + 1)) { position, mark in
             found = (position, mark)
@@ -66,7 +79,7 @@ extension QueueStorage {
         _ owner: OwnerID,
         _ hint: QueuePlace?,
         _ context: QueueContext<Tag>
-    ) throws(LockError) -> (position: UInt64, mark: QueueMark<Tag>)? {
+    ) throws(LockError) -> Found? {
         if let found = try entry(of: owner, at: hint) { return found }
         return try search([owner], context)[owner]
     }
@@ -82,8 +95,8 @@ extension QueueStorage {
     mutating func locate(
         _ claims: [(owner: OwnerID, hint: QueuePlace?)],
         _ context: QueueContext<Tag>
-    ) throws(LockError) -> [(position: UInt64, mark: QueueMark<Tag>)?] {
-        var result: [(position: UInt64, mark: QueueMark<Tag>)?] = []
+    ) throws(LockError) -> [Found?] {
+        var result: [Found?] = []
         var missing: Set<OwnerID> = []
         for claim in claims {
             let found = try entry(of: claim.owner, at: claim.hint)
@@ -96,10 +109,7 @@ extension QueueStorage {
         return result
     }
 
-    mutating func entry(
-        of owner: OwnerID,
-        at hint: QueuePlace?
-    ) throws(LockError) -> (position: UInt64, mark: QueueMark<Tag>)? {
+    mutating func entry(of owner: OwnerID, at hint: QueuePlace?) throws(LockError) -> Found? {
         guard let hint, hint.epoch == control.epoch, allPositions.contains(hint.position),
             case .live(let mark) = try slot(at: hint.position), mark.owner == owner
         else { return nil }
@@ -107,11 +117,8 @@ extension QueueStorage {
     }
 
     /// Finds the entries of `owners` wherever they stand.
-    mutating func search(
-        _ owners: Set<OwnerID>,
-        _ context: QueueContext<Tag>
-    ) throws(LockError) -> [OwnerID: (position: UInt64, mark: QueueMark<Tag>)] {
-        var result: [OwnerID: (position: UInt64, mark: QueueMark<Tag>)] = [:]
+    mutating func search(_ owners: Set<OwnerID>, _ context: QueueContext<Tag>) throws(LockError) -> [OwnerID: Found] {
+        var result: [OwnerID: Found] = [:]
         let epoch = control.epoch
         try walk(allPositions) { position, mark in
             context.found(mark.owner, QueuePlace(epoch: epoch, position: position))

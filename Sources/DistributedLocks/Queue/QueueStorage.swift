@@ -45,33 +45,18 @@ protocol QueueStorage<Tag> {
     mutating func commit() throws(LockError)
 }
 
-/// The store's part of a step of a queue.
+/// The store's part of a step of a queue. By default all entries live, and keep their tags.
 struct QueueContext<Tag: Hashable & Sendable> {
     /// New tokens are at least this, and always larger than the last one.
     var floor: FencingToken
     /// The time that a granted entry records as the beginning of its hold.
-    var since: (QueueMark<Tag>) -> UnixTime?
+    var since: (QueueMark<Tag>) -> UnixTime? = { _ in nil }
     /// Whether an entry is dead: its lease has expired, or its session has ended.
-    var isGone: (QueueMark<Tag>) -> Bool
+    var isGone: (QueueMark<Tag>) -> Bool = { _ in false }
     /// The tag that a waiter has as a holder; `nil` if it must not be granted, which drops it.
-    var admit: (QueueMark<Tag>) -> Tag?
+    var admit: (QueueMark<Tag>) -> Tag? = { $0.tag }
     /// Called with the place of each entry that is found while another one is searched.
-    var found: (OwnerID, QueuePlace) -> Void
-
-    /// Makes the store's part of a step: by default all entries live, and keep their tags.
-    init(
-        floor: FencingToken,
-        since: @escaping (QueueMark<Tag>) -> UnixTime? = { _ in nil },
-        isGone: @escaping (QueueMark<Tag>) -> Bool = { _ in false },
-        admit: @escaping (QueueMark<Tag>) -> Tag? = { $0.tag },
-        found: @escaping (OwnerID, QueuePlace) -> Void = { _, _ in }
-    ) {
-        self.floor = floor
-        self.since = since
-        self.isGone = isGone
-        self.admit = admit
-        self.found = found
-    }
+    var found: (OwnerID, QueuePlace) -> Void = { _, _ in }
 }
 
 /// The entries that a step concerns besides the entry of its caller.
@@ -82,12 +67,6 @@ struct QueueNews<Tag: Hashable & Sendable>: Sendable {
         let mark: QueueMark<Tag>
         /// The position of the entry.
         let position: UInt64
-
-        /// Makes an item.
-        init(mark: QueueMark<Tag>, position: UInt64) {
-            self.mark = mark
-            self.position = position
-        }
     }
 
     /// New holders, in the order of their tokens.
@@ -96,9 +75,6 @@ struct QueueNews<Tag: Hashable & Sendable>: Sendable {
     var revoked: [QueueMark<Tag>] = []
     /// Waiters with another predecessor than before.
     var moved: [Item] = []
-
-    /// No news.
-    init() {}
 
     /// Adds a waiter with another predecessor, once.
     mutating func add(moved item: Item) {

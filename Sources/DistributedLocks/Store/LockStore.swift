@@ -5,6 +5,9 @@
 /// every promise below.
 ///
 /// A store never calls into the core, and the core never knows a store by name.
+///
+/// This protocol and ``StoreCapabilities`` do not grow. A further ability is a *facet*: a protocol of its own that
+/// refines this one, and that only the stores with the ability adopt.
 public protocol LockStore: Sendable {
     /// The location of the locks, for messages and metrics, such as `redis://db1:6379`. It never contains a secret.
     var label: String { get }
@@ -195,6 +198,7 @@ extension LockStore {
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
         throw LockError.unsupported(store: label, feature: "keeping a lock without its process")
     }
+
     /// For stores that keep no notes.
     ///
     /// - Throws: ``LockError/unsupported(store:feature:)``, always.

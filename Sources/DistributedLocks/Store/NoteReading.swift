@@ -1,5 +1,5 @@
-/// A store that has to write in order to learn the time (``LockStore/note(of:)``), but can read a note alone without
-/// writing.
+/// The facet of a store that has to write in order to learn the time (``LockStore/note(of:)``), but can read a note
+/// alone without writing.
 package protocol NoteReading: LockStore {
     /// The bytes of the note beside `name`; empty if there is none. Changes nothing in the store.
     ///

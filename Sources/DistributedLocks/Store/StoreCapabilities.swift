@@ -19,6 +19,9 @@ public struct StoreCapabilities: Hashable, Sendable {
         /// heartbeat for `timeout`. The store sends the heartbeats itself; a requested time to live has no effect. A
         /// grant is valid until a deadline that the store extends and ``LockStore/renew(_:)`` returns.
         case session(timeout: Duration)
+
+        /// Whether leases have a time to live.
+        package var expires: Bool { if case .expiring = self { true } else { false } }
     }
 
     /// The modes that the store can grant.

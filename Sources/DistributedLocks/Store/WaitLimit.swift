@@ -6,4 +6,7 @@ public enum WaitLimit: Hashable, Sendable {
     case until(LeaseClock.Instant)
     /// As long as it takes.
     case unlimited
+
+    /// The instant of ``until(_:)``.
+    package var deadline: LeaseClock.Instant? { if case .until(let deadline) = self { deadline } else { nil } }
 }

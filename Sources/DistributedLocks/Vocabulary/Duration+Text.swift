@@ -5,6 +5,9 @@ extension Duration {
         return Double(seconds) + Double(attoseconds) * 1e-18
     }
 
+    /// Whole microseconds, rounded towards zero.
+    package var wholeMicroseconds: Int64 { Int64(clamping: attoseconds / 1_000_000_000_000) }
+
     /// For people: `850 ms`, `4.2 s`, `75 s`; whole minutes, hours and days as such: `5 min`, `3 h`, `1 d`.
     package var shortText: String {
         if self < .zero { return "-" + (.zero - self).shortText }

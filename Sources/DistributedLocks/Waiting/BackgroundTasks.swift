@@ -6,7 +6,8 @@ import Synchronization
 package final class BackgroundTasks: Sendable {
     private struct State {
         var running = 0
-        var idle = Latch<Void>()
+        /// Made only if a task asks for it.
+        var idle: Latch<Void>?
     }
 
     private let state = Mutex(State())
@@ -30,10 +31,7 @@ package final class BackgroundTasks: Sendable {
     ///     the work anyway, since it is blocked meanwhile.
     ///   - work: The work.
     package func start(onCallersThread: Bool = false, _ work: @escaping @Sendable () async -> Void) {
-        state.withLock { state in
-            if state.running == 0 { state.idle = Latch() }
-            state.running += 1
-        }
+        state.withLock { $0.running += 1 }
         if onCallersThread, #available(macOS 26, iOS 26, tvOS 26, watchOS 26, visionOS 26, *) {
             Task.immediateDetached(executorPreference: executor) { await self.perform(work) }
         } else {
@@ -47,8 +45,9 @@ package final class BackgroundTasks: Sendable {
     /// Opens when no task is running.
     package var idle: Latch<Void> {
         state.withLock { state in
-            if state.running == 0 { state.idle.open(()) }
-            return state.idle
+            let idle = state.idle ?? Latch()
+            if state.running == 0 { idle.open(()) } else { state.idle = idle }
+            return idle
         }
     }
 
@@ -56,7 +55,7 @@ package final class BackgroundTasks: Sendable {
         await work()
         let idle = state.withLock { state in
             state.running -= 1
-            return state.running == 0 ? state.idle : nil
+            return state.running == 0 ? state.idle.take() : nil
         }
         idle?.open(())
     }

@@ -2,7 +2,7 @@ import Synchronization
 
 /// A value that arrives once, and any number of tasks that wait for it.
 ///
-/// Cancellation does not end a wait, except in ``valueUnlessCancelled()``. Another task can end it with ``giveUp(_:)``.
+/// Cancellation does not end a wait, except in ``value()``. Another task can end it with ``giveUp(_:)``.
 package final class Latch<Value: Sendable>: Sendable {
     private struct State {
         var value: Value?
@@ -35,7 +35,7 @@ package final class Latch<Value: Sendable>: Sendable {
     package func enter() -> Int {
         state.withLock { state in
             state.nextWaiter += 1
-            state.waiters[state.nextWaiter] = .some(nil)
+            if state.value == nil { state.waiters[state.nextWaiter] = .some(nil) }
             return state.nextWaiter
         }
     }
@@ -59,13 +59,20 @@ package final class Latch<Value: Sendable>: Sendable {
         if let continuation, let continuation { continuation.resume(returning: nil) }
     }
 
-    /// Waits for the value, or until the task is cancelled.
-    package func valueUnlessCancelled() async {
+    /// Whether no task waits here.
+    package var isDeserted: Bool { state.withLock { $0.waiters.isEmpty } }
+
+    /// Waits for the value.
+    ///
+    /// - Throws: `CancellationError` as soon as the task is cancelled.
+    package func value() async throws -> Value {
         let waiter = enter()
-        _ = await withTaskCancellationHandler {
-            await value(for: waiter)
+        let value = await withTaskCancellationHandler {
+            await self.value(for: waiter)
         } onCancel: {
             giveUp(waiter)
         }
+        guard let value else { throw CancellationError() }
+        return value
     }
 }

@@ -77,7 +77,8 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
     }
 
     /// Cancels a timer; nothing happens if it has been delivered already.
-    package func cancel(_ ticket: Ticket) {
+    package func cancel(_ ticket: Ticket?) {
+        guard let ticket else { return }
         state.withLock { state in
             guard state.payloads.removeValue(forKey: ticket.number) != nil else { return }
             compactIfNeeded(&state)

@@ -68,9 +68,7 @@ public final class FaultyStore: LockStore {
 
     /// Takes the claim, or waits for it, unless the call has a fault; see `LockStore.acquire(_:)`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
-        let fault = try await send(.acquire)
-        let acquisition = try await connected(request)
-        try await reply(fault)
+        let acquisition = try await call(.acquire) { try await connected(request) }
         guard case .granted(let grant) = acquisition else { return acquisition }
         return .granted(signalling(grant))
     }
@@ -78,10 +76,7 @@ public final class FaultyStore: LockStore {
     /// Extends claims, unless the call has a fault; see `LockStore.renew(_:)`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
         do {
-            let fault = try await send(.renew)
-            let renewals = await base.renew(requests)
-            try await reply(fault)
-            return renewals
+            return try await call(.renew) { await base.renew(requests) }
         } catch let error as LockError {
             return requests.map { _ in .unknown(error) }
         } catch {
@@ -91,20 +86,20 @@ public final class FaultyStore: LockStore {
 
     /// Gives a claim back, unless the call has a fault; see `LockStore.release(_:)`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
-        let fault = try await send(.release)
-        let outcome = try await base.release(claim)
-        state.withLock { _ = $0.signals.removeValue(forKey: claim.owner) }
-        try await reply(fault)
-        return outcome
+        try await call(.release) {
+            let removal = try await base.release(claim)
+            state.withLock { $0.signals[claim.owner] = nil }
+            return removal
+        }
     }
 
     /// Has the store give a claim back later, unless the call has a fault; see `LockStore.release(_:after:)`.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        let fault = try await send(.releaseLater)
-        let outcome = try await base.release(claim, after: delay)
-        state.withLock { _ = $0.signals.removeValue(forKey: claim.owner) }
-        try await reply(fault)
-        return outcome
+        try await call(.releaseLater) {
+            let removal = try await base.release(claim, after: delay)
+            state.withLock { $0.signals[claim.owner] = nil }
+            return removal
+        }
     }
 
     /// Detaches a claim, which takes no call; see `LockStore.detach(_:)`.
@@ -120,59 +115,38 @@ public final class FaultyStore: LockStore {
 
     /// The holders and waiters of `name`, unless the call has a fault; see `LockStore.status(of:)`.
     public func status(of name: LockName) async throws -> LockStatus {
-        let fault = try await send(.status)
-        let status = try await base.status(of: name)
-        try await reply(fault)
-        return status
+        try await call(.status) { try await base.status(of: name) }
     }
 
     /// The same with a signal for the next change, which no fault holds up; see `LockStore.status(of:raising:)`.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
-        let fault = try await send(.status)
-        let status = try await base.status(of: name, raising: signal)
-        try await reply(fault)
-        return status
+        try await call(.status) { try await base.status(of: name, raising: signal) }
     }
 
     /// All names in use, unless the call has a fault; see `LockStore.list()`.
     public func list() async throws -> [LockStatus] {
-        let fault = try await send(.list)
-        let list = try await base.list()
-        try await reply(fault)
-        return list
+        try await call(.list) { try await base.list() }
     }
 
     /// Takes the name away from its holders, unless the call has a fault; see `LockStore.forceRelease(_:from:)`.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
-        let fault = try await send(.forceRelease)
-        let holders = try await base.forceRelease(name, from: condition)
-        try await reply(fault)
-        return holders
+        try await call(.forceRelease) { try await base.forceRelease(name, from: condition) }
     }
 
     /// The note beside `name`, unless the call has a fault; see `LockStore.note(of:)`.
     public func note(of name: LockName) async throws -> LockNote {
-        let fault = try await send(.note)
-        let note = try await base.note(of: name)
-        try await reply(fault)
-        return note
+        try await call(.note) { try await base.note(of: name) }
     }
 
     /// Replaces the note beside the name of a held claim, unless the call has a fault; see
     /// `LockStore.writeNote(_:under:keptFor:)`.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
-        let fault = try await send(.writeNote)
-        let isWritten = try await base.writeNote(bytes, under: claim, keptFor: time)
-        try await reply(fault)
-        return isWritten
+        try await call(.writeNote) { try await base.writeNote(bytes, under: claim, keptFor: time) }
     }
 
     /// Changes the mode of a held claim, unless the call has a fault; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
-        let fault = try await send(.changeMode)
-        let change = try await base.changeMode(of: claim, to: mode)
-        try await reply(fault)
-        return change
+        try await call(.changeMode) { try await base.changeMode(of: claim, to: mode) }
     }
 
     /// Closes the store behind the connection, and lets all stalled calls go on.
@@ -183,10 +157,8 @@ public final class FaultyStore: LockStore {
 }
 
 extension FaultyStore {
-    /// Applies the fault of a request on the way to the store.
-    ///
-    /// - Returns: The fault of the reply, for ``reply(_:)``.
-    private func send(_ operation: Operation) async throws -> Fault? {
+    /// Makes a call, with its fault on the way to the store or on the way back.
+    private func call<Answer>(_ operation: Operation, _ body: () async throws -> Answer) async throws -> Answer {
         let fault = state.withLock { $0.script.fault(for: operation) }
         try checkLine()
         switch fault {
@@ -194,14 +166,10 @@ extension FaultyStore {
         case .refusal(let error): throw error
         case .stalledRequest: try await gate.pass()
         case .delayedRequest(let delay): try await clock.sleep(for: delay)
-        case .lostReply, .stalledReply, .delayedReply, nil: return fault
+        case .lostReply, .stalledReply, .delayedReply, nil: break
         }
         try checkLine()
-        return fault
-    }
-
-    /// Applies the fault of a reply on the way back.
-    private func reply(_ fault: Fault?) async throws {
+        let answer = try await body()
         switch fault {
         case .lostReply: throw unreachable("the reply was lost")
         case .stalledReply: try await gate.pass()
@@ -209,6 +177,7 @@ extension FaultyStore {
         default: break
         }
         try checkLine()
+        return answer
     }
 
     private func checkLine() throws {

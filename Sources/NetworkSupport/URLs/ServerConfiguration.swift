@@ -24,6 +24,9 @@ package protocol ServerConfiguration: Sendable {
     /// Whether servers are greeted one after the other: where each greeting invalidates the one before.
     static var greetsOneByOne: Bool { get }
 
+    /// Checks the configuration without asking a server and without reading files.
+    func validate() throws(LockError)
+
     /// Reads a URL.
     ///
     /// - Parameters:

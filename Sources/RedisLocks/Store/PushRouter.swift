@@ -1,53 +1,48 @@
 import DistributedLocks
 import Synchronization
 
-/// Passes the server's messages on to the holders, the waiters and the readers of a status.
+/// Passes the server's messages on to the claims and to the readers of a status.
 final class PushRouter: Sendable {
-    private struct Receivers {
-        weak var holders: HolderTable?
-        weak var waiters: Waiters?
-        weak var observers: ChangeObservers<KeyBytes>?
+    private struct Receiver {
+        weak var claims: RedisClaims?
     }
 
-    private let receivers = Mutex(Receivers())
+    let observers = ChangeObservers<KeyBytes>()
+    private let receiver = Mutex(Receiver())
+
+    /// The claims, which need the client and so are made after it.
+    var claims: RedisClaims? {
+        get { receiver.withLock { $0.claims } }
+        set { receiver.withLock { $0.claims = newValue } }
+    }
 
     /// The functions for the client to call.
     var handlers: RedisClient.Handlers {
         RedisClient.Handlers(
-            onPush: { self.received($0) },
+            onPush: { self.received(ServerMessage($0)) },
             onConnect: { profile in
-                let receivers = self.receivers.withLock { $0 }
-                receivers.holders?.tracks.store(profile.tracksKeys, ordering: .relaxed)
-                receivers.holders?.everythingChanged()
-                receivers.waiters?.everythingChanged()
-                receivers.observers?.raiseAll()
+                self.claims?.tracks.store(profile.tracksKeys, ordering: .relaxed)
+                self.received(.emptied)
             },
-            onDenied: { error in self.receivers.withLock { $0.waiters }?.fail(error) }
+            onDenied: { self.claims?.failWaiters($0) }
         )
     }
 
-    /// Sets the receivers.
-    func connect(to holders: HolderTable, _ waiters: Waiters, _ observers: ChangeObservers<KeyBytes>) {
-        receivers.withLock { $0 = Receivers(holders: holders, waiters: waiters, observers: observers) }
-    }
-
-    private func received(_ message: [RESPValue]) {
-        let receivers = receivers.withLock { $0 }
-        switch ServerMessage(message) {
-        case .granted(let owner, let token, let nonce): receivers.waiters?.granted(owner, token, nonce: nonce)
-        case .first(let owner): receivers.waiters?.becameFirst(owner)
-        case .revoked(let owner): receivers.holders?.wasRevoked(owner)
+    private func received(_ message: ServerMessage?) {
+        guard let claims, let message else { return }
+        switch message {
+        case .granted(let owner, let token, let nonce): claims.granted(owner, token, nonce: nonce)
+        case .first(let owner): claims.becameFirst(owner)
+        case .revoked(let owner): claims.wasRevoked(owner)
         case .changed(let keys):
-            receivers.holders?.keysChanged(keys)
+            claims.heldKeysChanged(keys)
             for key in keys {
-                receivers.waiters?.keyChanged(key)
-                receivers.observers?.raise(key)
+                claims.awaitedKeyChanged(key)
+                observers.raise(key)
             }
         case .emptied:
-            receivers.holders?.everythingChanged()
-            receivers.waiters?.everythingChanged()
-            receivers.observers?.raiseAll()
-        case nil: break
+            claims.everythingChanged()
+            observers.raiseAll()
         }
     }
 }

@@ -1,34 +1,41 @@
 public import DistributedLocks
 import NetworkSupport
-import Synchronization
 
 extension RedisStore {
     /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
-        guard !isClosed.load(ordering: .sequentiallyConsistent) else { throw LockError.closed(store: label) }
-        let attempt = AcquireAttempt(
+        var attempt = AcquireAttempt(
             request: request,
             keys: try keys(of: request.claim.name),
             effort: AcquireEffort(request.waitLimit, now: clock.now, requestTimeout: configuration.requestTimeout),
-            start: clock.now
+            start: clock.now,
+            claimant: Claimant(
+                claim: request.claim,
+                ttl: request.ttl,
+                queuedAt: 0,
+                nonce: random.next(),
+                text: texts.text(for: request.holder)
+            )
         )
-        var waiter = makeWaiter(request)
-        untouched.insert(request.claim.owner)
+        guard claims.keepPending(request.claim, attempt.keys) else { throw LockError.closed(store: label) }
         var onQueued = request.onQueued
         while true {
-            var progress = try await ask(attempt, waiter)
-            if case .queued(let contention, let queuedAt) = progress {
+            let slot = WaitSlot<ServerGrant>()
+            let outcome: WaitOutcome<ServerGrant>
+            switch try await ask(attempt, slot) {
+            case .decided(let decision): outcome = decision
+            case .queued(let contention, let queuedAt):
                 onQueued.take()?(contention)
-                waiter.claimant.queuedAt = queuedAt
-                progress = try await wait(attempt, waiter)
+                attempt.claimant.queuedAt = queuedAt
+                outcome = try await wait(in: slot, attempt)
             }
-            switch progress {
-            case .unavailable(let contention): return .unavailable(contention)
-            case .granted(let claim): if let grant = try await grant(claim, attempt) { return .granted(grant) }
-            case .queued: break
+            switch outcome {
+            case .granted(let granted): if let grant = try await grant(granted, attempt) { return .granted(grant) }
+            case .again: break
+            case .outOfTime(let contention): return .unavailable(contention)
+            case .failed(let error): throw error
             }
-            waiter.slot = WaitSlot()
         }
     }
 }
@@ -41,64 +48,46 @@ private struct AcquireAttempt {
     let effort: AcquireEffort
     /// The time of the call.
     let start: LeaseClock.Instant
+    /// The claim as the scripts get it.
+    var claimant: Claimant
 
     var owner: OwnerID { request.claim.owner }
 }
 
-/// A claim that the server has granted.
-private struct GrantedClaim {
-    let token: FencingToken
-    /// When the request that started the lease was sent.
-    let confirmed: LeaseClock.Instant
-    /// Whether no other claim wanted the lock.
-    var isUncontended = false
-}
-
-/// How far a claim has got.
+/// How far a request has got.
 private enum ClaimProgress {
-    case granted(GrantedClaim)
-    /// The claim stands in the queue, or has to ask again.
+    case decided(WaitOutcome<ServerGrant>)
     case queued(Contention, at: Int64)
-    case unavailable(Contention)
 }
 
 extension RedisStore {
-    private func makeWaiter(_ request: LockRequest) -> Waiter {
-        let claimant = Claimant(
-            claim: request.claim,
-            ttl: request.ttl,
-            queuedAt: 0,
-            nonce: random.next(),
-            text: texts.text(for: request.holder)
-        )
-        return Waiter(claimant: claimant, slot: WaitSlot(), confirmed: clock.now, contention: Contention())
-    }
-
     /// Asks for the lock until the server answers. The request may be repeated: it names its owner, so a second copy
     /// changes nothing.
-    private func ask(_ attempt: AcquireAttempt, _ waiter: Waiter) async throws -> ClaimProgress {
+    private func ask(_ attempt: AcquireAttempt, _ slot: WaitSlot<ServerGrant>) async throws -> ClaimProgress {
         let (effort, owner) = (attempt.effort, attempt.owner)
         var backoff = Backoff(random: random)
         var refusal: (any Error)?
         while true {
-            var wasUntouched = false
+            var wasPending = false
             do {
                 _ = try await calls.client.connection(effort.connectionWait(at: clock.now))
-                let reply = try await send(attempt, waiter) {
-                    wasUntouched = untouched.remove(owner) || wasUntouched
-                }
+                let reply = try await send(attempt, slot) { wasPending = claims.willSend(owner) || wasPending }
                 switch reply.value {
                 case .granted(let token, let isUncontended):
-                    return .granted(GrantedClaim(token: token, confirmed: reply.sent, isUncontended: isUncontended))
+                    return .decided(
+                        .granted(ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended))
+                    )
                 case .queued(let blocker, let ahead, let queuedAt):
                     return .queued(Contention(holders: blocker.holders, ahead: ahead), at: queuedAt)
                 case .busy(let blocker, let ahead):
-                    return .unavailable(Contention(holders: blocker.holders, ahead: ahead))
+                    return .decided(.outOfTime(Contention(holders: blocker.holders, ahead: ahead)))
                 case .withdrawn: throw CancellationError()
                 case .otherLimit(let limit): throw Self.otherLimit(limit, attempt.request.claim)
                 }
             } catch {
-                if wasUntouched, Self.isUntouched(after: error) { untouched.insert(owner) }
+                if wasPending, Self.isUntouched(after: error) {
+                    claims.keepPending(attempt.request.claim, attempt.keys)
+                }
                 // The last refusal of the server says more than an overdue answer.
                 let isOverdue = error as? RequestFailure == .overdue
                 let reason = isOverdue ? refusal ?? error : error
@@ -124,25 +113,28 @@ extension RedisStore {
 
     private func send(
         _ attempt: AcquireAttempt,
-        _ waiter: Waiter,
+        _ slot: WaitSlot<ServerGrant>,
         onSend: () -> Void
     ) async throws -> ScriptCalls.Reply<AcquireAnswer> {
         let request = attempt.request
         let asked = request.holder.waitingSince?.microseconds ?? 0
         return try await calls.acquire(
             attempt.keys,
-            waiter.claimant,
-            since: asked > 0 ? asked + attempt.start.duration(to: clock.now).microseconds : 0,
+            attempt.claimant,
+            since: asked > 0 ? asked + attempt.start.duration(to: clock.now).wholeMicroseconds : 0,
             wait: request.waitLimit != .none,
             deadline: attempt.effort.replyDeadline(at: clock.now),
             onSend: onSend
-        ) { [waiters] answer, sent in
+        ) { [claims] answer, sent in
             guard case .queued(let blocker, let ahead, let queuedAt) = answer else { return }
-            var waiter = waiter
-            waiter.confirmed = sent
-            waiter.claimant.queuedAt = queuedAt
-            waiter.contention = Contention(holders: blocker.holders, ahead: ahead)
-            waiters.admit(waiter, keys: attempt.keys, blocker, ahead: ahead)
+            var claimant = attempt.claimant
+            claimant.queuedAt = queuedAt
+            let waiter = Waiter(
+                claimant: claimant,
+                confirmed: sent,
+                contention: Contention(holders: blocker.holders, ahead: ahead)
+            )
+            claims.admit(waiter, in: slot, attempt.keys, blocker, ahead: ahead)
         }
     }
 
@@ -160,7 +152,7 @@ extension RedisStore {
         _ effort: AcquireEffort,
         _ backoff: inout Backoff
     ) async throws {
-        if isClosed.load(ordering: .relaxed) { throw LockError.closed(store: label) }
+        if claims.isClosed { throw LockError.closed(store: label) }
         switch error {
         case RequestFailure.unanswered:
             guard effort.mayRepeat(at: clock.now) else { throw translate(reason) }
@@ -184,29 +176,23 @@ extension RedisStore {
     }
 
     /// Waits in the queue.
-    private func wait(_ attempt: AcquireAttempt, _ waiter: Waiter) async throws -> ClaimProgress {
-        let slot = waiter.slot
-        var ticket: Timers.Ticket?
-        if case .until(let end) = attempt.request.waitLimit {
-            ticket = timers.schedule(at: end) { slot.finish(.outOfTime) }
+    private func wait(in slot: WaitSlot<ServerGrant>, _ attempt: AcquireAttempt) async throws -> WaitOutcome<
+        ServerGrant
+    > {
+        let ticket = attempt.request.waitLimit.deadline.map {
+            timers.schedule(at: $0) { slot.open(.outOfTime(Contention())) }
         }
-        defer { if let ticket { timers.cancel(ticket) } }
+        defer { timers.cancel(ticket) }
         do {
-            switch try await slot.outcome() {
-            case .granted(let token, let confirmed):
-                // If most of the lease has passed already, the server has to confirm it first.
-                guard clock.now < confirmed.advanced(by: attempt.request.ttl * 4 / 5) else {
-                    return .queued(waiter.contention, at: waiter.claimant.queuedAt)
-                }
-                return .granted(GrantedClaim(token: token, confirmed: confirmed))
-            case .withdrawn: throw CancellationError()
-            case .refused: return .queued(waiter.contention, at: waiter.claimant.queuedAt)
-            case .closed: throw LockError.closed(store: label)
-            case .failed(let error): throw error
-            case .outOfTime: return .unavailable(try await withdraw(waiter, attempt.keys))
+            switch try await slot.value() {
+            // If most of the lease has passed already, the server has to confirm it first.
+            case .granted(let granted) where clock.now >= granted.confirmed.advanced(by: attempt.request.ttl * 4 / 5):
+                return .again
+            case .outOfTime: return .outOfTime(try await withdraw(attempt.owner, attempt.keys))
+            case let outcome: return outcome
             }
         } catch {
-            waiters.remove(attempt.owner)
+            claims.removeWaiter(attempt.owner)
             throw error
         }
     }
@@ -215,9 +201,8 @@ extension RedisStore {
     /// is given back: the caller's time ended first.
     ///
     /// - Returns: The holders and the waiters ahead, as far as they are known.
-    private func withdraw(_ waiter: Waiter, _ keys: LockKeys) async throws -> Contention {
-        let owner = waiter.claim.owner
-        let last = waiters.remove(owner)?.contention ?? waiter.contention
+    private func withdraw(_ owner: OwnerID, _ keys: LockKeys) async throws -> Contention {
+        let last = claims.removeWaiter(owner)?.contention ?? Contention()
         return try await translatingErrors {
             // Without a connection the answer would come too late: the claim is withdrawn after the reconnect.
             guard calls.client.current != nil else { throw RequestFailure.overdue }
@@ -230,24 +215,16 @@ extension RedisStore {
     /// Makes a grant for the core.
     ///
     /// - Returns: `nil` if the server does not have the claim any longer, so that it has to ask again.
-    private func grant(_ granted: GrantedClaim, _ attempt: AcquireAttempt) async throws -> Grant? {
+    private func grant(_ granted: ServerGrant, _ attempt: AcquireAttempt) async throws -> Grant? {
         var confirmed = granted.confirmed
         if replication != nil {
             guard let sent = try await confirm(attempt) else { return nil }
             confirmed = sent
         }
         let (claim, ttl) = (attempt.request.claim, attempt.request.ttl)
-        let signals = holders.add(claim, attempt.keys, ttl: ttl, isUncontended: granted.isUncontended)
+        let signals = try claims.hold(claim, attempt.keys, .init(ttl: ttl, isUncontended: granted.isUncontended))
         observers.raise(attempt.keys.lock)
-        // A store that is being closed may have signalled its holders before this claim was among them.
-        if isClosed.load(ordering: .sequentiallyConsistent) { throw LockError.closed(store: label) }
-        return Grant(
-            claim: claim,
-            token: granted.token,
-            validity: .until(LeaseTerm(ttl: ttl).deadline(confirmedBySending: confirmed)),
-            lossSignal: signals.loss,
-            contentionSignal: signals.contention
-        )
+        return signals.grant(claim, granted.token, .until(LeaseTerm(ttl: ttl).deadline(confirmedBySending: confirmed)))
     }
 
     /// Waits until enough replicas have the grant: for as long as the caller waits, and at most as for a server that
@@ -269,13 +246,5 @@ extension RedisStore {
                 try await recover(from: error, or: error, attempt.effort, &backoff)
             }
         }
-    }
-}
-
-extension Duration {
-    /// Whole microseconds, rounded down.
-    fileprivate var microseconds: Int64 {
-        let (seconds, attoseconds) = components
-        return seconds * 1_000_000 + attoseconds / 1_000_000_000_000
     }
 }

@@ -4,11 +4,13 @@ extension RedisStore {
     /// Extends leases, a hundred in one request; see `LockStore.renew`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
         var answers = [Renewal?](repeating: nil, count: requests.count)
-        let watched = replication == nil ? holders.watched(among: requests.map(\.claim.owner)) : []
+        let watched = replication == nil ? claims.watched(among: requests.map(\.claim.owner)) : []
         let requests = Array(requests.enumerated())
         await withTaskGroup(of: [(Int, Renewal)].self) { group in
             for isWatched in [true, false] {
-                for batch in requests.filter({ watched.contains($1.claim.owner) == isWatched }).batches {
+                for batch in requests.filter({ watched.contains($1.claim.owner) == isWatched }).batches(
+                    of: RedisClaims.batch
+                ) {
                     group.addTask {
                         Array(zip(batch.map(\.offset), await self.renew(batch.map(\.element), isWatched: isWatched)))
                     }
@@ -32,11 +34,11 @@ extension RedisStore {
             }
             let reply = try await renewed(leases, isWatched: isWatched)
             return zip(requests, reply.value).map { request, answer in
-                if answer == .heldAndAwaited { holders.mayBeAwaited(request.claim.owner) }
+                if answer == .heldAndAwaited { claims.mayBeAwaited(request.claim.owner) }
                 if answer.isHeld {
                     return .confirmed(.until(LeaseTerm(ttl: request.ttl).deadline(confirmedBySending: reply.sent)))
                 }
-                holders.remove(request.claim.owner)
+                claims.removeHolder(request.claim.owner)
                 return .refused(.removed)
             }
         } catch {
@@ -51,7 +53,7 @@ extension RedisStore {
         isWatched: Bool = false
     ) async throws -> ScriptCalls.Reply<[RenewAnswer]> {
         var inspection: PendingRequest.Inspection?
-        if isWatched { inspection = { [holders] _, _ in holders.wereRenewed(leases.map(\.owner)) } }
+        if isWatched { inspection = { [claims] _, _ in claims.wereRenewed(leases.map(\.owner)) } }
         return try await confirmed({ $0.contains(where: \.isHeld) }) {
             try await $0.renew(leases, watching: inspection)
         }
@@ -61,19 +63,12 @@ extension RedisStore {
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
         let (claim, keys) = (request.claim, try keys(of: request.claim.name))
         // First: a loss may be reported at once.
-        let signals = holders.add(claim, keys, ttl: request.ttl, isUncontended: false)
+        let signals = try claims.hold(claim, keys, .init(ttl: request.ttl, isUncontended: false))
         switch await renew([request]).first {
-        case .confirmed(let validity):
-            return Grant(
-                claim: claim,
-                token: token,
-                validity: validity,
-                lossSignal: signals.loss,
-                contentionSignal: signals.contention
-            )
+        case .confirmed(let validity): return signals.grant(claim, token, validity)
         case .refused, nil: return nil
         case .unknown(let error):
-            holders.remove(claim.owner)
+            claims.removeHolder(claim.owner)
             throw Task.isCancelled ? CancellationError() : error
         }
     }
@@ -81,15 +76,15 @@ extension RedisStore {
     /// Has a held claim hold its name as a reader, or as the writer; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         let keys = try keys(of: claim.name)
-        guard let ttl = holders.beginModeChange(claim.owner) else { return .notHeld }
+        guard let ttl = claims.beginModeChange(claim.owner) else { return .notHeld }
         let lease = ScriptCalls.ServerLease(owner: claim.owner, keys: keys, ttl: ttl)
         return try await translatingErrors {
             let isChange = { (change: ModeChange) in if case .changed = change { true } else { false } }
             let change = try await confirmed(isChange) { try await $0.setMode(mode, lease) }.value
             switch change {
-            case .changed: holders.setMode(mode, of: claim.owner)
+            case .changed: claims.setMode(mode, of: claim.owner)
             case .refused: break
-            case .notHeld: holders.remove(claim.owner)
+            case .notHeld: claims.removeHolder(claim.owner)
             }
             return change
         }

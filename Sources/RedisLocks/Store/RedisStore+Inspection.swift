@@ -14,12 +14,12 @@ extension RedisStore {
         try await translatingErrors {
             let keys = try keys(of: name)
             observers.add(signal, for: keys.lock)
-            let isWatched = holders.tracks.load(ordering: .relaxed)
+            let isWatched = claims.tracks.load(ordering: .relaxed)
             let status = try await status(of: name, keys, isWatching: isWatched)
             if !isWatched {
                 // With the first connection it becomes known whether the server reports changes: then the reader reads
                 // again.
-                let pause = holders.tracks.load(ordering: .relaxed) ? .zero : Self.readInterval
+                let pause = claims.tracks.load(ordering: .relaxed) ? .zero : Self.readInterval
                 timers.schedule(at: clock.now.advanced(by: pause)) { [weak signal] in signal?.raise() }
             }
             return status
@@ -36,9 +36,7 @@ extension RedisStore {
             var found: [LockStatus] = []
             let prefixLength = configuration.keyPrefix.utf8.count
             let names = try await scan().sorted().compactMap { try? LockName(bytes: $0.bytes.dropFirst(prefixLength)) }
-            for start in stride(from: 0, to: names.count, by: Self.namesAtATime) {
-                found += try await status(of: names[start..<min(start + Self.namesAtATime, names.count)])
-            }
+            for batch in names.batches(of: Self.namesAtATime) { found += try await status(of: batch) }
             return found
         }
     }
@@ -48,7 +46,7 @@ extension RedisStore {
     private static let maximumWaiters = 10_000
 
     /// Asks for several names at the same time.
-    private func status(of names: ArraySlice<LockName>) async throws -> [LockStatus] {
+    private func status(of names: [LockName]) async throws -> [LockStatus] {
         try await withThrowingTaskGroup(of: LockStatus?.self) { group in
             for name in names {
                 guard let keys = try? keys(of: name) else { continue }

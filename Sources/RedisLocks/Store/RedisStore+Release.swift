@@ -1,5 +1,4 @@
 public import DistributedLocks
-import Synchronization
 
 extension RedisStore {
     /// Gives a claim back, or withdraws it; see `LockStore.release`.
@@ -20,10 +19,12 @@ extension RedisStore {
 
     private func release(_ claim: LockClaim, keptFor kept: Duration?) async throws -> ReleaseAnswer {
         let keys = try keys(of: claim.name)
-        waiters.remove(claim.owner)?.slot.finish(.withdrawn)
-        let isUncontended = holders.remove(claim.owner)
-        // The server has nothing of this claim.
-        if untouched.remove(claim.owner) { return .nothing }
+        var isUncontended = false
+        switch claims.remove(claim.owner) {
+        case .pending: return .nothing
+        case .held(let holding, _): isUncontended = holding.isUncontended
+        case .waiting, nil: break
+        }
         let start = clock.now
         // Not every server reports changes.
         defer { observers.raise(keys.lock) }
@@ -43,7 +44,7 @@ extension RedisStore {
 
     /// Leaves a claim to its time to live; see `LockStore.detach`.
     public func detach(_ claim: LockClaim) {
-        holders.remove(claim.owner)
+        claims.removeHolder(claim.owner)
     }
 
     /// Takes a lock away from its holder, be it ours or not; see `LockStore.forceRelease`.

@@ -1,8 +1,6 @@
 public import DistributedLocks
 public import Logging
-import NIOCore
 import NetworkSupport
-import Synchronization
 
 /// Locks on one Redis or Valkey server.
 ///
@@ -41,16 +39,13 @@ public final class RedisStore: LockStore {
     let configuration: RedisConfiguration
     let calls: ScriptCalls
     let replication: Replication?
-    let waiters: Waiters
-    let holders: HolderTable
-    let observers = ChangeObservers<KeyBytes>()
+    let claims: RedisClaims
+    let observers: ChangeObservers<KeyBytes>
     let tasks: BackgroundTasks
     let timers: Timers
     let logger: Logger
     let random: RandomSource
     let texts: ClientTextWriter
-    let isClosed = Atomic<Bool>(false)
-    let untouched = UntouchedClaims()
     let thoroughScan = ThoroughScan()
 
     /// Makes a store; connects when it is first used.
@@ -67,16 +62,7 @@ public final class RedisStore: LockStore {
         random: RandomSource = .system,
         logger: Logger = .current
     ) throws(LockError) {
-        try configuration.validate()
-        let eventLoop = EventLoops.next()
-        let platform = ClientPlatform(
-            clock: clock,
-            random: random,
-            logger: logger,
-            executor: EventLoopExecutor(eventLoop),
-            dialer: try ChannelDialer(configuration, eventLoop: eventLoop)
-        )
-        self.init(configuration, on: platform)
+        self.init(configuration, on: try ClientPlatform(for: configuration, clock, random, logger))
     }
 
     /// Makes a store for the server at a URL, for example `redis://user:password@db1:6379/0`.
@@ -108,32 +94,32 @@ public final class RedisStore: LockStore {
         )
         calls = ScriptCalls(client: client)
         replication = Replication(configuration, platform)
-        holders = HolderTable(calls: calls, timers: timers, tasks: tasks)
-        waiters = Waiters(calls: calls, random: random, timers: timers, tasks: tasks, logger: logger)
-        router.connect(to: holders, waiters, observers)
+        claims = RedisClaims(calls: calls, random: random, timers: timers, tasks: tasks, logger: logger)
+        observers = router.observers
+        router.claims = claims
     }
 
     deinit {
-        calls.client.close()
-        replication?.calls.client.close()
-        timers.close()
+        disconnect()
     }
 
     /// Ends all waits, gives up all claims, and closes the connection; see `LockStore.close`.
     public func close() async {
-        guard !isClosed.exchange(true, ordering: .sequentiallyConsistent) else { return }
-        let waiting = waiters.close()
-        let held = holders.close()
-        for holding in held { holding.signal.raise(.closed) }
+        guard let ended = claims.close() else { return }
         let deadline = clock.now.advanced(by: Self.closingTime)
         if calls.client.current != nil {
-            let claims = waiting.compactMap { claim in (try? keys(of: claim.name)).map { (claim.owner, $0) } }
             await withTaskGroup(of: Void.self) { group in
-                for (owner, keys) in claims + held.map({ ($0.owner, $0.keys) }) {
-                    group.addTask { _ = try? await self.calls.release(owner, keys, deadline: deadline) }
+                for entry in ended {
+                    group.addTask {
+                        _ = try? await self.calls.release(entry.claim.owner, entry.place, deadline: deadline)
+                    }
                 }
             }
         }
+        disconnect()
+    }
+
+    private func disconnect() {
         timers.close()
         calls.client.close()
         replication?.calls.client.close()

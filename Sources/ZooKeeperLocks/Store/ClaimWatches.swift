@@ -1,4 +1,3 @@
-import DistributedLocks
 import Synchronization
 
 /// What has ended a wait.
@@ -7,7 +6,7 @@ enum WaitEnd {
     /// No event has come for a while, or the client has connected anew.
     case unsure
     case outOfTime
-    case failed(LockError)
+    case failed(any Error)
 }
 
 /// The watches of a claim, and a stream of everything that ends its waits: their events, timers, and changes of the

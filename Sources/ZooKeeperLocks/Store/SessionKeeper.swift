@@ -13,7 +13,7 @@ final class SessionKeeper: Sendable {
     }
 
     private let client: ZooKeeperClient
-    private let holders: HolderTable
+    private let claims: ZooKeeperClaims
     private let timers: Timers
     private let tasks: BackgroundTasks
     private let state = Mutex(State())
@@ -22,14 +22,9 @@ final class SessionKeeper: Sendable {
     private static let sample = 64
 
     /// Makes a keeper that rests.
-    init(
-        client: ZooKeeperClient,
-        holders: HolderTable,
-        timers: Timers,
-        tasks: BackgroundTasks
-    ) {
+    init(client: ZooKeeperClient, claims: ZooKeeperClaims, timers: Timers, tasks: BackgroundTasks) {
         self.client = client
-        self.holders = holders
+        self.claims = claims
         self.timers = timers
         self.tasks = tasks
     }
@@ -62,7 +57,7 @@ final class SessionKeeper: Sendable {
     /// There is a connection again: the handshake alone proves nothing.
     func attached() {
         start { state in
-            guard holders.count > 0 else { return false }
+            guard claims.hasHolders else { return false }
             state.mustAskAgain = state.isAsking
             return true
         }
@@ -73,7 +68,7 @@ final class SessionKeeper: Sendable {
         let isFresh = view.lastConfirmed.map { client.clock.now < $0.advanced(by: interval / 2) } ?? true
         start { state in
             state.timer = nil
-            guard state.waiting > 0 || holders.count > 0 else { return false }
+            guard state.waiting > 0 || claims.hasHolders else { return false }
             schedule(&state)
             return !isFresh
         }
@@ -104,14 +99,14 @@ final class SessionKeeper: Sendable {
     }
 
     private func ask() async {
-        let paths = holders.sample(Self.sample)
+        let paths = claims.sample(Self.sample)
         // A claim waits: any node will do, since only the session is in question.
         let operations = paths.isEmpty ? [.check(path: "/")] : paths.map { MultiOperation.check(path: $0) }
         let deadline = client.clock.now.advanced(by: client.view.times.answerTimeout)
         let reply = try? await client.send(.multi(operations), until: deadline)
         guard case .results(let results) = reply else { return }
         for (path, result) in zip(paths, results) {
-            if case .failed(.noNode) = result { holders.lost(path: path, .removed) }
+            if case .failed(.noNode) = result { claims.lost(path: path, .removed) }
         }
     }
 }

@@ -1,12 +1,11 @@
 public import DistributedLocks
 import NetworkSupport
-import Synchronization
 
 extension ZooKeeperStore {
     /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
-        guard !isClosed.load(ordering: .sequentiallyConsistent) else { throw LockError.closed(store: label) }
+        try claims.checkOpen()
         let nodes = try nodes(of: request.claim.name)
         keeper.claimBegan()
         defer { keeper.claimEnded() }
@@ -109,20 +108,21 @@ extension ZooKeeperStore {
         // Otherwise repeated attempts would collect watches.
         defer { if let watches { forget(watches) } }
         // A repeated request: what was made for the first one counts.
-        var step = unreleasedNodes[owner] == nil ? contender.begin() : contender.search()
+        var step = claims.nodes(of: owner) == nil ? contender.begin() : contender.search()
         while true {
             switch step {
             case .send(let operations):
                 let watched = operations.flatMap(\.watchedPaths)
                 if !watched.isEmpty {
                     if let watches { forget(watches) }
-                    watches = ClaimWatches(at: watched) { [holders] in holders.lost(path: $0, .removed) }
+                    watches = ClaimWatches(at: watched) { [claims] in claims.lost(path: $0, .removed) }
                 }
                 lookedOn = nil
                 step = contender.answered(try await send(operations, for: attempt, watches?.watch))
-                if let nodes = contender.nodes { unreleasedNodes[owner] = .known(nodes) }
+                if let nodes = contender.nodes { claims.note(.known(nodes), of: attempt.request.claim) }
             case .makeRoot:
-                try await makeRoot(for: attempt)
+                let deadline = attempt.effort.replyDeadline(at: clock.now)
+                try await translatingErrors { try await client.makeChroot(access: access, until: deadline) }
                 step = contender.rootMade()
             case .queued(let contention):
                 attempt.request.onQueued?(contention)
@@ -140,11 +140,11 @@ extension ZooKeeperStore {
                 if contender.isConfirmed { try await clock.sleep(for: Self.pause) }
                 step = contender.confirm()
             case .left(let contention):
-                unreleasedNodes[owner] = nil
+                claims.remove(owner)
                 return .unavailable(contention)
             case .failed(let failure):
                 // The server created nothing, so there is nothing to clean up.
-                if contender.isTurnedDown { unreleasedNodes[owner] = nil }
+                if contender.isTurnedDown { claims.remove(owner) }
                 guard try await isWorthAnother(failure, attempt) else { throw translate(failure) }
                 step = contender.search()
             }
@@ -163,19 +163,11 @@ extension ZooKeeperStore {
         switch try await end(of: watches, for: attempt, lookedOn) {
         case .woken(let event): return contender.woken(by: event)
         case .unsure:
-            let connection = waiting.connection
+            let connection = claims.connection
             lookedOn = connection
             return contender.unsure(on: connection)
         case .outOfTime: return contender.outOfTime()
         case .failed(let error): throw error
-        }
-    }
-
-    private func makeRoot(for attempt: AcquireAttempt) async throws {
-        do {
-            try await client.makeChroot(access: access, until: attempt.effort.replyDeadline(at: clock.now))
-        } catch {
-            throw translate(error)
         }
     }
 
@@ -185,18 +177,17 @@ extension ZooKeeperStore {
         for attempt: AcquireAttempt,
         _ watch: Watch?
     ) async throws -> [RequestBatch.Outcome] {
-        if isClosed.load(ordering: .relaxed) { throw LockError.closed(store: label) }
-        let owner = attempt.request.claim.owner
+        try claims.checkOpen()
         let requests = operations.map { ($0, $0.watchedPaths.isEmpty ? nil : watch) }
         while true {
             guard attempt.effort.mayRepeat(at: clock.now) else { throw translate(RequestFailure.overdue) }
             do {
                 try await client.attached(attempt.effort.connectionWait(at: clock.now))
                 let deadline = attempt.effort.replyDeadline(at: clock.now)
-                return try await client.send(requests, until: deadline) { [unreleasedNodes] in
+                return try await client.send(requests, until: deadline) {
                     // This holds for a claim with known nodes too: new nodes are made only after the old ones have
                     // gone.
-                    if operations.contains(where: \.makesNodes) { unreleasedNodes[owner] = .uncertain }
+                    if operations.contains(where: \.makesNodes) { claims.note(.uncertain, of: attempt.request.claim) }
                 }
             } catch LockError.unreachable where client.hasBeenAttached && attempt.effort.isPatient(at: clock.now) {
                 continue
@@ -224,13 +215,8 @@ extension ZooKeeperStore {
             tickets.append(timers.schedule(at: end, slack: Self.longWaitSlack) { ends.yield(.unsure) })
         }
         defer { for ticket in tickets { timers.cancel(ticket) } }
-        let number = waiting.add(knowing: connection) { notice in
-            switch notice {
-            case .failed(let error): ends.yield(.failed(error))
-            case .connected: ends.yield(.unsure)
-            }
-        }
-        defer { waiting.remove(number) }
+        claims.beginWait(of: attempt.request.claim, ends, knowing: connection)
+        defer { claims.endWait(of: attempt.request.claim.owner) }
         var iterator = watches.stream.makeAsyncIterator()
         guard let end = await iterator.next() else { throw CancellationError() }
         return end
@@ -247,23 +233,16 @@ extension ZooKeeperStore {
     private func grant(_ request: LockRequest, _ nodes: ClaimNodes, _ watches: inout ClaimWatches?) -> Grant? {
         let (view, now) = (client.view, clock.now)
         guard let deadline = view.deadline(ofLockIn: nodes.sessionID, at: now) else { return nil }
-        let signal = LossSignal()
-        let isShown = !request.isAsking
-        guard hold(request.claim.owner, nodes, request.holder, signal, isShown: isShown) else { return nil }
+        guard let signals = hold(request.claim, nodes, request.holder, isShown: !request.isAsking) else { return nil }
         if let current = watches.take() {
             forget(current, except: nodes.paths)
             if current.knowsDeleted(nodes.paths) {
-                forgetHolder(request.claim.owner)
+                giveUp(request.claim.owner)
                 return nil
             }
         }
         if view.isShort(deadline, at: now) { keeper.proveNow() }
-        return Grant(
-            claim: request.claim,
-            token: FencingToken(rawValue: UInt64(bitPattern: nodes.czxid)),
-            validity: .until(deadline),
-            lossSignal: signal
-        )
+        return signals.grant(request.claim, nodes.token, .until(deadline))
     }
 
     /// Whether a failure is one that passes.

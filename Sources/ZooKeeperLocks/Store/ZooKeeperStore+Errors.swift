@@ -2,6 +2,11 @@ import DistributedLocks
 import NetworkSupport
 
 extension ZooKeeperStore {
+    /// Runs `body`, and translates its errors for users.
+    func translatingErrors<Value>(_ body: () async throws -> Value) async throws -> Value {
+        do { return try await body() } catch { throw translate(error) }
+    }
+
     /// Any error of the client as one for users.
     func translate(_ error: any Error) -> any Error {
         switch error {
@@ -9,8 +14,7 @@ extension ZooKeeperStore {
         case let failure as RequestFailure: failure.lockError(store: label)
         case let error as ServerError: translate(error)
         case ClaimFailure.server(let error): translate(error)
-        case ClaimFailure.request(.cancelled): CancellationError()
-        case ClaimFailure.request(let failure): failure.lockError(store: label)
+        case ClaimFailure.request(let failure): translate(failure)
         case ClaimFailure.otherLimit(let limit, let wanted):
             LockError.invalid("the semaphore is in use with \(limit) permits; \(wanted) were asked for")
         case ClaimFailure.unexpected(let reason): LockError.storeFailed(store: label, reason: reason)

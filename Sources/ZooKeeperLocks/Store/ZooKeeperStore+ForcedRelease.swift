@@ -9,7 +9,7 @@ extension ZooKeeperStore {
     /// has gone meanwhile, the next one stays.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         let place = try nodes(of: name)
-        do {
+        return try await translatingErrors {
             while true {
                 let holders = try await queue(place, children(of: place.queue)).holders
                 if holders.isEmpty { return [] }
@@ -23,8 +23,6 @@ extension ZooKeeperStore {
                 // The holders went by themselves. Their successors matter only to a caller that named a certain holder.
                 if condition == .any { return [] }
             }
-        } catch {
-            throw translate(error)
         }
     }
 

@@ -1,5 +1,4 @@
 public import DistributedLocks
-import Synchronization
 
 extension ZooKeeperStore {
     /// A lock that is held for this long is watched, so that its holder learns at once of the deletion of its node.
@@ -8,26 +7,16 @@ extension ZooKeeperStore {
     /// How much earlier the watch may be set, together with the watches of other locks.
     private static let firstLookSlack = Duration.milliseconds(25)
 
-    /// Keeps a lock that is held in mind.
+    /// Keeps a lock that is held in mind. `isShown` says whether its nodes show that it is held, as those of claims
+    /// that did not want to wait do not.
     ///
-    /// - Parameters:
-    ///   - owner: The owner of the claim.
-    ///   - nodes: Its nodes.
-    ///   - holder: The client, as other clients see it.
-    ///   - signal: Raised with the loss.
-    ///   - isShown: Whether the nodes show that the lock is held, as those of claims that did not want to wait do not.
-    /// - Returns: Whether it can be held: the store is not closed, and the session has not ended meanwhile.
-    func hold(
-        _ owner: OwnerID,
-        _ nodes: ClaimNodes,
-        _ holder: Holder,
-        _ signal: LossSignal,
-        isShown: Bool
-    ) -> Bool {
+    /// - Returns: The signals for the holder; `nil` if the store is closed, or the session has ended meanwhile.
+    func hold(_ claim: LockClaim, _ nodes: ClaimNodes, _ holder: Holder, isShown: Bool) -> HolderSignals? {
+        let owner = claim.owner
         let watch = Watch { [weak self] event in
             // The end of a session is a loss of all its locks, which the table reports.
             guard let self, let event else { return }
-            if event.kind == .deleted { holders.lost(path: event.path, .removed) } else { watchNodes(of: owner) }
+            if event.kind == .deleted { claims.lost(path: event.path, .removed) } else { watchNodes(of: owner) }
         }
         let firstLook = timers.schedule(
             at: clock.now.advanced(by: Self.unwatchedTime),
@@ -36,26 +25,25 @@ extension ZooKeeperStore {
             if !isShown { self?.show(owner) }
             self?.watchNodes(of: owner)
         }
-        let holding = HolderTable.Holding(
-            nodes: nodes,
-            holder: holder,
-            signal: signal,
-            watch: watch,
-            firstLook: firstLook
-        ) { [weak self] nodes, reason in
-            self?.clear(owner, nodes, after: reason)
+        let holding = ZooKeeperClaims.Holding(nodes: nodes, holder: holder, watch: watch, firstLook: firstLook) {
+            [weak self] nodes, reason in self?.clear(owner, nodes, after: reason)
         }
         // The session may have ended since it was looked at, before this holder was known to the store.
-        guard holders.add(owner, holding), client.view.id == nodes.sessionID else {
-            forgetHolder(owner)
-            return false
+        guard let signals = claims.hold(claim, holding), client.view.id == nodes.sessionID else {
+            giveUp(owner)
+            return nil
         }
-        return true
+        return signals
     }
 
-    /// A lock is given back, or could not be held.
-    func forgetHolder(_ owner: OwnerID) {
-        if let holding = holders.remove(owner) { timers.cancel(holding.firstLook) }
+    /// A claim is given back, or could not be held.
+    ///
+    /// - Returns: The nodes that the ensemble may have of it.
+    @discardableResult
+    func giveUp(_ owner: OwnerID) -> ZooKeeperClaims.Nodes? {
+        let claim = claims.giveUp(owner)
+        timers.cancel(claim?.holding?.firstLook)
+        return claim?.nodes
     }
 
     /// Shows others that a lock is held: those that do not want to wait would stay, to see whether its claim is about
@@ -63,7 +51,7 @@ extension ZooKeeperStore {
     ///
     /// The rights to the nodes are set to what they are, since that wakes no waiter.
     private func show(_ owner: OwnerID) {
-        guard let paths = holders[owner]?.nodes.paths else { return }
+        guard let paths = claims.holding(of: owner)?.nodes.paths else { return }
         tasks.start { [weak self] in
             guard let self else { return }
             let requests = paths.map { Operation.setAccess(path: $0, access: [access]) }
@@ -73,9 +61,9 @@ extension ZooKeeperStore {
 
     /// Watches the nodes of a lock that is still held.
     func watchNodes(of owner: OwnerID) {
-        guard holders[owner] != nil else { return }
+        guard claims.holding(of: owner) != nil else { return }
         tasks.start { [weak self] in
-            guard let self, let holding = holders[owner], !holding.isChanging else { return }
+            guard let self, let holding = claims.holding(of: owner), !holding.isChanging else { return }
             let deadline = requestDeadline
             do {
                 let looks = holding.nodes.paths.map { (Operation.getData(path: $0, watch: true), holding.watch) }
@@ -95,20 +83,17 @@ extension ZooKeeperStore {
     /// A node of a lock that is held has been looked at.
     private func seen(_ path: String, _ outcome: RequestBatch.Outcome) throws {
         switch try outcome.get().result {
-        case .failure(.noNode): holders.lost(path: path, .removed)
+        case .failure(.noNode): claims.lost(path: path, .removed)
         case .failure(let error): throw error
         case .success(.data(let data, let stat)):
-            if NodeText(data, stat).isRevoked { holders.lost(path: path, .revoked) }
+            if NodeText(data, stat).isRevoked { claims.lost(path: path, .revoked) }
         case .success: return
         }
     }
 
     /// Deletes the remaining nodes of a lost lock. A holder that has lost its lock does not release it.
     private func clear(_ owner: OwnerID, _ nodes: ClaimNodes, after reason: LossReason) {
-        guard reason == .revoked || nodes.paths.count > 1 else {
-            unreleasedNodes[owner] = nil
-            return
-        }
+        guard reason == .revoked || nodes.paths.count > 1 else { return claims.cleared(nodes, of: owner) }
         tasks.start { [weak self] in
             // With the session, all its nodes go.
             while let self, client.view.id == nodes.sessionID {
@@ -116,7 +101,7 @@ extension ZooKeeperStore {
                 if (try? await delete(nodes.paths, until: deadline)) != nil { break }
                 try? await clock.sleep(for: client.view.times.proofInterval)
             }
-            self?.unreleasedNodes[owner] = nil
+            self?.claims.cleared(nodes, of: owner)
         }
     }
 
@@ -127,8 +112,8 @@ extension ZooKeeperStore {
         let view = client.view
         let now = clock.now
         return requests.map { request in
-            guard let holding = holders[request.claim.owner] else {
-                return .refused(isClosed.load(ordering: .relaxed) ? .closed : .removed)
+            guard let holding = claims.holding(of: request.claim.owner) else {
+                return .refused(claims.isClosed ? .closed : .removed)
             }
             let renewal = view.renewal(ofLockIn: holding.nodes.sessionID, store: label, at: now)
             // What keeps the connection from coming back says more than that nothing has been heard.

@@ -12,10 +12,8 @@ extension ZooKeeperStore {
     /// The holder and the waiters of a name, of this program or any other; see `LockStore.status`.
     public func status(of name: LockName) async throws -> LockStatus {
         let place = try nodes(of: name)
-        do {
-            return try await queue(place, children(of: place.queue)).status(of: name)
-        } catch {
-            throw translate(error)
+        return try await translatingErrors {
+            try await queue(place, children(of: place.queue)).status(of: name)
         }
     }
 
@@ -26,32 +24,28 @@ extension ZooKeeperStore {
         let place = try nodes(of: name)
         let directory = place.queue
         let watch = observed.add(signal, for: name)
-        do {
-            return try await untilAnswered { deadline in
-                let children = try await client.send(
-                    [(.getChildren(path: directory, watch: true), watch)],
-                    until: deadline
-                )
-                switch try children.first?.get().result {
-                case .success(.children(let nodes)): return try await queue(place, nodes).status(of: name)
-                case .failure(.noNode): break
-                case .failure(let error): throw error
-                default: throw LockError.storeFailed(store: label, reason: "it has not listed nodes")
-                }
-                let node = try await client.send([(.exists(path: directory, watch: true), watch)], until: deadline)
-                // It may have been made meanwhile.
-                guard case .failure(.noNode)? = try node.first?.get().result else { return nil }
-                return LockStatus(name: name)
+        return try await untilAnswered { deadline in
+            let children = try await client.send(
+                [(.getChildren(path: directory, watch: true), watch)],
+                until: deadline
+            )
+            switch try children.first?.get().result {
+            case .success(.children(let nodes)): return try await queue(place, nodes).status(of: name)
+            case .failure(.noNode): break
+            case .failure(let error): throw error
+            default: throw LockError.storeFailed(store: label, reason: "it has not listed nodes")
             }
-        } catch {
-            throw translate(error)
+            let node = try await client.send([(.exists(path: directory, watch: true), watch)], until: deadline)
+            // It may have been made meanwhile.
+            guard case .failure(.noNode)? = try node.first?.get().result else { return nil }
+            return LockStatus(name: name)
         }
     }
 
     /// All names that are held or waited for; see `LockStore.list`. Not at one instant: locks may change while it
     /// looks. Locks whose node this client may not read are left out, and are named in a warning of the log.
     public func list() async throws -> [LockStatus] {
-        do {
+        return try await translatingErrors {
             var found: [LockStatus] = []
             var unreadable: [String] = []
             var level = ["/"]
@@ -75,8 +69,6 @@ extension ZooKeeperStore {
                 logger.warning("The list lacks locks that this client has no right to read: \(shown)")
             }
             return found.sorted { $0.name < $1.name }
-        } catch {
-            throw translate(error)
         }
     }
 
@@ -101,10 +93,6 @@ extension ZooKeeperStore {
         }
     }
 
-    private func checkOpen() throws(LockError) {
-        if isClosed.load(ordering: .sequentiallyConsistent) { throw .closed(store: label) }
-    }
-
     func children(of directory: String) async throws -> [String] {
         var unreadable: [String] = []
         let nodes = try await children(of: [directory], unreadable: &unreadable).first?.nodes ?? []
@@ -121,9 +109,9 @@ extension ZooKeeperStore {
         of directories: [String],
         unreadable: inout [String]
     ) async throws -> [(path: String, nodes: [String])] {
-        try checkOpen()
+        try claims.checkOpen()
         var found: [(path: String, nodes: [String])] = []
-        for directories in directories.portions(of: Self.portion) {
+        for directories in directories.batches(of: Self.portion) {
             for (directory, nodes) in zip(directories, try await listings(of: directories)) {
                 switch nodes {
                 case .success(let nodes): found.append((directory, nodes))
@@ -214,7 +202,7 @@ extension ZooKeeperStore {
         var claims: [LockQueue.Claim] = []
         // The nodes of one claim were made in one transaction.
         var places: [Int64: Int] = [:]
-        for paths in paths.portions(of: Self.portion) {
+        for paths in paths.batches(of: Self.portion) {
             let outcomes = try await read(paths.map { .getData(path: $0) })
             for (path, outcome) in zip(paths, outcomes) {
                 guard let (data, stat) = try await content(of: path, try outcome.get().result) else { continue }
@@ -246,12 +234,5 @@ extension ZooKeeperStore {
             return (Array("no right to read its node".utf8), stat)
         case .failure(let error): throw error
         }
-    }
-}
-
-extension Array {
-    /// The elements in order, so many at a time.
-    fileprivate func portions(of size: Int) -> [[Element]] {
-        stride(from: 0, to: count, by: size).map { Array(self[$0..<Swift.min($0 + size, count)]) }
     }
 }

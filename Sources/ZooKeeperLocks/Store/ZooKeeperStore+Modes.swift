@@ -25,26 +25,17 @@ extension ZooKeeperStore {
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         let (owner, feature) = (claim.owner, "turning this read or write lock into the other")
         guard capabilities.changesModes else { throw LockError.unsupported(store: label, feature: feature) }
-        guard let holding = holders.beginChange(owner) else { return .notHeld }
+        guard let holding = claims.beginChange(owner) else { return .notHeld }
         guard let modes = ReaderWriterNodes(holding.nodes, owner, recipe: configuration.recipe) else {
-            _ = holders.endChange(owner, holding.nodes)
+            claims.endChange(owner, holding.nodes)
             throw LockError.unsupported(store: label, feature: feature)
         }
-        unreleasedNodes[owner] = .known(modes.all)
-        do {
-            let claimed = ChangingClaim(
-                owner: owner,
-                holder: holding.holder,
-                nodes: holding.nodes,
-                modes: modes
-            )
-            let result = try await untilAnswered { deadline in
-                try await mode == .shared ? downgrade(claimed, until: deadline) : upgrade(claimed, until: deadline)
-            }
-            return settle(claimed, result)
-        } catch {
-            throw translate(error)
+        claims.note(.known(modes.all), of: claim)
+        let changing = ChangingClaim(owner: owner, holder: holding.holder, nodes: holding.nodes, modes: modes)
+        let change = try await untilAnswered { deadline in
+            try await mode == .shared ? downgrade(changing, until: deadline) : upgrade(changing, until: deadline)
         }
+        return settle(changing, change)
     }
 
     private func settle(_ claim: ChangingClaim, _ change: Change) -> ModeChange {
@@ -52,17 +43,13 @@ extension ZooKeeperStore {
         switch change {
         case .lost(let reason):
             // What is left of the claim is deleted.
-            _ = holders.endChange(
-                owner,
-                ClaimNodes(sessionID: nodes.sessionID, czxid: nodes.czxid, paths: modes.all)
-            )
-            holders.lost(owner, reason)
+            claims.endChange(owner, ClaimNodes(sessionID: nodes.sessionID, czxid: nodes.czxid, paths: modes.all))
+            claims.lost(owner, reason)
             return .notHeld
         case .held(let nodes, let isRefused):
-            guard holders.endChange(owner, nodes) else { return .notHeld }
-            unreleasedNodes[owner] = .known(nodes.paths)
+            guard claims.endChange(owner, nodes) else { return .notHeld }
             watchNodes(of: owner)
-            return isRefused ? .refused : .changed(FencingToken(rawValue: UInt64(bitPattern: nodes.czxid)))
+            return isRefused ? .refused : .changed(nodes.token)
         }
     }
 

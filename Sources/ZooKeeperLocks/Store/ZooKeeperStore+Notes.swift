@@ -1,6 +1,5 @@
 public import DistributedLocks
 import NetworkSupport
-import Synchronization
 
 extension ZooKeeperStore {
     /// The note beside `name`, and the time of the ensemble's leader; see `LockStore.note`.
@@ -9,25 +8,21 @@ extension ZooKeeperStore {
     /// the same connection is the latest one, also from a server that lags behind the leader.
     public func note(of name: LockName) async throws -> LockNote {
         let path = try paths.notePath(of: name)
-        do {
-            return try await untilAnswered { deadline in
-                let requests = [Operation.setData(path: LockPaths.notes, data: []), .getData(path: path)]
-                let answers = try await client.send(requests, until: deadline).map { outcome in
-                    try outcome.get().result
-                }
-                switch (answers[0], answers[1]) {
-                case (.failure(.noNode), _):
-                    try await makeNotes(until: deadline)
-                    return nil
-                case (.failure(let error), _): throw error
-                case (.success(.stat(let stat)), .success(.data(let bytes, _))): return note(bytes, at: stat)
-                case (.success(.stat(let stat)), .failure(.noNode)): return note([], at: stat)
-                case (_, .failure(let error)): throw error
-                default: throw LockError.storeFailed(store: label, reason: "it has not read a note")
-                }
+        return try await untilAnswered { deadline in
+            let requests = [Operation.setData(path: LockPaths.notes, data: []), .getData(path: path)]
+            let answers = try await client.send(requests, until: deadline).map { outcome in
+                try outcome.get().result
             }
-        } catch {
-            throw translate(error)
+            switch (answers[0], answers[1]) {
+            case (.failure(.noNode), _):
+                try await makeNotes(until: deadline)
+                return nil
+            case (.failure(let error), _): throw error
+            case (.success(.stat(let stat)), .success(.data(let bytes, _))): return note(bytes, at: stat)
+            case (.success(.stat(let stat)), .failure(.noNode)): return note([], at: stat)
+            case (_, .failure(let error)): throw error
+            default: throw LockError.storeFailed(store: label, reason: "it has not read a note")
+            }
         }
     }
 
@@ -41,37 +36,33 @@ extension ZooKeeperStore {
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
         try LockNote.check(bytes)
         let path = try paths.notePath(of: claim.name)
-        guard claim.mode == .exclusive, let node = holders[claim.owner]?.nodes.paths[0] else { return false }
+        guard claim.mode == .exclusive, let node = claims.holding(of: claim.owner)?.nodes.paths[0] else { return false }
         var exists = true
-        do {
-            return try await untilAnswered { deadline in
-                let step: MultiOperation =
-                    exists
-                    ? .setData(path: path, data: bytes)
-                    : .create(path: path, data: bytes, access: [access], mode: .persistent)
-                let reply = try await client.send(.multi([.check(path: node), step]), until: deadline)
-                guard case .results(let results) = reply, results.count == 2 else {
-                    throw LockError.storeFailed(store: label, reason: "it has not answered every step of a transaction")
-                }
-                switch results[0] {
-                case .failed(.noNode):
-                    holders.lost(path: node, .removed)
-                    return false
-                // A step that was not to blame has no error of its own.
-                case .failed(let error) where error != .ok: throw error
-                default: break
-                }
-                switch results[1] {
-                case .failed(.noNode) where exists: exists = false
-                case .failed(.noNode): try await makeNotes(until: deadline)
-                case .failed(.nodeExists): exists = true
-                case .failed(let error): throw error
-                default: return true
-                }
-                return nil
+        return try await untilAnswered { deadline in
+            let step: MultiOperation =
+                exists
+                ? .setData(path: path, data: bytes)
+                : .create(path: path, data: bytes, access: [access], mode: .persistent)
+            let reply = try await client.send(.multi([.check(path: node), step]), until: deadline)
+            guard case .results(let results) = reply, results.count == 2 else {
+                throw LockError.storeFailed(store: label, reason: "it has not answered every step of a transaction")
             }
-        } catch {
-            throw translate(error)
+            switch results[0] {
+            case .failed(.noNode):
+                claims.lost(path: node, .removed)
+                return false
+            // A step that was not to blame has no error of its own.
+            case .failed(let error) where error != .ok: throw error
+            default: break
+            }
+            switch results[1] {
+            case .failed(.noNode) where exists: exists = false
+            case .failed(.noNode): try await makeNotes(until: deadline)
+            case .failed(.nodeExists): exists = true
+            case .failed(let error): throw error
+            default: return true
+            }
+            return nil
         }
     }
 
@@ -89,17 +80,19 @@ extension ZooKeeperStore {
     ///
     /// - Parameter step: Gets the instant at which to give up; returns `nil` to be called again.
     /// - Returns: The result of the last step.
-    /// - Throws: What `step` throws, but for lost replies before that instant.
+    /// - Throws: What `step` throws, translated for users, but for lost replies before that instant.
     func untilAnswered<Result>(
         _ step: (LeaseClock.Instant) async throws -> Result?
     ) async throws -> Result {
-        guard !isClosed.load(ordering: .sequentiallyConsistent) else { throw LockError.closed(store: label) }
+        try claims.checkOpen()
         let deadline = requestDeadline
         while true {
             do {
                 if let result = try await step(deadline) { return result }
             } catch RequestFailure.unanswered where clock.now < deadline {
                 continue
+            } catch {
+                throw translate(error)
             }
         }
     }
@@ -109,17 +102,13 @@ extension ZooKeeperStore: NoteReading {
     /// The note beside `name`, as the server knows it, which may lag behind the leader for a moment.
     package func noteBytes(of name: LockName) async throws -> [UInt8] {
         let path = try paths.notePath(of: name)
-        do {
-            return try await untilAnswered { deadline in
-                guard case .data(let bytes, _) = try await client.send(.getData(path: path), until: deadline) else {
-                    throw LockError.storeFailed(store: label, reason: "it has not read a note")
-                }
-                return bytes
+        return try await untilAnswered { deadline in
+            switch try await client.send([.getData(path: path)], until: deadline).first?.get().result {
+            case .success(.data(let bytes, _)): bytes
+            case .failure(.noNode): []
+            case .failure(let error): throw error
+            default: throw LockError.storeFailed(store: label, reason: "it has not read a note")
             }
-        } catch let error as ServerError where error == .noNode {
-            return []
-        } catch {
-            throw translate(error)
         }
     }
 }

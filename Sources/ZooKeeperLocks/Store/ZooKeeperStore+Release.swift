@@ -1,24 +1,20 @@
 public import DistributedLocks
 import NetworkSupport
-import Synchronization
 
 extension ZooKeeperStore {
     /// Deletes the nodes of a claim, wherever it has come to; see `LockStore.release`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
-        forgetHolder(claim.owner)
-        guard let nodes = unreleasedNodes[claim.owner] else { return .notFound }
-        guard !isClosed.load(ordering: .sequentiallyConsistent) else { throw LockError.closed(store: label) }
+        try claims.checkOpen()
+        guard let nodes = giveUp(claim.owner) else { return .notFound }
         let deadline = requestDeadline
-        do {
+        return try await translatingErrors {
             let outcome: ClaimRemoval
             switch nodes {
             case .known(let nodes): outcome = try await delete(nodes, until: deadline)
             case .uncertain: outcome = try await searchAndDelete(claim, until: deadline)
             }
-            unreleasedNodes[claim.owner] = nil
+            claims.remove(claim.owner)
             return outcome
-        } catch {
-            throw translate(error)
         }
     }
 

@@ -1,6 +1,5 @@
 public import DistributedLocks
 public import Logging
-import NIOCore
 import NetworkSupport
 import Synchronization
 
@@ -25,16 +24,13 @@ public final class ZooKeeperStore: LockStore {
     let configuration: ZooKeeperConfiguration
     let client: ZooKeeperClient
     let paths: LockPaths
-    let holders: HolderTable
-    let unreleasedNodes = UnreleasedNodes()
+    let claims: ZooKeeperClaims
     let keeper: SessionKeeper
     let tasks: BackgroundTasks
     let timers: Timers
     let logger: Logger
-    let isClosed = Atomic<Bool>(false)
     /// Whether the servers can only be asked about one node at a time, as those before 3.6.
     let asksSingly = Atomic<Bool>(false)
-    let waiting = WaitingClaims()
     let observed = ObservedNames()
 
     /// Makes a store; connects when it is first used.
@@ -52,51 +48,32 @@ public final class ZooKeeperStore: LockStore {
         random: RandomSource = .system,
         logger: Logger = .current
     ) throws(LockError) {
-        try configuration.validate()
-        let eventLoop = EventLoops.next()
-        let dialer = try ChannelDialer(configuration, eventLoop: eventLoop)
-        self.init(configuration, clock, random, logger, eventLoop, dialer)
+        self.init(configuration, on: try ClientPlatform(for: configuration, clock, random, logger))
     }
 
-    /// Makes a store whose connections come from a dialer.
-    init(
-        _ configuration: ZooKeeperConfiguration,
-        _ clock: LeaseClock,
-        _ random: RandomSource,
-        _ logger: Logger,
-        _ eventLoop: any EventLoop,
-        _ dialer: any Dialer
-    ) {
+    /// Makes a store on a platform.
+    init(_ configuration: ZooKeeperConfiguration, on platform: ClientPlatform) {
         self.configuration = configuration
-        self.clock = clock
-        self.logger = logger
-        label = configuration.label
+        (label, clock, logger, executor) = (configuration.label, platform.clock, platform.logger, platform.executor)
         paths = LockPaths(mapping: configuration.pathMapping, chroot: configuration.chroot)
-        let executor = EventLoopExecutor(eventLoop)
-        self.executor = executor
         tasks = BackgroundTasks(executor: executor)
         timers = Timers(clock: clock, executor: executor)
-        let holders = HolderTable()
-        self.holders = holders
+        claims = ZooKeeperClaims(label: label)
         client = ZooKeeperClient(
             configuration: configuration,
             clock: clock,
-            random: random,
+            random: platform.random,
             logger: logger,
-            executor: executor,
-            dialer: dialer,
-            handlers: ZooKeeperClient.Handlers(
-                onExpired: { holders.sessionEnded($0) },
-                onDenied: { [waiting] in waiting.fail($0) }
-            )
+            executor: platform.executor,
+            dialer: platform.dialer,
+            handlers: ZooKeeperClient.Handlers(onExpired: claims.sessionEnded, onDenied: claims.failWaiters)
         )
-        let keeper = SessionKeeper(client: client, holders: holders, timers: timers, tasks: tasks)
-        self.keeper = keeper
+        keeper = SessionKeeper(client: client, claims: claims, timers: timers, tasks: tasks)
         // With another password or certificate a client may read other nodes.
         let isKnown = configuration.credentials != nil || configuration.tls?.certificateChain != nil
-        client.whenAttached { [weak keeper, waiting] in
+        client.whenAttached { [weak keeper, claims] in
             keeper?.attached()
-            if isKnown { waiting.connected() }
+            if isKnown { claims.connected() }
         }
     }
 
@@ -127,9 +104,7 @@ public final class ZooKeeperStore: LockStore {
 
     /// Ends all waits, gives up all claims, and ends the session, which deletes all its nodes; see `LockStore.close`.
     public func close() async {
-        guard !isClosed.exchange(true, ordering: .sequentiallyConsistent) else { return }
-        waiting.close(.closed(store: label))
-        holders.close()
+        guard claims.close() else { return }
         await client.close()
         timers.close()
     }

@@ -54,7 +54,7 @@ extension ZooKeeperStore {
     /// - Throws: `LockError.lost` if it is lost, `LockError.invalid` if it is a lease of another store.
     public func holderNode(of lease: Lease) throws(LockError) -> String {
         try lease.checkHeld()
-        guard let nodes = holders[lease.owner]?.nodes else {
+        guard let nodes = claims.holding(of: lease.owner)?.nodes else {
             // It may have been lost between the two looks.
             try lease.checkHeld()
             throw .invalid("the lease of \"\(lease.name)\" is not one of \(label)")
@@ -75,7 +75,7 @@ extension ZooKeeperStore {
                 throw GuardedWriteError(index: index - 1, change: changes[index - 1], error: error)
             }
             guard error == .noNode else { throw translate(error) }
-            holders.lost(path: Chroot(configuration.chroot).stripped(node), .removed)
+            claims.lost(path: Chroot(configuration.chroot).stripped(node), .removed)
             throw LockError.lost(lease.name, .removed)
         }
         guard results.count == changes.count + 1 else {

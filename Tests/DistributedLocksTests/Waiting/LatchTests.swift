@@ -55,24 +55,14 @@ import Testing
         #expect(await waiting.value == 5)
     }
 
-    @Test func `A slot delivers its first outcome to all its tasks, earlier and later ones`() async throws {
-        let slot = WaitSlot<String>()
-        let waiting = Task { try await slot.outcome() }
-        for _ in 0..<20 { await Task.yield() }
-        slot.finish("one")
-        slot.finish("two")
-        #expect(try await waiting.value == "one")
-        #expect(try await slot.outcome() == "one")
-    }
-
-    @Test func `A cancelled wait in a slot ends at once, and the others go on`() async throws {
-        let slot = WaitSlot<String>()
-        let patient = Task { try await slot.outcome() }
-        let cancelled = Task { try await slot.outcome() }
+    @Test func `A wait that may be cancelled ends at once then, and the others go on`() async throws {
+        let patient = Task { [latch] in try await latch.value() }
+        let cancelled = Task { [latch] in try await latch.value() }
         for _ in 0..<20 { await Task.yield() }
         cancelled.cancel()
         await #expect(throws: CancellationError.self) { try await cancelled.value }
-        slot.finish("done")
-        #expect(try await patient.value == "done")
+        latch.open(7)
+        #expect(try await patient.value == 7)
+        #expect(try await latch.value() == 7 && latch.isDeserted)
     }
 }

@@ -20,7 +20,8 @@ extension FuzzTarget {
         var written: [UInt8] = []
         while let text = try? reader.text() {
             try require(text.utf8.count <= bytes.count, "a text is not longer than the bytes")
-            written.append(text: text)
+            written.append(number: UInt16(text.utf8.count))
+            written += text.utf8
         }
         try require(bytes.starts(with: written), "texts are written as they were")
     }

@@ -20,7 +20,7 @@ import Testing
                     return [command]
                 }
             }
-            await isMade.valueUnlessCancelled()
+            try await isMade.value()
             try await Task.sleep(for: .milliseconds(100))
             let later = (0..<20).map { _ in
                 Task { try await client.send(until: deadline) { _ in [RedisCommand("STRLEN", "large")] } }

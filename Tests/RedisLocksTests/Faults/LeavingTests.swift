@@ -40,7 +40,7 @@ import Testing
             let start = ContinuousClock.now
             await #expect(throws: LockError.self) { try await service.lock("job").acquire(timeout: .milliseconds(300)) }
             #expect(ContinuousClock.now - start < .seconds(1))
-            #expect(store.untouched.count == 0)
+            #expect(store.allClaims.isEmpty)
             await service.close()
         }
     }
@@ -60,7 +60,7 @@ import Testing
             #expect(!text.contains("args"), "\(text)")
             // It is asked once: there is nothing to withdraw.
             #expect(try await server.info("errorstat_ERR") == "count=1")
-            #expect(store.untouched.count == 0)
+            #expect(store.allClaims.isEmpty)
         }
     }
 

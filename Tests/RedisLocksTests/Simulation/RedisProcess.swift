@@ -1,6 +1,7 @@
 import DistributedLocksTesting
 import NIOCore
 import NetworkSupport
+import Synchronization
 import TestSupport
 
 @testable import DistributedLocks
@@ -39,8 +40,8 @@ final class RedisProcess: StoreProcess {
 
     override var possessions: [String: Int] {
         [
-            "waiters": store.waiters.count, "holders": store.holders.count, "requests": pendingCount,
-            "untouched": store.untouched.count,
+            "claims": store.allClaims.count, "queues": store.claims.state.withLock { $0.queues.count },
+            "requests": pendingCount,
         ]
     }
 }

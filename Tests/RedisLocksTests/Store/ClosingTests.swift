@@ -36,10 +36,9 @@ import Testing
         let waiter = try WaiterQueueTests.waiter(1)
         await store.close()
         let keys = try LockKeys(LockName("a"), prefix: "")
-        store.waiters.admit(waiter, keys: keys, try WaiterQueueTests.blocker(), ahead: 0)
-        // The first outcome counts.
-        waiter.slot.finish(.outOfTime)
-        guard case .closed = try await waiter.slot.outcome() else {
+        let slot = WaitSlot<ServerGrant>()
+        store.claims.admit(waiter, in: slot, keys, try WaiterQueueTests.blocker(), ahead: 0)
+        guard case .failed(LockError.closed) = slot.current else {
             Issue.record("it waits, or has something else")
             return
         }

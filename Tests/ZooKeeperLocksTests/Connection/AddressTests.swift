@@ -33,7 +33,15 @@ private struct FirstWarning: LogHandler {
         change(&configuration)
         let eventLoop = EventLoops.next()
         let dialer = try ChannelDialer(configuration, eventLoop: eventLoop, resolver: resolver)
-        return ZooKeeperStore(configuration, .continuous, .system, logger, eventLoop, dialer)
+        let executor = EventLoopExecutor(eventLoop)
+        let platform = ClientPlatform(
+            clock: .continuous,
+            random: .system,
+            logger: logger,
+            executor: executor,
+            dialer: dialer
+        )
+        return ZooKeeperStore(configuration, on: platform)
     }
 
     /// Runs the body with a lock of the store, and closes that.

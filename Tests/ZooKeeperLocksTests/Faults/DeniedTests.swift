@@ -32,7 +32,7 @@ import Testing
             await expectDenied("status") { _ = try await scene.service.status(of: FaultScene.name) }
             await expectDenied("force") { _ = try await scene.service.forceRelease(FaultScene.name) }
             // Nothing was made, and nothing is looked for.
-            #expect(scene.store.unreleasedNodes.count == 0)
+            #expect(scene.store.claimCount == 0)
             #expect(scene.proxy.requests.count { [.create2, .multi].contains($0.operation) } == 3)
             // Other locks work, and this one for who may.
             let lease = try #require(try await scene.service.lock("b").tryAcquire())
@@ -44,7 +44,7 @@ import Testing
                 #expect(await own.release() == .released)
             }
             await service.close()
-            #expect(scene.store.holders.count == 0)
+            #expect(!scene.store.claims.hasHolders)
         }
     }
 

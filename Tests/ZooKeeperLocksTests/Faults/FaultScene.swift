@@ -188,7 +188,7 @@ extension FaultScene {
             #expect(earlier < later, "\(tokens)", sourceLocation: sourceLocation)
         }
         try await waitUntilEmpty()
-        try await waitUntil("the end of all claims") { store.unreleasedNodes.count == 0 && store.holders.count == 0 }
+        try await waitUntil("the end of all claims") { store.claimCount == 0 }
         try await waitUntilNothingIsWatched()
     }
 }

@@ -40,7 +40,7 @@ final class FlawedStore: LockStore {
         switch flaw {
         case .earlyToken: return early ?? grant.token
         case .tokenBeginsAnew:
-            let path = store.holders[grant.claim.owner]?.nodes.paths.first ?? ""
+            let path = store.claims.holding(of: grant.claim.owner)?.nodes.paths.first ?? ""
             let number = path.split(separator: "/").last.flatMap { ContenderNode(String($0)) }?.sequence
             return number.map { FencingToken(rawValue: UInt64($0) + 1) } ?? grant.token
         default: return grant.token

@@ -123,7 +123,7 @@ final class ZooKeeperChecker: SimulationChecker {
 
     override func granted(_ user: SimulatedUser, _ token: FencingToken) -> Bool {
         guard let process = user.process as? ZooKeeperProcess, let owner = user.owner,
-            let nodes = process.store.holders[owner]?.nodes
+            let nodes = process.store.claims.holding(of: owner)?.nodes
         else { return false }
         granted[user.number] = nodes
         _ = super.granted(user, token)
@@ -186,7 +186,7 @@ final class ZooKeeperChecker: SimulationChecker {
 
     /// The nodes of a user; `nil` while others take their place.
     private func nodes(of user: SimulatedUser) -> ClaimNodes? {
-        let holding = user.owner.flatMap { (user.process as? ZooKeeperProcess)?.store.holders[$0] }
+        let holding = user.owner.flatMap { (user.process as? ZooKeeperProcess)?.store.claims.holding(of: $0) }
         return holding.map { $0.isChanging ? nil : $0.nodes } ?? granted[user.number]
     }
 

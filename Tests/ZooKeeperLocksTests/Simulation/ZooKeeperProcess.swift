@@ -1,6 +1,7 @@
 import DistributedLocks
 import DistributedLocksTesting
 import NIOCore
+import NetworkSupport
 import TestSupport
 
 @testable import ZooKeeperLocks
@@ -15,14 +16,14 @@ final class ZooKeeperProcess: StoreProcess {
         self.simulation = simulation
         let parts = Parts(simulation)
         let configuration = simulation.conditions.configuration
-        let store = ZooKeeperStore(
-            configuration,
-            parts.leaseClock,
-            parts.random,
-            parts.logger,
-            parts.eventLoop,
-            parts.dialer
+        let platform = ClientPlatform(
+            clock: parts.leaseClock,
+            random: parts.random,
+            logger: parts.logger,
+            executor: EventLoopExecutor(parts.eventLoop),
+            dialer: parts.dialer
         )
+        let store = ZooKeeperStore(configuration, on: platform)
         self.store = store
         let seen: any LockStore = simulation.flaw.map { FlawedStore(store, $0) } ?? store
         flawedWire = simulation.flaw.map(FlawedWire.init)
@@ -48,7 +49,7 @@ final class ZooKeeperProcess: StoreProcess {
 
     override var possessions: [String: Int] {
         [
-            "unreleasedNodes": store.unreleasedNodes.count, "holders": store.holders.count, "requests": pendingCount,
+            "claims": store.claimCount, "requests": pendingCount,
             "watches": machine?.watches.count ?? 0,
         ]
     }

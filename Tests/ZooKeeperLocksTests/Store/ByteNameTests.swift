@@ -38,7 +38,7 @@ import Testing
         } catch LockError.invalid(let reason) {
             #expect(reason.contains("UTF-8"))
         }
-        #expect(store.unreleasedNodes.count == 0)
+        #expect(store.claimCount == 0)
         await locks.close()
     }
 }

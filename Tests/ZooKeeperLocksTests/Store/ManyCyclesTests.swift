@@ -11,8 +11,7 @@ import Testing
         for _ in 0..<500 { await (try await lock.acquire()).release() }
         // Timers that are taken back are dropped in bulk.
         #expect(store.timers.entryCount <= 65)
-        #expect(store.unreleasedNodes.count == 0)
-        #expect(store.holders.count == 0)
+        #expect(store.claimCount == 0)
         #expect(try await store.client.watchCount() == 0)
         await store.close()
     }

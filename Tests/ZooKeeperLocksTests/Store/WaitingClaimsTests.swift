@@ -1,50 +1,44 @@
 import DistributedLocks
-import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
 
 @Suite struct WaitingClaimsTests {
-    private let claims = WaitingClaims()
-    private let seen = Shared<[String]>([])
+    private let claims = ZooKeeperClaims(label: "x")
+    private let owner = OwnerID(high: 0, low: 1)
 
-    /// A claim that writes its notices down.
-    private func wait(_ name: String, knowing connection: Int?) -> Int {
-        claims.add(knowing: connection) { [seen] notice in
-            let text = if case .connected = notice { "connected" } else { "failed" }
-            seen.withLock { $0.append("\(name) \(text)") }
+    /// What a claim learns that waits while `events` happen.
+    private func notices(knowing connection: Int?, _ events: () -> Void = {}) async throws -> [String] {
+        let (stream, wait) = AsyncStream.makeStream(of: WaitEnd.self)
+        let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: owner)
+        claims.beginWait(of: claim, wait, knowing: connection)
+        events()
+        wait.finish()
+        return await stream.reduce(into: []) { notices, end in
+            if case .failed(let error) = end { notices.append("\(error)") } else { notices.append("\(end)") }
         }
     }
 
-    private var notices: [String] {
-        seen.withLock { seen in
-            defer { seen = [] }
-            return seen
+    @Test func `Waiting claims hear of each connection, and those that did not wait at that moment when they do`()
+        async throws
+    {
+        let heard = try await notices(knowing: 0) {
+            claims.connected()
+            claims.endWait(of: owner)
+            claims.connected()
         }
+        #expect(heard == ["unsure"] && claims.connection == 2)
+        #expect(try await notices(knowing: 1) == ["unsure"])
+        #expect(try await notices(knowing: 2) == [])
+        #expect(try await notices(knowing: nil) == [])
     }
 
-    @Test func `Waiting claims hear of each connection, and those that did not wait at that moment when they do`() {
-        let first = wait("a", knowing: 0)
-        #expect(notices == [])
-        claims.connected()
-        #expect(claims.connection == 1 && notices == ["a connected"])
-        claims.remove(first)
-        claims.connected()
-        #expect(notices == [])
-        _ = wait("a", knowing: 1)
-        #expect(notices == ["a connected"])
-        _ = wait("b", knowing: 2)
-        _ = wait("c", knowing: nil)
-        #expect(notices == [])
-    }
-
-    @Test func `A failure is the last notice of a claim, and the only one after the end of the store`() {
-        _ = wait("a", knowing: 0)
-        claims.fail(.closed(store: "x"))
-        claims.connected()
-        #expect(notices == ["a failed"])
-        claims.close(.closed(store: "x"))
-        _ = wait("b", knowing: 0)
-        #expect(notices == ["b failed"])
+    @Test func `A wait ends with a denial, with the release of its claim, and with the end of the store`() async throws
+    {
+        let (denied, closed) = (LockError.denied(store: "x", reason: "no"), LockError.closed(store: "x"))
+        #expect(try await notices(knowing: 0) { claims.failWaiters(denied) } == ["\(denied)"])
+        #expect(try await notices(knowing: 0) { claims.remove(owner) } == ["\(CancellationError())"])
+        #expect(try await notices(knowing: 0) { _ = claims.close() } == ["\(closed)"])
+        #expect(try await notices(knowing: 0) == ["\(closed)"])
     }
 }

@@ -92,6 +92,15 @@ package final class LockDirectory: Sendable {
     func explain(_ error: PlatformErrno, trying action: String, _ path: String) -> LockError {
         LockError(error, trying: "\(action) \(path)", store: label)
     }
+
+    /// Runs system calls on a file in the directory of lock files, and explains their failure.
+    func trying<Result>(
+        _ action: String,
+        _ fileName: String,
+        _ calls: () throws(PlatformErrno) -> Result
+    ) throws(LockError) -> Result {
+        do { return try calls() } catch { throw explain(error, trying: action, path(ofLock: fileName)) }
+    }
 }
 
 /// Makes, opens and checks one directory.
@@ -116,25 +125,22 @@ private struct Opener {
 
     private func make(_ name: String, in parent: Descriptor?) throws(PlatformErrno) -> Bool {
         do throws(PlatformErrno) {
-            guard let parent else {
-                _ = try PlatformErrno.check { mkdir(name, 0o700) }
-                return true
-            }
-            _ = try parent.withNumber { number throws(PlatformErrno) in
-                try PlatformErrno.check { mkdirat(number, name, 0o700) }
-            }
+            _ = try PlatformErrno.check { parent?.withNumber { mkdirat($0, name, 0o700) } ?? mkdir(name, 0o700) }
             return true
         } catch {
             // For a directory that exists, a read-only file system may report either error.
-            guard error.code == EEXIST || (error.code == EROFS && exists(name, in: parent)) else { throw error }
+            guard error.code == EEXIST || (error.code == EROFS && kind(of: name, in: parent) != nil) else {
+                throw error
+            }
             return false
         }
     }
 
-    private func exists(_ name: String, in parent: Descriptor?) -> Bool {
+    /// The kind of a directory entry; `nil` if there is none.
+    private func kind(of name: String, in parent: Descriptor?) -> mode_t? {
         var info = stat()
-        guard let parent else { return lstat(name, &info) == 0 }
-        return parent.withNumber { fstatat($0, name, &info, AT_SYMLINK_NOFOLLOW) == 0 }
+        let result = parent?.withNumber { fstatat($0, name, &info, AT_SYMLINK_NOFOLLOW) } ?? lstat(name, &info)
+        return result == 0 ? info.kind : nil
     }
 
     private func check(_ info: stat, _ shown: String) throws(LockError) {
@@ -158,13 +164,7 @@ private struct Opener {
     ) -> LockError {
         switch error.code {
         case ENOTDIR, ELOOP:
-            var info = stat()
-            let isLink =
-                if let parent {
-                    parent.withNumber { fstatat($0, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && info.kind == S_IFLNK }
-                } else {
-                    lstat(name, &info) == 0 && info.kind == S_IFLNK
-                }
+            let isLink = kind(of: name, in: parent) == S_IFLNK
             return denied("\(shown) is \(isLink ? "a symbolic link" : "not a directory"); choose a real directory")
         case ENOENT:
             return .storeFailed(store: label, reason: "\(shown) cannot be made, as its parent directory does not exist")

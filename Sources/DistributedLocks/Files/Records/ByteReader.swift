@@ -45,10 +45,4 @@ extension [UInt8] {
             append(UInt8(truncatingIfNeeded: value >> (8 * index)))
         }
     }
-
-    /// Appends the length of `text` in 16 bits and its UTF-8.
-    mutating func append(text: String) {
-        append(number: UInt16(truncatingIfNeeded: text.utf8.count))
-        append(contentsOf: text.utf8)
-    }
 }

@@ -125,10 +125,7 @@ final class LockFile: Sendable {
                     guard try raise(queue.control.lastToken) else { return .done(false) }
                 }
             }
-            do throws(PlatformErrno) {
-                try directory.locks.remove(fileName)
-            } catch {
-                throw explain(error, "remove")
+            try directory.trying("remove", fileName) { () throws(PlatformErrno) in try directory.locks.remove(fileName)
             }
             return .done(true)
         }
@@ -153,16 +150,15 @@ final class LockFile: Sendable {
         _ body: (inout FileQueue?) throws(LockError) -> GuardedResult<Result>
     ) throws(LockError) -> GuardedResult<Result> {
         try page.withLock { page throws(LockError) in
-            do throws(PlatformErrno) {
-                guard try file.tryLock(exclusive: true) else { return .busy }
-            } catch {
-                throw explain(error, "lock")
+            let isMine = try directory.trying("lock", fileName) { () throws(PlatformErrno) in
+                try file.tryLock(exclusive: true)
             }
+            guard isMine else { return .busy }
             defer { file.unlock() }
             if checksPlace {
                 guard let info = try? file.attributes(), info.st_nlink > 0 else { return .removed }
             }
-            var length = try readPage(&page, at: 0)
+            var length = try fill(&page, at: 0)
             if length == QueuePage.size, var former = try formerContent(page) {
                 former.prune(isAlive)
                 guard former.isIdle else { return .former(former) }
@@ -174,33 +170,26 @@ final class LockFile: Sendable {
                 guard length == 0 else { throw damaged() }
                 for index in page.indices { page[index] = 0 }
             }
-            guard !QueuePage(bytes: page).isOfNewerVersion else { throw newer() }
+            guard !QueuePage(bytes: page).isOfNewerVersion else {
+                throw failure("was written by a newer version of this package; upgrade this program")
+            }
             var queue = try FileQueue(QueuePage(bytes: page), name: name, in: self)
             return try body(&queue)
         }
     }
 
-    private func readPage(_ bytes: inout [UInt8], at offset: Int) throws(LockError) -> Int {
-        do throws(PlatformErrno) {
-            return try file.read(into: &bytes, 0..<QueuePage.size, at: offset)
-        } catch {
-            throw explain(error, "read")
+    /// Fills `bytes`, as far as the file goes.
+    private func fill(_ bytes: inout [UInt8], at offset: Int) throws(LockError) -> Int {
+        try directory.trying("read", fileName) { () throws(PlatformErrno) in
+            try file.read(into: &bytes, bytes.indices, at: offset)
         }
     }
 
     /// The content of a file in the former format; `nil` if it has another one.
     private func formerContent(_ page: [UInt8]) throws(LockError) -> FormerLockFile? {
         guard QueuePage(bytes: page).magic == FormerLockFile.magic else { return nil }
-        var slots: [[UInt8]] = []
-        for index in 0...1 {
-            var slot = [UInt8](repeating: 0, count: FormerLockFile.slotSize)
-            do throws(PlatformErrno) {
-                _ = try file.read(into: &slot, slot.indices, at: index * FormerLockFile.slotSize)
-            } catch {
-                throw explain(error, "read")
-            }
-            slots.append(slot)
-        }
+        var slots = [[UInt8]](repeating: [UInt8](repeating: 0, count: FormerLockFile.slotSize), count: 2)
+        for index in slots.indices { _ = try fill(&slots[index], at: index * FormerLockFile.slotSize) }
         guard let content = FormerLockFile(slots: slots) else { throw damaged() }
         return content
     }
@@ -212,19 +201,14 @@ final class LockFile: Sendable {
         }
         guard queue.header.name.elementsEqual(name.text.utf8) || queue.header.name == name.bytes else {
             let other = String(decoding: queue.header.name, as: UTF8.self)
-            throw .storeFailed(
-                store: directory.label,
-                reason: """
-                    \(directory.path(ofLock: fileName)) belongs to another lock, "\(other)", whose long name \
-                    leads to the same file as "\(name)"; rename one of the two
-                    """
+            throw failure(
+                """
+                belongs to another lock, "\(other)", whose long name leads to the same file as "\(name)"; \
+                rename one of the two
+                """
             )
         }
         return name
-    }
-
-    private func explain(_ error: PlatformErrno, _ action: String) -> LockError {
-        directory.explain(error, trying: action, directory.path(ofLock: fileName))
     }
 }
 
@@ -233,14 +217,12 @@ final class LockFile: Sendable {
 extension LockFile: FileQueue.Pages {
     func read(_ page: UInt64, into bytes: inout [UInt8]) throws(LockError) -> Bool {
         guard page < 1 << 32 else { return false }
-        return try readPage(&bytes, at: Int(page) * QueuePage.size) == QueuePage.size
+        return try fill(&bytes, at: Int(page) * QueuePage.size) == QueuePage.size
     }
 
     func write(_ bytes: [UInt8], at page: UInt64) throws(LockError) {
-        do throws(PlatformErrno) {
+        try directory.trying("write", fileName) { () throws(PlatformErrno) in
             try file.write(bytes, at: Int(page) * QueuePage.size)
-        } catch {
-            throw explain(error, "write")
         }
     }
 
@@ -256,21 +238,11 @@ extension LockFile: FileQueue.Pages {
     }
 
     func damaged() -> LockError {
-        .storeFailed(
-            store: directory.label,
-            reason: """
-                \(directory.path(ofLock: fileName)) is damaged; end the programs that hold or wait for this lock, then \
-                remove the file
-                """
-        )
+        failure("is damaged; end the programs that hold or wait for this lock, then remove the file")
     }
 
-    private func newer() -> LockError {
-        .storeFailed(
-            store: directory.label,
-            reason: """
-                \(directory.path(ofLock: fileName)) was written by a newer version of this package; upgrade this program
-                """
-        )
+    /// An error that begins with the path of the file.
+    private func failure(_ reason: String) -> LockError {
+        .storeFailed(store: directory.label, reason: "\(directory.path(ofLock: fileName)) \(reason)")
     }
 }

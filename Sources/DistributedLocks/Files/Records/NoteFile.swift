@@ -67,24 +67,15 @@ struct NoteFile {
 
     /// Replaces the note by a draft. Readers see the old note or the new one.
     func replace(with draft: String?) throws(LockError) {
-        do throws(PlatformErrno) {
-            if let draft {
-                try directory.locks.rename(draft, to: fileName)
-            } else {
-                try directory.locks.remove(fileName)
-            }
-        } catch {
-            throw directory.explain(error, trying: "write", directory.path(ofLock: fileName))
+        try directory.trying("write", fileName) { () throws(PlatformErrno) in
+            guard let draft else { return try directory.locks.remove(fileName) }
+            try directory.locks.rename(draft, to: fileName)
         }
     }
 
     /// Waits until the present note would survive a power failure.
     func sync() throws(LockError) {
-        do throws(PlatformErrno) {
-            try directory.locks.sync()
-        } catch {
-            throw directory.explain(error, trying: "write", directory.path(ofLock: fileName))
-        }
+        try directory.trying("write", fileName, directory.locks.sync)
     }
 
     /// Removes an unused draft.

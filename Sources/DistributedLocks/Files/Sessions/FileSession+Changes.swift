@@ -42,43 +42,24 @@ extension FileSession {
         _ step: inout QueueStep
     ) throws(LockError) -> RequestAnswer {
         let (request, claim) = (arrival.request, arrival.request.claim)
-        switch registry.claimState(of: claim.owner) {
-        case .held(let held): return .granted(held)
-        case .waiting(let slot):
-            registry.join(claim.owner, arrival.slot)
-            return .waiting(slot, try contention(of: claim, &queue, step.context))
-        case .unknown: break
+        if let answer = registry.repeated(by: claim.owner, in: arrival.slot) {
+            guard case .waiting(let slot, _) = answer else { return answer }
+            return .waiting(slot, try queue.contention(of: claim.owner, registry.place(of: claim.owner), step.context))
         }
         let entry = QueueEntry(owner: claim.owner, mode: claim.mode, holder: request.holder, tag: SessionTag(id))
         let lastToken = queue.control.lastToken
         switch try queue.request(entry, mayWait: request.waitLimit != .none, step.context, &step.news) {
         case .granted(let token, let place):
-            return .granted(try registry.hold(claim, token: token, at: place, file: step.file))
+            return .granted(try registry.hold(claim, token: token, at: .init(file: step.file, inQueue: place)))
         case .queued(let place, let ahead):
             let contention = try queue.contention(ahead: ahead)
-            try registry.wait(for: claim, in: arrival.slot, after: lastToken, at: place, file: step.file)
+            let wait = SessionRegistry.Wait(slots: [arrival.slot], lastToken: lastToken)
+            try registry.wait(for: claim, wait, at: .init(file: step.file, inQueue: place))
             try watch(claim.owner, at: place.position, &queue, &step)
             return .waiting(arrival.slot, contention)
         case .refused(let ahead):
             return .refused(try queue.contention(ahead: ahead))
         }
-    }
-
-    /// The contention of a waiting claim.
-    private func contention(
-        of claim: LockClaim,
-        _ queue: inout FileQueue,
-        _ context: QueueContext<SessionTag>
-    ) throws(LockError) -> Contention {
-        guard let (position, mark) = try queue.locate(claim.owner, registry.place(of: claim.owner), context),
-            mark.token == nil, position >= queue.control.granted, position - queue.control.granted <= 128
-        else { return try queue.contention(ahead: nil) }
-        var ahead = 0
-        try queue.walk(queue.control.granted..<position) { _, _ in
-            ahead += 1
-            return true
-        }
-        return try queue.contention(ahead: ahead)
     }
 
     /// Removes a claim, and hands on its lock; `isHeld` if it is known to be held.
@@ -102,8 +83,8 @@ extension FileSession {
                 case .granted(let token): registry.grant(departure.claim.owner, token)
                 case .removed(let ahead):
                     contention.ahead = ahead
-                    registry.endWait(departure.claim.owner, .expired(contention))
-                case .absent: registry.endWait(departure.claim.owner, .expired(contention))
+                    registry.endWait(departure.claim.owner, .outOfTime(contention))
+                case .absent: registry.endWait(departure.claim.owner, .outOfTime(contention))
                 }
             }
             let withdrawn = departures.filter { $0.answer != nil }
@@ -130,7 +111,7 @@ extension FileSession {
     /// Changes the mode of a held claim.
     func setMode(_ mode: LockMode, of claim: LockClaim) throws(LockError) -> Section<ModeChange> {
         try attempt(claim.name, creating: false) { queue, step throws(LockError) -> ModeChange in
-            guard registry.held(by: claim.owner) != nil else { return .notHeld }
+            guard registry.isHeld(claim.owner) else { return .notHeld }
             let place = registry.place(of: claim.owner)
             let answer = try queue.setMode(mode, of: claim.owner, place, step.context, &step.news)
             if case .changed(let token) = answer { registry.setToken(token, of: claim.owner) }
@@ -152,27 +133,12 @@ extension FileSession {
     func status(of name: LockName) throws(LockError) -> Section<LockStatus> {
         let section = try attempt(name, creating: false) { queue, step throws(LockError) -> LockStatus in
             try pruneAll(&queue, &step)
-            return LockStatus(
-                name: name,
-                holders: try queue.holders(atMost: .max).map(participant),
-                waiters: try queue.waiters().map(participant)
-            )
+            return try queue.status(of: name) { $0.kept.map { max(remaining($0), .zero) } }
         }
         guard case .former(let file) = section else { return section }
+        let holders = file.holders.map { $0.participant(remaining: $0.tag.kept.map { max(remaining($0), .zero) }) }
         return .done(
-            LockStatus(name: name, holders: file.holders.map(participant), waiters: file.waiters.map(participant))
-        )
-    }
-
-    private func participant(_ entry: QueueEntry<SessionTag>) -> LockStatus.Participant {
-        var remaining: Duration?
-        if let kept = entry.tag.kept { remaining = max(self.remaining(kept), .zero) }
-        return LockStatus.Participant(
-            holder: entry.holder,
-            mode: entry.mode,
-            owner: entry.owner,
-            token: entry.token,
-            remaining: remaining
+            LockStatus(name: name, holders: holders, waiters: file.waiters.map { $0.participant(remaining: nil) })
         )
     }
 

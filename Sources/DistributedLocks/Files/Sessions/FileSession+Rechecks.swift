@@ -15,7 +15,7 @@ extension FileSession {
         case .absent, .former: vanished(name)
         case .done(let comparison):
             for (owner, token) in comparison.granted { registry.grant(owner, token) }
-            for owner in comparison.missing { registry.endWait(owner, .restart) }
+            for owner in comparison.missing { registry.endWait(owner, .again) }
             // A claim of a live session that is missing from a file in its place was removed by force.
             for held in comparison.lost where held.file == comparison.file {
                 registry.lose(held.claim.owner, held.token, .revoked)
@@ -46,7 +46,7 @@ extension FileSession {
         case .absent, .former: vanished(name)
         case .done(true): break
         case .done(false):
-            registry.endWait(owner, .restart)
+            registry.endWait(owner, .again)
             // The other entries may have been lost, too.
             registry.suspect([name])
         }
@@ -69,10 +69,6 @@ extension FileSession {
         var lost: [HeldClaim] = []
         /// The file that was read.
         let file: FileIdentity
-
-        init(file: FileIdentity) {
-            self.file = file
-        }
     }
 
     private func compare(queue: inout FileQueue, _ step: inout QueueStep) throws(LockError) -> Comparison {
@@ -102,7 +98,7 @@ extension FileSession {
     /// The file of `name` has been removed.
     func vanished(_ name: LockName) {
         let claims = registry.claims(on: name)
-        for owner in claims.waiting { registry.endWait(owner, .restart) }
+        for owner in claims.waiting { registry.endWait(owner, .again) }
         lose(claims.held)
     }
 
@@ -169,10 +165,10 @@ extension FileSession {
 
     /// Ends a session whose files are gone, and which other sessions count as dead already.
     func breakDown() {
-        _ = registry.end(waits: .restart, holds: .removed)
+        _ = registry.end(waits: .again, holds: .removed)
         files.remove()
         thread.stop()
-        refuseWork(.restart)
+        refuseWork(.again)
         wakeThread()
         files.hangUp()
         cache.clear()
@@ -180,16 +176,16 @@ extension FileSession {
 
     /// Ends the session without waiting, as the end of the process would.
     func abandon() {
-        for name in registry.end(waits: .closed, holds: .closed) { _ = try? giveUp(name) }
+        for name in registry.end(waits: .closed(directory.label), holds: .closed) { _ = try? giveUp(name) }
         for file in cache.takeAll() { retire(file) }
         files.remove()
         thread.stop()
-        refuseWork(.closed)
+        refuseWork(.closed(directory.label))
         wakeThread()
     }
 
     /// Refuses the work that will not be done.
-    func refuseWork(_ outcome: WaitOutcome) {
+    func refuseWork(_ outcome: WaitOutcome<HeldClaim>) {
         for batch in workQueue.close() {
             for arrival in batch.arrivals { arrival.end(outcome) }
             for departure in batch.departures { departure.answer?.open(.success(.notFound)) }

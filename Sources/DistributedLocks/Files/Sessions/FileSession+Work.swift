@@ -77,7 +77,7 @@ extension FileSession {
         case .done: break
         case .absent, .former:
             for departure in departures {
-                registry.endWait(departure.claim.owner, departure.answer == nil ? .expired(Contention()) : .withdrawn)
+                registry.endWait(departure.claim.owner, departure.answer == nil ? .outOfTime(Contention()) : .withdrawn)
                 departure.answer?.open(.success(.notFound))
             }
         }

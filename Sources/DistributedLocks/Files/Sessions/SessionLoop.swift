@@ -122,27 +122,13 @@ extension SessionLoop {
     /// - Returns: When to repeat the reads that failed.
     private mutating func recheck() -> Duration {
         let (names, places) = session.registry.takeDirty()
-        dirtyNames.formUnion(names)
-        dirtyPlaces.formUnion(places)
         var delay = Duration.zero
-        for name in dirtyNames {
-            do throws(LockError) {
-                if try session.recheck(name) { dirtyNames.remove(name) } else { delay = max(delay, nextDelay) }
-            } catch {
-                delay = Self.retryDelayAfterError
-            }
+        let isLeft = { [nextDelay] (isDone: Bool?) in
+            if isDone != true { delay = max(delay, isDone == nil ? Self.retryDelayAfterError : nextDelay) }
+            return isDone != true
         }
-        for owner in dirtyPlaces {
-            do throws(LockError) {
-                if try session.recheck(place: owner) {
-                    dirtyPlaces.remove(owner)
-                } else {
-                    delay = max(delay, nextDelay)
-                }
-            } catch {
-                delay = Self.retryDelayAfterError
-            }
-        }
+        dirtyNames = dirtyNames.union(names).filter { isLeft(try? session.recheck($0)) }
+        dirtyPlaces = dirtyPlaces.union(places).filter { isLeft(try? session.recheck(place: $0)) }
         return delay
     }
 

@@ -10,8 +10,10 @@ extension SessionRegistry {
     @discardableResult
     func watch(_ sessions: [SessionID], for owner: OwnerID) -> Bool {
         state.withLock { state in
-            guard let wait = state.waits[owner], wait.watching != sessions else { return false }
-            let name = wait.claim.name
+            guard let entry = state.claims[owner], let wait = entry.wait, wait.watching != sessions else {
+                return false
+            }
+            let name = entry.claim.name
             var isNews = false
             for session in sessions {
                 let count = state.watchers[session]?[name] ?? 0
@@ -22,7 +24,7 @@ extension SessionRegistry {
                 state.watchers[session, default: [:]][name] = count + 1
             }
             for session in wait.watching { state.unwatch(session, for: name) }
-            state.waits[owner]?.watching = sessions
+            state.claims[owner]?.wait?.watching = sessions
             return isNews
         }
     }
@@ -79,7 +81,7 @@ extension SessionRegistry {
     /// Has the thread check the place of the waiter `owner`.
     func suspect(place owner: OwnerID) {
         state.withLock { state in
-            if state.waits[owner] != nil { state.moved.insert(owner) }
+            if state.claims[owner]?.wait != nil { state.moved.insert(owner) }
         }
     }
 

@@ -6,25 +6,20 @@ import SystemCLibrary
 /// The session has a thread of its own, since waiting for pipes blocks, and tasks must not block the threads that they
 /// share.
 final class SessionThread: Sendable {
-    private enum Phase {
+    private enum Phase: Equatable {
         case notStarted
         /// Runs; `wasUsed` if a task has used the session since the last beat.
         case running(wasUsed: Bool)
         /// Runs, but has no periodic work, and sleeps until it is woken or an event arrives.
         case parked
         case stopping
-        case ended
-    }
-
-    private struct State {
-        var phase = Phase.notStarted
-        var joiners: [CheckedContinuation<Void, Never>] = []
     }
 
     /// The name of the thread in lists of threads.
     private static let name = "FileStore"
 
-    private let state = Mutex(State())
+    private let phase = Mutex(Phase.notStarted)
+    private let hasEnded = Latch<Void>()
     private let label: String
 
     init(label: String) {
@@ -33,78 +28,40 @@ final class SessionThread: Sendable {
 
     /// Makes sure that the thread runs. Called before and after the session gets a claim.
     func ensureRunning(for session: FileSession) throws(LockError) {
-        let phase = state.withLock { state -> Phase in
-            let before = state.phase
-            switch before {
-            case .notStarted, .running, .parked: state.phase = .running(wasUsed: true)
-            case .stopping, .ended: break
-            }
-            return before
+        let before = phase.withLock { phase in
+            defer { if phase != .stopping { phase = .running(wasUsed: true) } }
+            return phase
         }
-        switch phase {
-        case .notStarted: try start(session)
-        case .parked: session.wakeThread()
-        case .running, .stopping, .ended: break
-        }
+        if before == .notStarted { try start(session) }
+        if before == .parked { session.wakeThread() }
     }
 
     /// Has the thread end soon; wake it afterwards.
     func stop() {
-        state.withLock { state in
-            switch state.phase {
-            case .notStarted: state.phase = .ended
-            case .running, .parked: state.phase = .stopping
-            case .stopping, .ended: break
-            }
-        }
+        if phase.withLock({ exchange(&$0, with: .stopping) }) == .notStarted { hasEnded.open(()) }
     }
 
     /// Suspends until the thread has ended.
     func join() async {
-        await withCheckedContinuation { continuation in
-            let hasEnded = state.withLock { state in
-                if case .ended = state.phase { return true }
-                state.joiners.append(continuation)
-                return false
-            }
-            if hasEnded { continuation.resume() }
-        }
+        _ = await hasEnded.value(for: hasEnded.enter())
     }
 
     /// Whether the thread has to end; asked by the thread itself.
-    var isStopping: Bool {
-        state.withLock { state in
-            if case .stopping = state.phase { true } else { false }
-        }
-    }
+    var isStopping: Bool { phase.withLock { $0 == .stopping } }
 
     /// Whether a task has used the session since the last beat.
-    var isUsed: Bool {
-        state.withLock { state in
-            if case .running = state.phase { true } else { false }
-        }
-    }
+    var isUsed: Bool { phase.withLock { if case .running = $0 { true } else { false } } }
 
     /// Whether the thread may stop beating; asked by the thread itself, once for each beat.
     ///
     /// - Parameter isSettled: Whether it has no periodic work.
     /// - Returns: Whether it stops.
     func parks(ifSettled isSettled: Bool) -> Bool {
-        state.withLock { state in
-            guard case .running(let wasUsed) = state.phase else { return false }
-            state.phase = wasUsed || !isSettled ? .running(wasUsed: false) : .parked
+        phase.withLock { phase in
+            guard case .running(let wasUsed) = phase else { return false }
+            phase = wasUsed || !isSettled ? .running(wasUsed: false) : .parked
             return !wasUsed && isSettled
         }
-    }
-
-    /// Called by the thread right before it ends.
-    private func ended() {
-        let joiners = state.withLock { state in
-            state.phase = .ended
-            defer { state.joiners = [] }
-            return state.joiners
-        }
-        for joiner in joiners { joiner.resume() }
     }
 
     private func start(_ session: FileSession) throws(LockError) {
@@ -116,18 +73,17 @@ final class SessionThread: Sendable {
         let result = Self.create(&attributes, reference.toOpaque())
         guard result != 0 else { return }
         reference.release()
-        state.withLock { $0.phase = .notStarted }
+        phase.withLock { $0 = .notStarted }
         throw LockError(PlatformErrno(code: result), trying: "start a thread for", store: label)
     }
 
     private static func create(_ attributes: inout pthread_attr_t, _ session: UnsafeMutableRawPointer) -> Int32 {
         #if canImport(Darwin)
             var thread: pthread_t?
-            return pthread_create(&thread, &attributes, { SessionThread.main($0) }, session)
         #else
             var thread = pthread_t()
-            return pthread_create(&thread, &attributes, { SessionThread.main($0) }, session)
         #endif
+        return pthread_create(&thread, &attributes, { SessionThread.main($0) }, session)
     }
 
     /// Runs the loop until the session ends, and releases the session.
@@ -153,7 +109,7 @@ final class SessionThread: Sendable {
         #endif
         let thread = runLoop(of: Unmanaged<FileSession>.fromOpaque(argument).takeRetainedValue())
         // Last, so that the session's files are closed when ``SessionThread/join()`` returns.
-        thread.ended()
+        thread.hasEnded.open(())
         return nil
     }
 }

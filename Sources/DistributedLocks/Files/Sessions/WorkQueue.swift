@@ -8,26 +8,26 @@ final class WorkQueue: Sendable {
         let request: LockRequest
         let isRetry: Bool
         /// The slot in which its task waits.
-        let slot: WaitSlot<WaitOutcome>
+        let slot: WaitSlot<HeldClaim>
         /// Gets the contention once the request is in the queue, and `nil` if it never is; `nil` if no task waits for
         /// that.
-        let queued: WaitSlot<Contention?>?
+        let queued: Latch<Contention?>?
 
         /// Delivers the answer to the waiting task.
         func finish(_ answer: Result<RequestAnswer, LockError>) {
             switch answer {
             case .success(.granted(let held)): end(.granted(held))
-            case .success(.waiting(_, let contention)): queued?.finish(contention ?? Contention())
-            case .success(.refused(let contention)): end(.expired(contention))
-            case .success(.barred): end(.restart)
+            case .success(.waiting(_, let contention)): queued?.open(contention ?? Contention())
+            case .success(.refused(let contention)): end(.outOfTime(contention))
+            case .success(.barred): end(.again)
             case .failure(let error): end(.failed(error))
             }
         }
 
         /// Ends the wait.
-        func end(_ outcome: WaitOutcome) {
-            slot.finish(outcome)
-            queued?.finish(nil)
+        func end(_ outcome: WaitOutcome<HeldClaim>) {
+            slot.open(outcome)
+            queued?.open(nil)
         }
     }
 

@@ -17,11 +17,16 @@ extension FileStore {
             let session = isRetry ? try await sessionAfterLoss(request.waitLimit) : try session()
             guard let session else { return .unavailable(Contention()) }
             try session.thread.ensureRunning(for: session)
-            let wait = DeadlineTimer(request, session, timers)
-            defer { wait.cancel() }
+            var ticket: TimerQueue<SessionTimer>.Ticket?
+            defer { timers.cancel(ticket) }
+            // Only a request that has to wait needs a timer.
+            func watchDeadline() {
+                guard ticket == nil, let deadline = request.waitLimit.deadline else { return }
+                ticket = timers.schedule(.deadline(session, request.claim), at: deadline)
+            }
             let answer: RequestAnswer?
             do {
-                answer = try await enter(request, session, isRetry: isRetry, wait)
+                answer = try await enter(request, session, isRetry: isRetry, beforeWaiting: watchDeadline)
             } catch let error as LockError where losses < 100 && error != .closed(store: label) && session.isLost() {
                 // The session's files are being removed at this moment.
                 losses += 1
@@ -42,32 +47,10 @@ extension FileStore {
                     hasReported = true
                     request.onQueued?(contention)
                 }
-                if let acquisition = try await self.wait(in: slot, request, session, wait) { return acquisition }
+                watchDeadline()
+                if let acquisition = try await wait(in: slot, request, session) { return acquisition }
                 isRetry = true
             }
-        }
-    }
-
-    /// The timer for the deadline of one wait. It is set only if the request has to wait.
-    private final class DeadlineTimer {
-        private let request: LockRequest
-        private let session: FileSession
-        private let timers: TimerQueue<SessionTimer>
-        private var ticket: TimerQueue<SessionTimer>.Ticket?
-
-        init(_ request: LockRequest, _ session: FileSession, _ timers: TimerQueue<SessionTimer>) {
-            self.request = request
-            self.session = session
-            self.timers = timers
-        }
-
-        func set() {
-            guard ticket == nil, case .until(let deadline) = request.waitLimit else { return }
-            ticket = timers.schedule(.deadline(session, request.claim), at: deadline)
-        }
-
-        func cancel() {
-            if let ticket { timers.cancel(ticket) }
         }
     }
 
@@ -79,21 +62,20 @@ extension FileStore {
         _ request: LockRequest,
         _ session: FileSession,
         isRetry: Bool,
-        _ timer: DeadlineTimer
+        beforeWaiting: () -> Void
     ) async throws -> RequestAnswer? {
         let name = request.claim.name
-        let slot = WaitSlot<WaitOutcome>()
+        let slot = WaitSlot<HeldClaim>()
         if request.waitLimit != .none, session.registry.uses(name) || session.workQueue.isBusy(with: name) {
-            let queued = request.onQueued.map { _ in WaitSlot<Contention?>() }
+            let queued = request.onQueued.map { _ in Latch<Contention?>() }
             let arrival = WorkQueue.Arrival(request: request, isRetry: isRetry, slot: slot, queued: queued)
             // The session has ended; the next attempt makes a new one.
             guard session.submit(arrival) else {
-                slot.finish(.restart)
+                slot.open(.again)
                 return .waiting(slot, nil)
             }
-            timer.set()
-            guard let queued else { return .waiting(slot, nil) }
-            return .waiting(slot, try await queued.outcome())
+            beforeWaiting()
+            return .waiting(slot, try await queued?.value())
         }
         do {
             let arrival = WorkQueue.Arrival(request: request, isRetry: isRetry, slot: slot, queued: nil)
@@ -135,15 +117,13 @@ extension FileStore {
     ///
     /// - Returns: `nil` if the request has to be repeated.
     private func wait(
-        in slot: WaitSlot<WaitOutcome>,
+        in slot: WaitSlot<HeldClaim>,
         _ request: LockRequest,
-        _ session: FileSession,
-        _ timer: DeadlineTimer
+        _ session: FileSession
     ) async throws -> Acquisition? {
-        timer.set()
         let start = ContinuousClock.now
         do {
-            switch try await slot.outcome() {
+            switch try await slot.value() {
             case .granted(let held):
                 // The session's thread may have been parked, so that no watch has covered the file.
                 if start.duration(to: .now) > Housekeeping.beat {
@@ -151,11 +131,9 @@ extension FileStore {
                     try session.thread.ensureRunning(for: session)
                 }
                 return .granted(held.grant)
-            case .restart: return nil
-            case .expired(let contention): return .unavailable(contention)
+            case .again: return nil
+            case .outOfTime(let contention): return .unavailable(contention)
             case .failed(let error): throw error
-            case .withdrawn: throw CancellationError()
-            case .closed: throw LockError.closed(store: label)
             }
         } catch {
             session.registry.abandon(request.claim.owner)
@@ -186,11 +164,9 @@ extension FileStore {
 
     private func check(_ holder: Holder) throws(LockError) {
         let limit = capabilities.maximumLabelLength
-        if let label = holder.label, label.utf8.count > limit {
-            throw .invalid("the label of a holder has \(label.utf8.count) bytes; at most \(limit) are allowed")
-        }
-        if let host = holder.host, host.utf8.count > limit {
-            throw .invalid("the host name of a holder has \(host.utf8.count) bytes; at most \(limit) are allowed")
+        for (text, what) in [(holder.label, "label"), (holder.host, "host name")] {
+            guard let length = text?.utf8.count, length > limit else { continue }
+            throw .invalid("the \(what) of a holder has \(length) bytes; at most \(limit) are allowed")
         }
     }
 }

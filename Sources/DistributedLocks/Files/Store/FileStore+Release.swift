@@ -5,7 +5,7 @@ extension FileStore {
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
         // Without a session this store has no claims.
         guard let session = try sessionIfAny() else { return .notFound }
-        let isHeld = session.registry.held(by: claim.owner) != nil
+        let isHeld = session.registry.isHeld(claim.owner)
         if !isHeld, session.registry.uses(claim.name) || session.workQueue.isBusy(with: claim.name) {
             return try await withdraw(claim, session)
         }
@@ -113,7 +113,8 @@ extension FileStore {
         guard mayExist else { return [] }
         let session = try session()
         var result: [LockStatus] = []
-        for fileName in try fileNames(session) {
+        let fileNames = try session.directory.trying("list", "", session.directory.locks.entries)
+        for fileName in fileNames where fileName.hasSuffix(LockFileName.suffix) {
             guard let name = try await recordedName(fileName, session), LockFileName.encode(name) == fileName else {
                 continue
             }
@@ -121,14 +122,6 @@ extension FileStore {
             if !status.isIdle { result.append(status) }
         }
         return result.sorted { $0.name < $1.name }
-    }
-
-    private func fileNames(_ session: FileSession) throws(LockError) -> [String] {
-        do throws(PlatformErrno) {
-            return try session.directory.locks.entries().filter { $0.hasSuffix(LockFileName.suffix) }
-        } catch {
-            throw session.directory.explain(error, trying: "list", session.directory.path(ofLock: ""))
-        }
     }
 
     /// The name in a lock file that is not idle; `nil` for all other files.

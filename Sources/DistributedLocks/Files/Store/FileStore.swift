@@ -107,8 +107,8 @@ public final class FileStore: LockStore {
         }
         guard let session else { return }
         timers.close()
-        session.refuseWork(.closed)
-        for name in session.registry.end(waits: .closed, holds: .closed) { await giveUp(name, of: session) }
+        session.refuseWork(.closed(label))
+        for name in session.registry.end(waits: .closed(label), holds: .closed) { await giveUp(name, of: session) }
         for file in session.cache.takeAll() { session.retire(file) }
         session.thread.stop()
         session.wakeThread()
@@ -183,7 +183,7 @@ extension FileStore {
 
     /// Runs `attempt` until its file is not busy.
     ///
-    /// - Returns: `nil` if the timeout has passed.
+    /// - Returns: `busy` if the timeout has passed.
     /// - Throws: The error of `attempt`, the error of the timeout, or `CancellationError`.
     func section<Result: Sendable>(
         _ timeout: GuardTimeout,

@@ -64,7 +64,7 @@ struct WaiterQueue {
 
     /// Adds a waiter, or notes that it still waits.
     mutating func admit(_ waiter: Waiter, _ blocker: Blocker, ahead: Int, at now: LeaseClock.Instant) {
-        put(waiter, sent: waiter.confirmed, within: ahead > 1 ? Self.firstInterval : Self.longestInterval)
+        put(waiter, within: ahead > 1 ? Self.firstInterval : Self.longestInterval)
         note(waiter.claim.owner, ahead: ahead)
         isWatched = false
         note(blocker, at: now)
@@ -173,7 +173,7 @@ struct WaiterQueue {
             case .queued(let ahead):
                 waiter.contention.ahead = ahead
                 note(owner, ahead: ahead)
-                put(waiter, sent: waiter.confirmed)
+                put(waiter)
             case .granted(let token):
                 _ = remove(owner)
                 granted.append((waiter, token))
@@ -183,12 +183,8 @@ struct WaiterQueue {
         return granted
     }
 
-    private mutating func put(
-        _ waiter: Waiter,
-        sent: LeaseClock.Instant,
-        within limit: Duration = longestInterval
-    ) {
-        let due = sent.advanced(by: min(interval(waiter.claimant.ttl), limit))
+    private mutating func put(_ waiter: Waiter, within limit: Duration = longestInterval) {
+        let due = waiter.confirmed.advanced(by: min(interval(waiter.claimant.ttl), limit))
         entries[waiter.claim.owner] = Entry(waiter: waiter, due: due)
         nextDue = min(nextDue ?? due, due)
     }

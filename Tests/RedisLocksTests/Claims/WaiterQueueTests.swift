@@ -22,7 +22,7 @@ import Testing
             nonce: number,
             text: "text"
         )
-        return Waiter(claimant: claimant, slot: WaitSlot(), confirmed: confirmed, contention: Contention())
+        return Waiter(claimant: claimant, confirmed: confirmed, contention: Contention())
     }
 
     static func blocker(handsOver: Bool = true, remaining: Int64 = 30_000) throws -> Blocker {

@@ -1,0 +1,88 @@
+/// The claims of one store object, by their owners. A claim is pending, then it may wait, and then it is held.
+///
+/// A value without I/O, which the store keeps under a lock of its own. The payloads are the store's:
+/// `Place` says where the store has a claim, in every state; `Wait` and `Hold` are what it knows of a waiter and of a
+/// holder.
+package struct ClaimTable<Place: Sendable, Wait: Sendable, Hold: Sendable>: Sendable {
+    /// How far a claim has got.
+    package enum State: Sendable {
+        /// Not known to wait or to be held.
+        case pending
+        case waiting(Wait)
+        case held(Hold, HolderSignals)
+    }
+
+    /// One claim.
+    package struct Entry: Sendable {
+        package var claim: LockClaim
+        package var place: Place
+        package var state: State
+        fileprivate let number: UInt64
+
+        /// The payload of a waiter. Setting it changes nothing in another state.
+        package var wait: Wait? {
+            get { if case .waiting(let wait) = state { wait } else { nil } }
+            set { if let newValue, case .waiting = state { state = .waiting(newValue) } }
+        }
+
+        /// The payload of a holder. Setting it changes nothing in another state.
+        package var hold: Hold? {
+            get { if case .held(let hold, _) = state { hold } else { nil } }
+            set { if let newValue, let signals { state = .held(newValue, signals) } }
+        }
+
+        /// The signals of a holder.
+        package var signals: HolderSignals? { if case .held(_, let signals) = state { signals } else { nil } }
+    }
+
+    private var entries: [OwnerID: Entry] = [:]
+    private var lastNumber: UInt64 = 0
+    /// Whether the table takes no more claims.
+    package private(set) var isClosed = false
+
+    /// Makes a table without claims.
+    package init() {}
+
+    /// The claim of an owner; `nil` removes it.
+    package subscript(owner: OwnerID) -> Entry? {
+        get { entries[owner] }
+        set { entries[owner] = newValue }
+    }
+
+    /// All claims, in no order.
+    package var all: some Collection<Entry> { entries.values }
+
+    /// All claims, in the order in which they were entered last.
+    package var inOrder: [Entry] { entries.values.sorted { $0.number < $1.number } }
+
+    /// Enters a claim, in the place of an earlier entry of its owner.
+    ///
+    /// - Returns: `false` if the table is closed: no notice would ever reach the claim.
+    @discardableResult
+    package mutating func enter(_ claim: LockClaim, at place: Place, _ state: State) -> Bool {
+        guard !isClosed else { return false }
+        lastNumber += 1
+        entries[claim.owner] = Entry(claim: claim, place: place, state: state, number: lastNumber)
+        return true
+    }
+
+    /// Takes a claim out.
+    package mutating func remove(_ owner: OwnerID) -> Entry? { entries.removeValue(forKey: owner) }
+
+    /// Takes all claims out, and refuses later ones.
+    package mutating func close() -> EndedClaims {
+        defer { (entries, isClosed) = ([:], true) }
+        return EndedClaims(entries: inOrder)
+    }
+
+    /// The claims of a table that has been closed, in their order.
+    package struct EndedClaims: Sendable {
+        package let entries: [Entry]
+
+        /// Ends the waits, and then reports the loss to the holders. To be called outside the lock of the table.
+        package func announce(_ reason: LossReason, endingWaits end: (Wait) -> Void) {
+            for entry in entries { entry.wait.map(end) }
+            for entry in entries { entry.signals?.loss.raise(reason) }
+        }
+    }
+}

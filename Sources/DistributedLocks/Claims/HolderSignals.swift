@@ -1,0 +1,16 @@
+/// The signals by which a store reaches the holder of a claim.
+package struct HolderSignals: Sendable {
+    package let loss = LossSignal()
+    /// `nil` if the store does not notice waiters.
+    package let contention: ContentionSignal?
+
+    /// Makes signals that have not been raised.
+    package init(noticingWaiters: Bool) {
+        contention = noticingWaiters ? ContentionSignal() : nil
+    }
+
+    /// A grant with these signals.
+    package func grant(_ claim: LockClaim, _ token: FencingToken, _ validity: Grant.Validity) -> Grant {
+        Grant(claim: claim, token: token, validity: validity, lossSignal: loss, contentionSignal: contention)
+    }
+}

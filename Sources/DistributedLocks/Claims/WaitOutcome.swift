@@ -1,0 +1,19 @@
+/// Delivers the outcome of a wait to the tasks of this process that wait for one claim.
+package typealias WaitSlot<Granted: Sendable> = Latch<WaitOutcome<Granted>>
+
+/// How the wait for a claim has ended. `Granted` is what the store knows of the grant.
+package enum WaitOutcome<Granted: Sendable>: Sendable {
+    case granted(Granted)
+    /// The claim has lost its place in the queue: the request has to be repeated.
+    case again
+    /// The wait limit has passed.
+    case outOfTime(Contention)
+    /// The acquire throws this error.
+    case failed(any Error)
+
+    /// The claim has been given back.
+    package static var withdrawn: Self { .failed(CancellationError()) }
+
+    /// The store has been closed.
+    package static func closed(_ store: String) -> Self { .failed(LockError.closed(store: store)) }
+}

@@ -1,0 +1,136 @@
+import DistributedLocks
+import Logging
+import Synchronization
+
+extension RedisClaims {
+    /// Sends a heartbeat for each waiter: the server may have forgotten them.
+    func confirmAllWaiters() {
+        let names = state.withLock { state in
+            let names = state.queues.keys.sorted()
+            for name in names { change(name, &state) { $0.everythingChanged(at: calls.clock.now) } }
+            return names
+        }
+        // At once, before the requests that wait for a connection: a release among them would pass our own waiters
+        // over, if the server has removed them while their client did not listen.
+        for name in names { sendHeartbeats(for: name) }
+    }
+
+    /// Sends the heartbeats for the waiters of a lock that are due, one request after the other.
+    func sendHeartbeats(for name: LockName) {
+        let queue = state.withLock { state -> (number: UInt64, keys: LockKeys)? in
+            guard let queue = state.queues[name], !queue.sendsHeartbeats else { return nil }
+            state.queues[name]?.sendsHeartbeats = true
+            return (queue.number, queue.waiters.keys)
+        }
+        guard let (number, keys) = queue else { return }
+        tasks.start {
+            var isKnown = true
+            while let (request, connection) = self.sendHeartbeat(for: name, number, isKnown: isKnown) {
+                do {
+                    isKnown = try await self.isDone(request, for: keys)
+                } catch {
+                    // Another address, or the same name a moment later, may lead to the server that can be written to.
+                    if let error = error as? RESPError, error.isReadOnly { self.calls.client.abandon(connection) }
+                    self.logger.debug(
+                        "Cannot confirm waiters",
+                        metadata: ["lock.name": "\(name)", "error": "\(error)"]
+                    )
+                    return self.heartbeatFailed(for: name, number, error)
+                }
+            }
+        }
+    }
+
+    /// Waits for the answer, which ``answered(_:owners:sent:for:_:)`` has noted before.
+    ///
+    /// - Returns: `false` if the server does not know the script.
+    /// - Throws: ``RequestFailure`` or ``RESPError``.
+    private func isDone(_ request: PendingRequest, for keys: LockKeys) async throws -> Bool {
+        let reply = try await request.reply()
+        guard case .error(let error) = reply else {
+            if HandOverReply(reply).isUnfinished { await calls.finishHandOver(of: keys) }
+            return true
+        }
+        guard error.insideScript.code == "NOSCRIPT" else { throw error.insideScript }
+        return false
+    }
+
+    /// Sends one heartbeat, if one is due and there is a connection.
+    ///
+    /// The waiters are named and the request is sent in one step. So a waiter that leaves is withdrawn by a later
+    /// request, and no heartbeat lets it join again.
+    private func sendHeartbeat(
+        for name: LockName,
+        _ number: UInt64,
+        isKnown: Bool
+    ) -> (request: PendingRequest, connection: RedisConnection)? {
+        state.withLock { state in
+            guard state.queues[name]?.number == number else { return nil }
+            let request = change(name, &state) { queue -> (request: PendingRequest, connection: RedisConnection)? in
+                if !isKnown { queue.repeatBatch() }
+                let batch = queue.nextBatch(at: calls.clock.now)
+                guard !batch.isEmpty else { return nil }
+                let owners = batch.map(\.claim.owner)
+                let request = calls.heartbeat(
+                    queue.keys,
+                    batch.map(\.claimant),
+                    isWatching: queue.wantsInvalidation,
+                    isKnown: isKnown
+                ) { [weak self] answer, sent in
+                    self?.answered(answer, owners: owners, sent: sent, for: name, number)
+                }
+                if request == nil { queue.heartbeatFailed(at: calls.clock.now) }
+                return request
+            }
+            if let request = request ?? nil { return request }
+            stopHeartbeats(for: name, number, &state)
+            return nil
+        }
+    }
+
+    /// A heartbeat is repeated soon. If the server goes on to refuse them, it passes the waiters over: their waits end.
+    private func heartbeatFailed(for name: LockName, _ number: UInt64, _ error: any Error) {
+        let now = calls.clock.now
+        var refusal: LockError?
+        if let error = error as? RESPError, !error.isTransient, !error.isReadOnly {
+            refusal = error.lockError(store: calls.client.configuration.label, doing: "a heartbeat of a waiter")
+        }
+        let refused = state.withLock { state -> [WaitSlot<ServerGrant>] in
+            guard state.queues[name]?.number == number else { return [] }
+            let unconfirmed = refusal == nil ? nil : state.queues[name]?.waiters.unconfirmed(at: now)
+            let refused = (unconfirmed ?? []).compactMap { remove($0.claim.owner, &state)?.wait }
+            change(name, &state) { $0.heartbeatFailed(at: now) }
+            stopHeartbeats(for: name, number, &state)
+            return refused
+        }
+        guard let refusal else { return }
+        let mayPass = (error as? RESPError)?.lacksReplicas ?? false
+        for slot in refused { slot.open(mayPass ? .again : .failed(refusal)) }
+    }
+
+    private func stopHeartbeats(for name: LockName, _ number: UInt64, _ state: inout State) {
+        guard state.queues[name]?.number == number else { return }
+        state.queues[name]?.sendsHeartbeats = false
+        // Sets the timer.
+        change(name, &state) { _ in }
+    }
+
+    private func answered(
+        _ answer: HeartbeatAnswer,
+        owners: [OwnerID],
+        sent: LeaseClock.Instant,
+        for name: LockName,
+        _ number: UInt64
+    ) {
+        let granted = state.withLock { state -> [(WaitSlot<ServerGrant>?, ServerGrant)] in
+            guard state.queues[name]?.number == number else { return [] }
+            let granted = change(name, &state) {
+                $0.heartbeatAnswered(answer, owners: owners, sent: sent, at: calls.clock.now)
+            }
+            return (granted ?? []).map { waiter, token in
+                (state.table.remove(waiter.claim.owner)?.wait, ServerGrant(token: token, confirmed: waiter.confirmed))
+            }
+        }
+        for (slot, grant) in granted { slot?.open(.granted(grant)) }
+    }
+}

@@ -1,0 +1,98 @@
+import DistributedLocks
+import Logging
+import Synchronization
+
+/// The claims of one client: sends the heartbeats of waiters, delivers their grants, and notices the losses of holders.
+///
+/// A pending claim is one of which the server certainly has nothing: no request for it has left, or the server refused
+/// each request without carrying it out. Such a claim needs no withdrawal. A claim whose request is under way has no
+/// entry.
+final class RedisClaims: Sendable {
+    typealias Table = ClaimTable<LockKeys, WaitSlot<ServerGrant>, Holding>
+
+    struct State {
+        var table = Table()
+        /// The waiters of each lock.
+        var queues: [LockName: Queue] = [:]
+        var lastQueue: UInt64 = 0
+        /// The names of the queues, by the keys of their locks.
+        var names: [KeyBytes: LockName] = [:]
+        var checks = HolderChecks()
+    }
+
+    let calls: ScriptCalls
+    let random: RandomSource
+    let timers: Timers
+    let tasks: BackgroundTasks
+    let logger: Logger
+    let state = Mutex(State())
+    /// Whether the server reports changes at all.
+    let tracks = Atomic<Bool>(false)
+
+    /// How many claims one request names at the most.
+    static let batch = 100
+
+    /// Makes an empty set.
+    init(calls: ScriptCalls, random: RandomSource, timers: Timers, tasks: BackgroundTasks, logger: Logger) {
+        self.calls = calls
+        self.random = random
+        self.timers = timers
+        self.tasks = tasks
+        self.logger = logger
+    }
+
+    /// Whether no further claim can wait or be held.
+    var isClosed: Bool { state.withLock { $0.table.isClosed } }
+
+    /// The server has nothing of a claim, unless it is known to wait or to be held.
+    ///
+    /// - Returns: `false` if the store is closed.
+    @discardableResult
+    func keepPending(_ claim: LockClaim, _ keys: LockKeys) -> Bool {
+        state.withLock { $0.table[claim.owner] != nil || $0.table.enter(claim, at: keys, .pending) }
+    }
+
+    /// A request for a claim is about to leave.
+    ///
+    /// - Returns: Whether the claim was pending.
+    func willSend(_ owner: OwnerID) -> Bool {
+        state.withLock { state in
+            guard case .pending = state.table[owner]?.state else { return false }
+            return state.table.remove(owner) != nil
+        }
+    }
+
+    /// Takes a claim out, in whatever state; a wait ends with a cancellation.
+    func remove(_ owner: OwnerID) -> Table.State? {
+        let entry = state.withLock { remove(owner, &$0) }
+        entry?.wait?.open(.withdrawn)
+        return entry?.state
+    }
+
+    @discardableResult
+    func remove(_ owner: OwnerID, _ state: inout State) -> Table.Entry? {
+        guard let entry = state.table.remove(owner) else { return nil }
+        if entry.wait != nil { change(entry.claim.name, &state) { _ = $0.remove(owner) } }
+        state.checks.stopWatching(entry.place.lock, for: owner)
+        return entry
+    }
+
+    /// Every key may have changed: the connection is new, or the server has been emptied.
+    func everythingChanged() {
+        doubt { $0.table.inOrder.filter { $0.hold != nil }.map(\.claim.owner) }
+        confirmAllWaiters()
+    }
+
+    /// Ends all waits, also those that begin later, and reports the loss to all holders.
+    ///
+    /// - Returns: The claims that the server has, waiters first; `nil` if the store was closed before.
+    func close() -> [Table.Entry]? {
+        let ended = state.withLock { state -> Table.EndedClaims? in
+            guard !state.table.isClosed else { return nil }
+            (state.queues, state.names, state.checks) = ([:], [:], HolderChecks())
+            return state.table.close()
+        }
+        ended?.announce(.closed) { $0.open(.closed(calls.client.configuration.label)) }
+        return ended.map { $0.entries.filter { $0.wait != nil } + $0.entries.filter { $0.hold != nil } }
+    }
+}

@@ -1,0 +1,111 @@
+import DistributedLocks
+import Synchronization
+
+/// The claims of a store. A claim has an entry for as long as the ensemble may have nodes of it.
+final class ZooKeeperClaims: Sendable {
+    /// What has to be looked for when a claim is given back.
+    enum Nodes: Hashable, Sendable {
+        /// Nodes may have been made that bear the owner's number.
+        case uncertain
+        /// These nodes were made.
+        case known([String])
+    }
+
+    /// Gets what ends or disturbs a wait.
+    typealias Wait = AsyncStream<WaitEnd>.Continuation
+
+    struct State {
+        var table = ClaimTable<Nodes, Wait, Holding>()
+        /// The holders by the paths of their nodes.
+        var owners: [String: OwnerID] = [:]
+        /// Whose turn it is to be looked at.
+        var nextSample = 0
+        /// How often the client has connected.
+        var connections = 0
+    }
+
+    let state = Mutex(State())
+    private let closedError: LockError
+
+    /// Makes an empty set for the store with this label.
+    init(label: String) {
+        closedError = .closed(store: label)
+    }
+
+    /// Whether no further claim can wait or be held.
+    var isClosed: Bool { state.withLock { $0.table.isClosed } }
+
+    /// Throws `LockError.closed` if the store is closed.
+    func checkOpen() throws(LockError) {
+        if isClosed { throw closedError }
+    }
+
+    /// `nil` if nothing of the claim was ever sent, or everything is gone.
+    func nodes(of owner: OwnerID) -> Nodes? { state.withLock { $0.table[owner]?.place } }
+
+    /// The ensemble has these nodes of a claim, or may have them.
+    func note(_ nodes: Nodes, of claim: LockClaim) {
+        state.withLock { state in
+            if state.table[claim.owner] == nil { state.table.enter(claim, at: nodes, .pending) }
+            state.table[claim.owner]?.place = nodes
+        }
+    }
+
+    /// The ensemble has no node of a claim. A wait ends with a cancellation.
+    func remove(_ owner: OwnerID) {
+        let wait = state.withLock { state in
+            _ = state.endHold(of: owner)
+            return state.table.remove(owner)?.wait
+        }
+        wait?.yield(.failed(CancellationError()))
+    }
+
+    /// Ends all waits, also those that begin later, and reports the loss to all holders.
+    ///
+    /// - Returns: `false` if the store was closed before.
+    func close() -> Bool {
+        let ended = state.withLock { state in
+            state.owners = [:]
+            return state.table.isClosed ? nil : state.table.close()
+        }
+        ended?.announce(.closed) { $0.yield(.failed(closedError)) }
+        return ended != nil
+    }
+}
+
+// MARK: - Waiters
+
+extension ZooKeeperClaims {
+    /// The number of the last connection.
+    var connection: Int { state.withLock { $0.connections } }
+
+    /// A claim waits until ``endWait(of:)``. It is unsure at once if `connection` is given, and is not the last one.
+    func beginWait(of claim: LockClaim, _ wait: Wait, knowing connection: Int?) {
+        let end = state.withLock { state -> WaitEnd? in
+            guard !state.table.isClosed else { return .failed(closedError) }
+            let entry = state.table[claim.owner]
+            if entry?.hold == nil { state.table.enter(claim, at: entry?.place ?? .uncertain, .waiting(wait)) }
+            return connection == nil || connection == state.connections ? nil : .unsure
+        }
+        if let end { wait.yield(end) }
+    }
+
+    /// The wait of a claim has ended.
+    func endWait(of owner: OwnerID) {
+        state.withLock { if $0.table[owner]?.wait != nil { $0.table[owner]?.state = .pending } }
+    }
+
+    /// Access is denied: all present waits end.
+    func failWaiters(_ error: LockError) {
+        for entry in state.withLock({ $0.table.inOrder }) { entry.wait?.yield(.failed(error)) }
+    }
+
+    /// The client has connected anew, and may have other rights.
+    func connected() {
+        let entries = state.withLock { state in
+            state.connections += 1
+            return state.table.inOrder
+        }
+        for entry in entries { entry.wait?.yield(.unsure) }
+    }
+}

@@ -1,0 +1,11 @@
+import DistributedLocks
+import Synchronization
+
+@testable import RedisLocks
+
+extension RedisStore {
+    /// The claims that the store remembers, in all states.
+    var allClaims: [RedisClaims.Table.Entry] { claims.state.withLock { Array($0.table.all) } }
+
+    var waiters: [RedisClaims.Table.Entry] { allClaims.filter { $0.wait != nil } }
+}

@@ -1,0 +1,9 @@
+import DistributedLocks
+import Synchronization
+
+@testable import ZooKeeperLocks
+
+extension ZooKeeperStore {
+    /// The number of claims that the store remembers, in all states.
+    var claimCount: Int { claims.state.withLock { $0.table.all.count } }
+}
