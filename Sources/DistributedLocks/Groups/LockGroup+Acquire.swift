@@ -104,11 +104,7 @@ extension LockGroup {
         var failure: (any Error)?
         var mustWait = false
         for (attempt, limit) in zip(attempts, limits) {
-            let result = await withTaskCancellationHandler {
-                await attempt.result
-            } onCancel: {
-                attempt.cancel()
-            }
+            let result = await attempt.resultPassingCancellation
             switch result {
             case .success(let lease) where mustWait || failure != nil: surplus.append(lease)
             case .success(let lease): leases.append(lease)
@@ -141,29 +137,7 @@ extension LockGroup {
         }
         let observations = leases.map { $0.onLoss { _ in waiting.cancel() } }
         defer { for observation in observations { observation.cancel() } }
-        return try await withTaskCancellationHandler {
-            try await waiting.value
-        } onCancel: {
-            waiting.cancel()
-        }
-    }
-}
-
-extension LeaseGroup {
-    /// Called right before the work under the leases begins, and not before all are held: from now on a loss is
-    /// announced, and ``LockOptions/holdAtLeast`` counts.
-    ///
-    /// - Returns: The error if a lease has been lost; the work must not begin then.
-    package func handOut() -> LockError? {
-        for lease in leases { if let loss = lease.handOut() { return loss } }
-        return nil
-    }
-
-    /// The leases, handed out; released if one of them has been lost.
-    fileprivate func handedOut() async throws -> LeaseGroup {
-        guard let loss = handOut() else { return self }
-        await release()
-        throw loss
+        return try await waiting.resultPassingCancellation.get()
     }
 }
 
@@ -173,17 +147,6 @@ extension Error {
         switch self as? LockError {
         case .busy, .unreachable: true
         default: false
-        }
-    }
-}
-
-extension Task where Failure == any Error {
-    /// A task that begins on the caller's thread, if the system supports that.
-    fileprivate static func begun(_ operation: sending @escaping () async throws -> Success) -> Self {
-        if #available(macOS 26, iOS 26, tvOS 26, watchOS 26, visionOS 26, *) {
-            Task.immediate { try await operation() }
-        } else {
-            Task { try await operation() }
         }
     }
 }

@@ -60,11 +60,7 @@ final class DeadlockWatch: Sendable {
         guard lock.options.yieldsInDeadlock else { return try await store.acquire(request) }
         let task = Task { try await store.acquire(request) }
         state.withLock { $0.request = task }
-        return try await withTaskCancellationHandler {
-            try await task.value
-        } onCancel: {
-            task.cancel()
-        }
+        return try await task.resultPassingCancellation.get()
     }
 
     /// Why the request has given up; `nil` if it has not.

@@ -20,11 +20,7 @@ struct ScopedHold<Argument: Sendable> {
             }
         }
         let observations = leases.map { $0.onLoss { _ in task.cancel() } }
-        let result = await withTaskCancellationHandler {
-            await task.result
-        } onCancel: {
-            task.cancel()
-        }
+        let result = await task.resultPassingCancellation
         return try outcome(of: result, loss: await release(observations))
     }
 

@@ -1,11 +1,8 @@
 public import DistributedLocks
 import Logging
 import NetworkSupport
-import Synchronization
 
 extension ZooKeeperStore {
-    /// How many nodes are asked about in one go.
-    private static let portion = 256
     /// How deep locks are looked for where names are paths.
     private static let depth = 16
 
@@ -72,80 +69,6 @@ extension ZooKeeperStore {
         }
     }
 
-    /// Whether a node may be that of a lock. Where no lock is below another, all nodes are, whatever they are called.
-    private func isLock(_ node: String, below path: String, _ siblings: [String]) -> Bool {
-        if path == "/" { return !paths.isReserved(node) }
-        return ContenderNode(node) == nil && !LockNodes.isOfCurator(node, beside: siblings)
-    }
-}
-
-extension ZooKeeperStore {
-    /// When to give up on a request that is sent now.
-    var requestDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.requestTimeout) }
-
-    /// Asks, and asks again if an answer gets lost.
-    private func read(_ operations: [Operation]) async throws -> [RequestBatch.Outcome] {
-        let deadline = requestDeadline
-        while true {
-            let outcomes = try await client.send(operations, until: deadline)
-            let isComplete = !outcomes.contains { if case .failure(.unanswered) = $0 { true } else { false } }
-            if isComplete || clock.now >= deadline { return outcomes }
-        }
-    }
-
-    func children(of directory: String) async throws -> [String] {
-        var unreadable: [String] = []
-        let nodes = try await children(of: [directory], unreadable: &unreadable).first?.nodes ?? []
-        guard unreadable.isEmpty else { throw unreadableNode(directory) }
-        return nodes
-    }
-
-    private func unreadableNode(_ path: String) -> LockError {
-        .denied(store: label, reason: "no right to read the node \(Chroot(configuration.chroot).full(path))")
-    }
-
-    /// The children of nodes; missing nodes are left out, and so are those that must not be read.
-    private func children(
-        of directories: [String],
-        unreadable: inout [String]
-    ) async throws -> [(path: String, nodes: [String])] {
-        try claims.checkOpen()
-        var found: [(path: String, nodes: [String])] = []
-        for directories in directories.batches(of: Self.portion) {
-            for (directory, nodes) in zip(directories, try await listings(of: directories)) {
-                switch nodes {
-                case .success(let nodes): found.append((directory, nodes))
-                case .failure(.noAuth): unreadable.append(Chroot(configuration.chroot).full(directory))
-                case .failure(.noNode): continue
-                case .failure(let error): throw error
-                }
-            }
-        }
-        return found
-    }
-
-    /// What a server says of the children of each node: in one answer, which costs a tenth of as many answers.
-    private func listings(of directories: [String]) async throws -> [Result<[String], ServerError>] {
-        if directories.count > 1, !asksSingly.load(ordering: .relaxed) {
-            let outcomes = try await read([.getChildrenOfAll(paths: directories)])
-            switch outcomes.first {
-            case .success(let answer)?:
-                if case .success(.childrenOfAll(let listings)) = answer.result { return listings }
-                if case .failure(.unimplemented) = answer.result { asksSingly.store(true, ordering: .relaxed) }
-            case .failure(.refused)?: break  // The answer was too long; several answers may not be.
-            case .failure(let failure)?: throw failure
-            case nil: break
-            }
-        }
-        return try await read(directories.map { .getChildren(path: $0) }).map { outcome in
-            switch try outcome.get().result {
-            case .success(.children(let nodes)): .success(nodes)
-            case .success: .failure(.noNode)
-            case .failure(let error): .failure(error)
-            }
-        }
-    }
-
     /// The directories that are locks in use.
     private func statuses(of directories: [String], unreadable: inout [String]) async throws -> [LockStatus] {
         var found: [LockStatus] = []
@@ -159,80 +82,9 @@ extension ZooKeeperStore {
         return found
     }
 
-    /// The holders and waiters of a name.
-    ///
-    /// - Parameters:
-    ///   - place: Where its nodes are.
-    ///   - nodes: What is below ``LockNodes/queue``.
-    /// - Returns: All of them, with what is in their nodes.
-    /// - Throws: What keeps a server from telling.
-    func queue(_ place: LockNodes, _ nodes: [String]) async throws -> LockQueue {
-        let contenders = nodes.compactMap { ContenderNode($0)?.node }
-        let order = ContenderOrder.order(of: contenders)
-        let described = try await describe((order ?? contenders).map { "\(place.queue)/\($0)" })
-        var (permits, next): ([LockQueue.Claim], LockQueue.Claim?) = ([], nil)
-        if place.mayHavePermits(nodes) {
-            permits = try await describe(place.permits(among: children(of: place.permits))).sorted(by: Self.isOlder)
-            if permits.count > 1, let last = permits.last, try await isWaiting(last, in: place) {
-                next = permits.removeLast()
-            }
-        }
-        return LockQueue(
-            contenders: order == nil ? described.sorted(by: Self.isOlder) : described,
-            permits: permits.sorted { $0.token < $1.token },
-            next: next
-        )
-    }
-
-    /// Whether the claim with the latest permit still waits for it. A client of Curator makes the node of its permit
-    /// first, and keeps the mutex until others have given theirs back.
-    private func isWaiting(_ latest: LockQueue.Claim, in place: LockNodes) async throws -> Bool {
-        guard let mutex = place.mutex, let first = try await ContenderOrder.order(of: children(of: mutex))?.first,
-            let guardian = try await describe(["\(mutex)/\(first)"]).first
-        else { return false }
-        return guardian.stat.ephemeralOwner == latest.stat.ephemeralOwner && guardian.stat.czxid < latest.stat.czxid
-    }
-
-    private static func isOlder(_ first: LockQueue.Claim, _ second: LockQueue.Claim) -> Bool {
-        (first.stat.czxid, first.node) < (second.stat.czxid, second.node)
-    }
-
-    /// The claims that nodes belong to, with what is in them.
-    private func describe(_ paths: [String]) async throws -> [LockQueue.Claim] {
-        var claims: [LockQueue.Claim] = []
-        // The nodes of one claim were made in one transaction.
-        var places: [Int64: Int] = [:]
-        for paths in paths.batches(of: Self.portion) {
-            let outcomes = try await read(paths.map { .getData(path: $0) })
-            for (path, outcome) in zip(paths, outcomes) {
-                guard let (data, stat) = try await content(of: path, try outcome.get().result) else { continue }
-                if let place = places[stat.czxid] {
-                    claims[place].paths.append(path)
-                } else {
-                    places[stat.czxid] = claims.count
-                    let text = NodeText(data, stat)
-                    claims.append(LockQueue.Claim(paths: [path], data: data, text: text, stat: stat))
-                }
-            }
-        }
-        return claims
-    }
-
-    /// What an answer to `getData` says; `nil` if the node is gone. Of a node that this client may not read, servers
-    /// still say when it was made.
-    private func content(
-        of path: String,
-        _ result: Result<Reply, ServerError>
-    ) async throws -> (data: [UInt8], stat: Stat)? {
-        switch result {
-        case .success(.data(let data, let stat)): return (data, stat)
-        case .success, .failure(.noNode): return nil
-        case .failure(.noAuth):
-            guard case .success(.stat(let stat))? = try await read([.exists(path: path)]).first?.get().result else {
-                return nil
-            }
-            return (Array("no right to read its node".utf8), stat)
-        case .failure(let error): throw error
-        }
+    /// Whether a node may be that of a lock. Where no lock is below another, all nodes are, whatever they are called.
+    private func isLock(_ node: String, below path: String, _ siblings: [String]) -> Bool {
+        if path == "/" { return !paths.isReserved(node) }
+        return ContenderNode(node) == nil && !LockNodes.isOfCurator(node, beside: siblings)
     }
 }

@@ -164,7 +164,7 @@ package final class Descriptor: Sendable {
 
     /// Writes `bytes` to a file without offsets, in one call.
     func write(_ bytes: [UInt8]) {
-        _ = writeBytes(number, bytes, bytes.count)
+        _ = try? PlatformErrno.check { writeBytes(number, bytes, bytes.count) }
     }
 
     /// Waits until the file, or the entries of the directory, would survive a power failure.

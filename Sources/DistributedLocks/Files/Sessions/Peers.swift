@@ -29,8 +29,7 @@ struct Peers: Sendable {
     func send(_ message: WakeMessage, to id: SessionID) -> Bool {
         do throws(PlatformErrno) {
             // Open for reading as well: writing to a pipe without a reader would end the process with SIGPIPE.
-            let pipe = try open(SessionFileName.wake.of(id), O_RDWR | O_NONBLOCK)
-            pipe.withNumber { message.write(to: $0) }
+            try open(SessionFileName.wake.of(id), O_RDWR | O_NONBLOCK).write(message.bytes)
             return true
         } catch {
             return error.code != ENOENT

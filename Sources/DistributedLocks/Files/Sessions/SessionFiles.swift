@@ -28,8 +28,7 @@ final class SessionFiles: Sendable {
                 aliveIdentity = FileIdentity(try alive.attributes())
                 wakeIdentity = FileIdentity(try wake.attributes())
             } catch {
-                try? directory.sessions.remove(SessionFileName.wake.of(id))
-                try? directory.sessions.remove(SessionFileName.alive.of(id))
+                SessionFileName.removeFiles(of: id, in: directory)
                 throw error
             }
         } catch {
@@ -90,8 +89,7 @@ final class SessionFiles: Sendable {
 
     /// Removes both files, which ends the session for all other sessions, even if forked processes have duplicates.
     func remove() {
-        try? directory.sessions.remove(SessionFileName.wake.of(id))
-        try? directory.sessions.remove(SessionFileName.alive.of(id))
+        SessionFileName.removeFiles(of: id, in: directory)
         alive.unlock()
     }
 
@@ -107,7 +105,7 @@ final class SessionFiles: Sendable {
 
     /// Writes `message` into the session's own pipe.
     func wakeSelf(_ message: WakeMessage) {
-        wake.withNumber { message.write(to: $0) }
+        wake.write(message.bytes)
     }
 }
 
@@ -120,6 +118,11 @@ enum SessionFileName: String, CaseIterable {
 
     /// The file's name for the session `id`.
     func of(_ id: SessionID) -> String { "\(id).\(rawValue)" }
+
+    /// Removes the files of a session: `alive` last, as it was made first.
+    static func removeFiles(of id: SessionID, in directory: LockDirectory) {
+        for name in [wake, alive] { try? directory.sessions.remove(name.of(id)) }
+    }
 
     /// Splits a file's name; `nil` if it is not that of a session's file.
     static func parse(_ fileName: String) -> (SessionID, SessionFileName)? {

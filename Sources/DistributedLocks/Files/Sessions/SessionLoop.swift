@@ -55,7 +55,7 @@ extension SessionLoop {
     }
 
     private mutating func watch(_ id: SessionID) {
-        let pipe = (try? session.peers.watch(id)) ?? nil
+        let pipe = try? session.peers.watch(id)
         watches[id] = DeathWatch(pipe, at: Clock.now)
         if pipe != nil { session.registry.arm(id) }
         // The session may have ended before its pipe was opened here.

@@ -7,11 +7,4 @@ struct SessionSettings: Sendable {
     let wallClock: WallClock
     /// The source of session ids and jitter.
     let random: RandomSource
-
-    init(_ configuration: FileStoreConfiguration, clock: LeaseClock, wallClock: WallClock, random: RandomSource) {
-        self.configuration = configuration
-        self.clock = clock
-        self.wallClock = wallClock
-        self.random = random
-    }
 }

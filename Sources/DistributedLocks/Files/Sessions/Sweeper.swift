@@ -25,7 +25,7 @@ struct Sweeper {
         self.session = session
         directory = session.directory
         now = session.settings.wallClock.now
-        if let info = (try? directory.root.attributes(of: Self.stamp)) ?? nil, isRecent(info, Self.interval) {
+        if let info = try? directory.root.attributes(of: Self.stamp), isRecent(info, Self.interval) {
             return nil
         }
         guard setStamp(isOld: false) else { return nil }
@@ -72,23 +72,22 @@ struct Sweeper {
         case .alive, .wake:
             // A session has `alive` before `wake`, so either goes when `alive` is not locked.
             guard !session.peers.isAlive(id) else { return }
-            try? directory.sessions.remove(SessionFileName.wake.of(id))
-            try? directory.sessions.remove(SessionFileName.alive.of(id))
+            SessionFileName.removeFiles(of: id, in: directory)
         case .starting:
-            guard let info = (try? directory.sessions.attributes(of: fileName)) ?? nil, !isRecent(info, Self.minimumAge)
+            guard let info = try? directory.sessions.attributes(of: fileName), !isRecent(info, Self.minimumAge)
             else { return }
             try? directory.sessions.remove(fileName)
         }
     }
 
     private func sweep(lock fileName: String) {
-        if NoteFile.isDraft(fileName), let info = (try? directory.locks.attributes(of: fileName)) ?? nil,
+        if NoteFile.isDraft(fileName), let info = try? directory.locks.attributes(of: fileName),
             !isRecent(info, Self.minimumAge)
         {
             try? directory.locks.remove(fileName)
         }
         guard fileName.hasSuffix(LockFileName.suffix),
-            let info = (try? directory.locks.attributes(of: fileName)) ?? nil, info.kind == S_IFREG,
+            let info = try? directory.locks.attributes(of: fileName), info.kind == S_IFREG,
             !isRecent(info, Self.minimumAge), let file = try? LockFile.open(fileName: fileName, in: directory)
         else { return }
         // Only entries of dead sessions may keep the file from being idle.

@@ -1,7 +1,7 @@
-import SystemCLibrary
-
 /// A message from one session to another, or to itself, through its named pipe: always 32 bytes, which the system
 /// writes whole or not at all.
+///
+/// A message that a full pipe drops does no harm: a session whose pipe has been so full rechecks all its names.
 package struct WakeMessage: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {
         /// Do the work that is due.
@@ -48,18 +48,4 @@ package struct WakeMessage: Hashable, Sendable {
         else { return nil }
         self.init(kind, owner: OwnerID(high: high, low: low), token: FencingToken(rawValue: token))
     }
-
-    /// Writes the message into a pipe, unless the pipe is full.
-    ///
-    /// A dropped message does no harm: a session whose pipe has been so full rechecks all its names.
-    func write(to pipe: Int32) {
-        bytes.withUnsafeBytes { buffer in
-            _ = try? PlatformErrno.check { writeBytes(pipe, buffer.baseAddress, buffer.count) }
-        }
-    }
-}
-
-/// `write(2)`, whose name ``WakeMessage/write(to:)`` hides.
-private func writeBytes(_ file: Int32, _ start: UnsafeRawPointer?, _ count: Int) -> Int {
-    write(file, start, count)
 }
