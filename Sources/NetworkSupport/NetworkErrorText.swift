@@ -4,19 +4,12 @@ import NIOSSL
 import SystemCLibrary
 
 /// The texts of network errors.
-package struct NetworkErrorText: Sendable {
-    /// How a URL with TLS begins: `rediss://`.
-    private let tlsScheme: String
-
-    /// Words for the users of one kind of server.
-    ///
-    /// - Parameter tlsScheme: How a URL with TLS begins: `rediss://`.
-    package init(tlsScheme: String) {
-        self.tlsScheme = tlsScheme
-    }
+struct NetworkErrorText: Sendable {
+    /// The scheme of URLs with TLS: `rediss`.
+    let tlsScheme: String
 
     /// The text of an error, with the remedy where it is known.
-    package func describe(_ error: any Error) -> String {
+    func describe(_ error: any Error) -> String {
         switch error {
         case let error as IOError: return String(cString: strerror(error.errnoCode))
         case ChannelError.connectTimeout(let amount): return "no answer within \(amount.nanoseconds / 1_000_000) ms"
@@ -30,11 +23,11 @@ package struct NetworkErrorText: Sendable {
 
     /// Whether waiting does not resolve an error: the server does not speak TLS, or its certificate is not the right
     /// one.
-    package func isHopeless(_ error: any Error) -> Bool {
+    func isHopeless(_ error: any Error) -> Bool {
         switch error {
         case NIOSSLError.uncleanShutdown, NIOSSLError.handshakeFailed(.syscallError): false
         case let error as NIOSSLError where Self.isEndOfStream("\(error)"): false
-        case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError, is CertificateRefusal, is ServerIdentityError: true
+        case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError, is CertificateRefusal: true
         default: false
         }
     }
@@ -51,7 +44,7 @@ package struct NetworkErrorText: Sendable {
             return "its certificate is for another name; say which one to expect (server-name=…) if that is right"
         }
         if text.contains("WRONG_VERSION_NUMBER") || text.contains("uncleanShutdown") || Self.isEndOfStream(text) {
-            return "it does not speak TLS there, or ended the connection; is it the port for TLS (\(tlsScheme))?"
+            return "it does not speak TLS there, or ended the connection; is it the port for TLS (\(tlsScheme)://)?"
         }
         return "the TLS handshake failed; does it want a client certificate (cert=…, key=…)? (\(Self.reason(in: text)))"
     }

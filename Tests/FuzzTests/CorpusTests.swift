@@ -1,3 +1,4 @@
+import DistributedLocksTesting
 import Foundation
 import Testing
 
@@ -34,6 +35,45 @@ import Testing
                 changed[index] ^= 0x80
                 #expect(throws: Never.self, "\(target.name)/\(name), byte \(index)") { try target.check(changed) }
             }
+        }
+    }
+
+    /// `DLOCK_SEEDS` asks for more mutations than the usual ones.
+    private static let asked = ProcessInfo.processInfo.environment["DLOCK_SEEDS"].flatMap { UInt64($0) } ?? 0
+
+    @Test(
+        .serialized,
+        arguments: [
+            ("resp", 20_000), ("redis-replies", 2_000), ("jute-frames", 10_000), ("jute-records", 10_000),
+            ("node-names", 5_000), ("node-data", 2_000),
+        ] as [(String, UInt64)]
+    )
+    func `The properties of a target hold for mutations of its corpus`(_ name: String, _ count: UInt64) async throws {
+        let target = try #require(FuzzTarget.named(name))
+        let cases = try Self.cases(of: target).map(\.bytes)
+        for seed in 0..<max(count, Self.asked) {
+            if seed % 20 == 0 { await Task.yield() }
+            var random = SeededGenerator(seed: seed)
+            var bytes = cases.randomElement(using: &random) ?? []
+            for _ in 0...Int.random(in: 0...3, using: &random) { Self.mutate(&bytes, cases, &random) }
+            #expect(throws: Never.self, "\(name), seed \(seed)") { try target.check(bytes) }
+        }
+    }
+
+    private static func mutate(_ bytes: inout [UInt8], _ cases: [[UInt8]], _ random: inout SeededGenerator) {
+        let index = Int.random(in: 0...bytes.count, using: &random)
+        let end = min(bytes.count, index + Int.random(in: 0...8, using: &random))
+        let odd: [UInt8] = [0, 1, 2, 3, 4, 0x7F, 0x80, 0xFE, 0xFF] + "\t\n\r -/09?%=_+:$*,#!(~>|".utf8
+        switch Int.random(in: 0..<8, using: &random) {
+        case 0 where index < bytes.count: bytes[index] ^= 1 << UInt8.random(in: 0..<8, using: &random)
+        case 1 where index < bytes.count: bytes[index] = odd.randomElement(using: &random) ?? 0
+        case 2: bytes.removeSubrange(index..<end)
+        case 3: bytes.insert(contentsOf: bytes[index..<end], at: index)
+        case 4: bytes.insert(odd.randomElement(using: &random) ?? 0, at: index)
+        case 5: bytes.removeSubrange(end...)
+        // The last byte is a decision of the target.
+        case 6: bytes.append(.random(in: 0...255, using: &random))
+        default: bytes.insert(contentsOf: cases.randomElement(using: &random) ?? [], at: index)
         }
     }
 

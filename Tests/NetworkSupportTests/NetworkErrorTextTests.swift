@@ -1,11 +1,12 @@
 import NIOCore
 import NIOSSL
-import NetworkSupport
 import SystemCLibrary
 import Testing
 
+@testable import NetworkSupport
+
 @Suite struct NetworkErrorTextTests {
-    private let text = NetworkErrorText(tlsScheme: "zookeepers://")
+    private let text = NetworkErrorText(tlsScheme: "zookeepers")
 
     @Test func `Errors of the system have its own texts`() {
         #expect(text.describe(IOError(errnoCode: ECONNREFUSED, reason: "connect")) == "Connection refused")

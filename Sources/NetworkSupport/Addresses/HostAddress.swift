@@ -1,4 +1,4 @@
-package import DistributedLocks
+import DistributedLocks
 
 /// A host and a TCP port.
 package struct HostAddress: Hashable, Sendable {
@@ -22,7 +22,7 @@ package struct HostAddress: Hashable, Sendable {
     ///   - service: The kind of server, for messages: `Redis`.
     ///   - usualPort: The port that is used if none is given.
     /// - Throws: `LockError.invalid`.
-    package func validate(service: String, usualPort: Int) throws(LockError) {
+    func validate(service: String, usualPort: Int) throws(LockError) {
         guard Self.isHost(host) else {
             throw .invalid(
                 "the name of a \(service) server has letters, digits, dots and hyphens, and at most \(Self.maximumHostLength) of them; an address of IP version 6 has brackets around it in a URL"

@@ -1,3 +1,4 @@
+package import DistributedLocks
 package import NIOCore
 import NIOPosix
 
@@ -5,30 +6,23 @@ import NIOPosix
 package struct ChannelDialer: Dialer {
     private let eventLoop: any EventLoop
     private let resolver: any Resolver
-    private let terms: ConnectionTerms
+    private let timeout: Duration
     private let words: NetworkErrorText
     private let tls: TLSClient?
 
-    /// Makes a dialer.
+    /// Makes the dialer of a configuration.
     ///
-    /// - Parameters:
-    ///   - eventLoop: The event loop of the connections.
-    ///   - resolver: Looks names up.
-    ///   - terms: The timeouts of connecting.
-    ///   - words: The errors of the network for users.
-    ///   - tls: The TLS client; `nil` for no encryption. Its files are read for each connection.
-    package init(
+    /// - Throws: `LockError.invalid` if the files that TLS needs cannot be used.
+    package init<Configuration: ServerConfiguration>(
+        _ configuration: Configuration,
         eventLoop: any EventLoop,
-        resolver: any Resolver = SystemResolver(),
-        terms: ConnectionTerms,
-        words: NetworkErrorText,
-        tls: TLSClient?
-    ) {
+        resolver: any Resolver = SystemResolver()
+    ) throws(LockError) {
         self.eventLoop = eventLoop
         self.resolver = resolver
-        self.terms = terms
-        self.words = words
-        self.tls = tls
+        timeout = configuration.attemptTimeout
+        words = NetworkErrorText(tlsScheme: Configuration.tlsScheme)
+        tls = try configuration.tls.map(TLSClient.init)
     }
 
     /// The addresses of a name; a socket of this machine is one.
@@ -42,24 +36,28 @@ package struct ChannelDialer: Dialer {
     /// Opens a connection, and waits for the TLS handshake if there is one.
     package func open(_ endpoint: Endpoint, _ receiver: TransportReceiver) -> EventLoopFuture<any Transport> {
         let promise = eventLoop.makePromise(of: (any Transport).self)
-        let handler: TransportHandler
-        do {
-            let tls = try endpoint.name.host.map { _ in try self.tls?.makeContext() } ?? nil
-            let host = endpoint.name.host ?? ""
-            handler = TransportHandler(receiver, tls: tls, host: host, opened: promise, words: words)
-        } catch {
-            // The files were in order when the store was opened; they may be in the middle of an exchange.
-            promise.fail(ConnectionFailure(.passing, "\(error)"))
-            return promise.futureResult
-        }
+        let handler = TransportHandler(receiver, isEncrypted: tls != nil, opened: promise, words: words)
         let bound = NIOLoopBound(handler, eventLoop: eventLoop)
         let bootstrap = ClientBootstrap(group: eventLoop)
-            .connectTimeout(TimeAmount(terms.openTimeout))
+            .connectTimeout(TimeAmount(timeout))
             .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try bound.value.install(in: channel) }
+                channel.eventLoop.makeCompletedFuture {
+                    try ClientSocket.prepare(channel)
+                    if case .host(let address) = endpoint.name { try encrypt(channel, to: address.host) }
+                    try channel.pipeline.syncOperations.addHandler(bound.value)
+                }
             }
         connect(bootstrap, to: endpoint).whenFailure { promise.fail($0) }
         return promise.futureResult
+    }
+
+    private func encrypt(_ channel: any Channel, to host: String) throws {
+        do {
+            try tls?.encrypt(channel, to: host)
+        } catch let error as LockError {
+            // The files were in order when the store was opened; they may be in the middle of an exchange.
+            throw ConnectionFailure(.passing, "\(error)")
+        }
     }
 
     private func connect(_ bootstrap: ClientBootstrap, to endpoint: Endpoint) -> EventLoopFuture<any Channel> {

@@ -37,7 +37,7 @@ package struct ConnectionFailure: Error, Hashable, Sendable {
     }
 
     /// Reads a failure of the network, or of a driver.
-    package init(_ error: any Error, _ words: NetworkErrorText) {
+    init(_ error: any Error, _ words: NetworkErrorText) {
         switch error {
         case let failure as ConnectionFailure: self = failure
         case let error as LockError: self.init(error)

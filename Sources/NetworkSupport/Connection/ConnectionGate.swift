@@ -32,6 +32,7 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
     private let timers: Timers
     private let logger: Logger
     private let addressKey: String
+    /// How long a request without a limit waits for the very first connection.
     private let firstWait: Duration
     private let onDenied: @Sendable (LockError) -> Void
     private let state = Mutex(State())
@@ -39,28 +40,24 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
     /// Makes a gate without a connection.
     ///
     /// - Parameters:
-    ///   - store: The label of the store.
+    ///   - configuration: Has the label of the store, and `connect-wait`.
     ///   - clock: The clock of the waits.
     ///   - timers: The timers that end waits.
     ///   - logger: Gets the failures, and a warning when a request waits for the store.
-    ///   - addressKey: The name of the server's address in the log.
-    ///   - firstWait: How long a request without a limit waits for the very first connection (`connect-wait`).
     ///   - onDenied: Called when no server accepts the client.
-    package init(
-        store: String,
+    package init<Configuration: ServerConfiguration>(
+        _ configuration: Configuration,
         clock: LeaseClock,
         timers: Timers,
         logger: Logger,
-        addressKey: String = "server.address",
-        firstWait: Duration,
-        onDenied: @escaping @Sendable (LockError) -> Void = { _ in }
+        onDenied: @escaping @Sendable (LockError) -> Void
     ) {
-        self.store = store
+        store = configuration.label
+        addressKey = "\(Configuration.plainScheme).address"
+        firstWait = configuration.connectWait
         self.clock = clock
         self.timers = timers
         self.logger = logger
-        self.addressKey = addressKey
-        self.firstWait = firstWait
         self.onDenied = onDenied
     }
 

@@ -1,4 +1,4 @@
-package import DistributedLocks
+import DistributedLocks
 
 /// Decides which address to connect to next, and when: a value without I/O. Each event returns the effects to carry
 /// out.
@@ -15,11 +15,11 @@ package import DistributedLocks
 /// after a connection has ended, comes a pause with full jitter. The pauses become short again only once a connection
 /// has served, or has lasted for some seconds: a server that greets and hangs up must not be asked without end.
 /// Addresses that have failed are tried last, those that failed most recently last of all.
-package struct ConnectionPlan: Sendable {
-    package typealias Instant = LeaseClock.Instant
+struct ConnectionPlan: Sendable {
+    typealias Instant = LeaseClock.Instant
 
     /// An effect to carry out.
-    package enum Effect: Hashable, Sendable {
+    enum Effect: Hashable, Sendable {
         /// Look a name up, and call ``resolved(_:in:_:at:)``.
         case resolve(ServerName, round: Int)
         /// Open a connection, and call ``opened(_:at:)`` or ``failed(_:_:at:)``.
@@ -55,7 +55,7 @@ package struct ConnectionPlan: Sendable {
     private let names: [ServerName]
     private let terms: ConnectionTerms
     /// The longest pause between rounds.
-    package var longestPause: Duration?
+    var longestPause: Duration?
     private var phase = Phase.resting
     private var backoff: Backoff
     private var round = 0
@@ -64,20 +64,15 @@ package struct ConnectionPlan: Sendable {
     private var failures: [Endpoint: Int] = [:]
     private var failureCount = 0
 
-    /// Makes a plan that rests.
-    ///
-    /// - Parameters:
-    ///   - names: The servers of the URL, in the order in which they are to be tried.
-    ///   - terms: The timeouts of connecting.
-    ///   - random: The source of the pauses.
-    package init(names: [ServerName], terms: ConnectionTerms, random: RandomSource) {
+    /// Makes a plan that rests. The names are tried in their order.
+    init(names: [ServerName], terms: ConnectionTerms, random: RandomSource) {
         self.names = names
         self.terms = terms
         backoff = Backoff(random: random)
     }
 
     /// When ``clockReached(_:)`` has to be called; `nil` if never.
-    package var nextWake: Instant? {
+    var nextWake: Instant? {
         switch phase {
         case .resting, .connected, .stopped: nil
         case .pausing(let until): until
@@ -85,19 +80,14 @@ package struct ConnectionPlan: Sendable {
         }
     }
 
-    /// Whether no address is being tried at this moment.
-    package var isPausing: Bool {
-        if case .pausing = phase { true } else { false }
-    }
-
     /// The client wants a connection.
-    package mutating func start(at now: Instant) -> [Effect] {
+    mutating func start(at now: Instant) -> [Effect] {
         guard case .resting = phase else { return [] }
         return beginRound(at: now)
     }
 
     /// The client needs no connection from now on.
-    package mutating func stop() -> [Effect] {
+    mutating func stop() -> [Effect] {
         defer { phase = .stopped }
         switch phase {
         case .resting, .pausing, .stopped: return []
@@ -107,7 +97,7 @@ package struct ConnectionPlan: Sendable {
     }
 
     /// A name has been looked up.
-    package mutating func resolved(
+    mutating func resolved(
         _ name: ServerName,
         in round: Int,
         _ result: Result<[Endpoint], ConnectionFailure>,
@@ -118,7 +108,7 @@ package struct ConnectionPlan: Sendable {
     }
 
     /// A connection is open.
-    package mutating func opened(_ attempt: Int, at now: Instant) -> [Effect] {
+    mutating func opened(_ attempt: Int, at now: Instant) -> [Effect] {
         guard case .connecting(let race) = phase, race.attempts[attempt] != nil else {
             return [.drop(attempt: attempt)]
         }
@@ -126,14 +116,14 @@ package struct ConnectionPlan: Sendable {
     }
 
     /// The server has said something before it has accepted us: it does not have to give way to another one.
-    package mutating func heard(_ attempt: Int) {
+    mutating func heard(_ attempt: Int) {
         guard case .connecting(var race) = phase else { return }
         race.heard(attempt)
         phase = .connecting(race)
     }
 
     /// The server has accepted the client: the connection counts, and all others are dropped.
-    package mutating func greeted(_ attempt: Int, at now: Instant) -> [Effect] {
+    mutating func greeted(_ attempt: Int, at now: Instant) -> [Effect] {
         guard case .connecting(let race) = phase, let winner = race.attempts[attempt] else { return [] }
         let losers = race.attempts.keys.sorted().filter { $0 != attempt }
         // An attempt that began earlier and had no success counts as a failure: it has cost time.
@@ -144,12 +134,12 @@ package struct ConnectionPlan: Sendable {
     }
 
     /// A request has been answered: pauses are short again.
-    package mutating func served() {
+    mutating func served() {
         backoff.reset()
     }
 
     /// An attempt has failed, or the connection has ended.
-    package mutating func failed(_ attempt: Int, _ failure: ConnectionFailure, at now: Instant) -> [Effect] {
+    mutating func failed(_ attempt: Int, _ failure: ConnectionFailure, at now: Instant) -> [Effect] {
         switch phase {
         case .connecting(let race):
             guard let endpoint = race.attempts[attempt]?.endpoint else { return [] }
@@ -165,7 +155,7 @@ package struct ConnectionPlan: Sendable {
     }
 
     /// The server has to be greeted anew on another connection, at once.
-    package mutating func again(_ attempt: Int, at now: Instant) -> [Effect] {
+    mutating func again(_ attempt: Int, at now: Instant) -> [Effect] {
         switch phase {
         case .connecting: return race(at: now) { $0.again(attempt) }
         case .connected(let connected) where connected.attempt == attempt:
@@ -177,7 +167,7 @@ package struct ConnectionPlan: Sendable {
     }
 
     /// Time has passed.
-    package mutating func clockReached(_ now: Instant) -> [Effect] {
+    mutating func clockReached(_ now: Instant) -> [Effect] {
         switch phase {
         case .resting, .connected, .stopped: return []
         case .pausing(let until): return until <= now ? beginRound(at: now) : []

@@ -50,7 +50,7 @@ struct ConnectionRace: Sendable {
     init(names: [ServerName], terms: ConnectionTerms, at now: Instant) {
         self.terms = terms
         resolving = names
-        resolveEnd = now.advanced(by: terms.resolveTimeout)
+        resolveEnd = now.advanced(by: terms.timeout)
         nextStart = now
     }
 
@@ -135,11 +135,11 @@ struct ConnectionRace: Sendable {
     mutating func clockReached(_ now: Instant) -> [Effect] {
         var effects: [Effect] = []
         for attempt in overdueAttempts(at: now) {
-            effects += dropLate(attempt, after: terms.openTimeout, at: now)
+            effects += dropLate(attempt, after: terms.timeout, at: now)
         }
         effects += giveWay(at: now)
         guard !resolving.isEmpty, resolveEnd <= now else { return effects }
-        let reason = "looking the name up took longer than \(terms.resolveTimeout.shortText)"
+        let reason = "looking the name up took longer than \(terms.timeout.shortText)"
         let late = resolving.map { ConnectionFailure(.passing, reason).at("\($0)") }
         resolving = []
         return effects + late.map { note($0) }
@@ -151,7 +151,7 @@ struct ConnectionRace: Sendable {
             let endpoint = takeNext(failures)
         else { return [] }
         number += 1
-        attempts[number] = Attempt(endpoint: endpoint, stage: .opening(until: now.advanced(by: terms.openTimeout)))
+        attempts[number] = Attempt(endpoint: endpoint, stage: .opening(until: now.advanced(by: terms.timeout)))
         nextStart = now.advanced(by: terms.delay)
         return [.open(attempt: number, endpoint)]
     }

@@ -1,29 +1,5 @@
 package import NIOCore
 
-/// A server as a URL names it: a host whose addresses have to be looked up, or a socket of this machine.
-package enum ServerName: Hashable, Sendable {
-    case host(HostAddress)
-    /// The path of a socket.
-    case unixSocket(String)
-}
-
-extension ServerName {
-    /// The host, as it was written; `nil` for a socket of this machine.
-    var host: String? {
-        if case .host(let address) = self { address.host } else { nil }
-    }
-}
-
-extension ServerName: CustomStringConvertible {
-    /// `db1:6379`, `[::1]:6379` or `/run/redis.sock`.
-    package var description: String {
-        switch self {
-        case .host(let address): "\(address)"
-        case .unixSocket(let path): path
-        }
-    }
-}
-
 /// One of the addresses of a ``ServerName``.
 package struct Endpoint: Hashable, Sendable {
     /// The server in the URL.

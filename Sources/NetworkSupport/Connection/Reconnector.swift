@@ -30,9 +30,8 @@ extension ConnectionOwner {
     package func roundFailed() -> LockError? { nil }
 }
 
-/// Keeps one connection to one of several servers: does what a
-/// ``ConnectionPlan`` wants, and reports failures to the requests that wait at a ``ConnectionGate``. Lives on one event
-/// loop.
+/// Keeps one connection to one of several servers: does what a ``ConnectionPlan`` wants, and reports failures to the
+/// requests that wait at a ``ConnectionGate``. Lives on one event loop.
 package final class Reconnector<Connection: Sendable> {
     private struct Link {
         let endpoint: Endpoint
@@ -68,19 +67,12 @@ package final class Reconnector<Connection: Sendable> {
         timers: Timers,
         onDenied: @escaping @Sendable (LockError) -> Void
     ) {
-        plan = ConnectionPlan(names: names, terms: ConnectionTerms(configuration), random: platform.random)
-        gate = ConnectionGate(
-            store: configuration.label,
-            clock: platform.clock,
-            timers: timers,
-            logger: platform.logger,
-            addressKey: Configuration.addressKey,
-            firstWait: configuration.connectWait,
-            onDenied: onDenied
-        )
-        dialer = platform.dialer
-        words = Configuration.errorText
+        let terms = ConnectionTerms(timeout: configuration.attemptTimeout, greetsOneByOne: Configuration.greetsOneByOne)
+        plan = ConnectionPlan(names: names, terms: terms, random: platform.random)
         clock = platform.clock
+        gate = ConnectionGate(configuration, clock: clock, timers: timers, logger: platform.logger, onDenied: onDenied)
+        dialer = platform.dialer
+        words = NetworkErrorText(tlsScheme: Configuration.tlsScheme)
         timer = WakeTimer(timers: timers, eventLoop: platform.executor.eventLoop)
     }
 

@@ -6,48 +6,29 @@ final class TransportHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
     private let receiver: TransportReceiver
-    private let tls: TLSContext?
-    private let host: String
+    private let isEncrypted: Bool
     private let words: NetworkErrorText
+    /// Completed once bytes can be sent; failed by the dialer if the connection cannot be opened.
     private var opened: EventLoopPromise<any Transport>?
     private var isActive = false
     private var failure: ConnectionFailure?
     private var hasEnded = false
 
-    /// Makes the handler of one channel.
-    ///
-    /// - Parameters:
-    ///   - receiver: Receives the bytes, and the end.
-    ///   - tls: The TLS context; `nil` for no encryption.
-    ///   - host: The host as it was written, for which the server's certificate has to be.
-    ///   - opened: Completed once bytes can be sent; failed by the caller if the connection cannot be opened.
-    ///   - words: The errors of the network for users.
     init(
         _ receiver: TransportReceiver,
-        tls: TLSContext?,
-        host: String,
+        isEncrypted: Bool,
         opened: EventLoopPromise<any Transport>,
         words: NetworkErrorText
     ) {
         self.receiver = receiver
-        self.tls = tls
-        self.host = host
+        self.isEncrypted = isEncrypted
         self.opened = opened
         self.words = words
     }
 
-    /// Adds this handler, and the handlers before it.
-    ///
-    /// - Throws: The error of the system or the channel.
-    func install(in channel: any Channel) throws {
-        try ClientSocket.prepare(channel)
-        try tls?.encrypt(channel, to: host)
-        try channel.pipeline.syncOperations.addHandler(self)
-    }
-
     func channelActive(context: ChannelHandlerContext) {
         isActive = true
-        if tls == nil { succeed(context) }
+        if !isEncrypted { succeed(context) }
         context.fireChannelActive()
     }
 
@@ -75,7 +56,7 @@ final class TransportHandler: ChannelInboundHandler {
     }
 
     private func succeed(_ context: ChannelHandlerContext) {
-        opened.take()?.succeed(ChannelTransport(channel: context.channel, isEncrypted: tls != nil))
+        opened.take()?.succeed(ChannelTransport(channel: context.channel, isEncrypted: isEncrypted))
     }
 
     private func end(_ reason: String) {

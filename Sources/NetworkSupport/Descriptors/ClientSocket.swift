@@ -1,10 +1,10 @@
-package import NIOCore
+import NIOCore
 import SystemCLibrary
 
 /// Prepares the sockets of both drivers: closed on exec, so that programs which this one starts cannot use an
 /// authenticated connection; shut down when they are closed, so that a fork with a copy cannot use it any longer; and
 /// without a delay for small messages.
-package enum ClientSocket {
+enum ClientSocket {
     /// Prepares a channel; to be called by its initializer, before it is connected and before any handler is added.
     ///
     /// SwiftNIO makes sockets that are not closed on exec. Setting that afterwards would be too late for a program that
@@ -12,7 +12,7 @@ package enum ClientSocket {
     /// inherited the first one has a socket that is never connected.
     ///
     /// - Throws: `IOError` if the system does not do it.
-    package static func prepare(_ channel: any Channel) throws {
+    static func prepare(_ channel: any Channel) throws {
         let pipeline = channel.pipeline.syncOperations
         _ = try pipeline.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { socket in
             try closeOnExec(socket)

@@ -1,15 +1,11 @@
 #if os(Linux)
-    #if canImport(Glibc)
-        import Glibc
-    #elseif canImport(Musl)
-        import Musl
-    #endif
+    import SystemCLibrary
 
     /// The descriptors of this process, as /proc lists them
     /// (https://man7.org/linux/man-pages/man5/proc_pid_fdinfo.5.html).
-    package enum OpenDescriptors {
+    enum OpenDescriptors {
         /// Their numbers, in no particular order; none without /proc.
-        package static var all: [Int32] {
+        static var all: [Int32] {
             guard let folder = opendir("/proc/self/fd") else { return [] }
             defer { closedir(folder) }
             var numbers: [Int32] = []
@@ -23,7 +19,7 @@
         }
 
         /// The target of a descriptor, in the system's words: `socket:[12345]`; empty if it is closed.
-        package static func target(of descriptor: Int32) -> String {
+        private static func target(of descriptor: Int32) -> String {
             String(unsafeUninitializedCapacity: 256) { buffer in
                 buffer.withMemoryRebound(to: CChar.self) { characters in
                     guard let start = characters.baseAddress else { return 0 }
@@ -33,7 +29,7 @@
         }
 
         /// Whether it is the epoll descriptor of one of SwiftNIO's event loops.
-        package static func isEventLoop(_ descriptor: Int32) -> Bool {
+        static func isEventLoop(_ descriptor: Int32) -> Bool {
             guard target(of: descriptor) == "anon_inode:[eventpoll]" else { return false }
             let targets = Set(watched(by: descriptor).map { target(of: $0) })
             return targets.isSuperset(of: ["anon_inode:[eventfd]", "anon_inode:[timerfd]"])
@@ -41,13 +37,7 @@
 
         /// The descriptors that an epoll descriptor watches.
         private static func watched(by descriptor: Int32) -> [Int32] {
-            let file = SmallFile(
-                "/proc/self/fdinfo/\(descriptor)",
-                what: "what the system says of a descriptor",
-                protection: .none
-            )
-            guard let bytes = try? file.read(atMost: 1 << 20) else { return [] }
-            return String(decoding: bytes, as: UTF8.self).split(separator: "\n").compactMap { line in
+            SmallFile.systemText("/proc/self/fdinfo/\(descriptor)").split(separator: "\n").compactMap { line in
                 guard line.hasPrefix("tfd:") else { return nil }
                 return line.dropFirst(4).split(separator: " ").first.flatMap { Int32($0) }
             }

@@ -1,9 +1,9 @@
-package import SystemCLibrary
+import SystemCLibrary
 
 /// Decides whether others could have changed, or could read, a file that a configuration names.
-package struct FileTrust: Hashable, Sendable {
+struct FileTrust: Hashable, Sendable {
     /// The owner of a file, as far as trust depends on it.
-    package enum Owner: Hashable, Sendable {
+    enum Owner: Hashable, Sendable {
         /// The user of this process.
         case user
         /// Root.
@@ -13,18 +13,11 @@ package struct FileTrust: Hashable, Sendable {
     }
 
     /// The owner of the file.
-    package var owner: Owner
+    var owner: Owner
     /// The permissions of the file.
-    package var mode: mode_t
+    var mode: mode_t
     /// Whether the file lies in memory and was mounted read-only, as orchestrators of containers mount secrets.
-    package var isMountedSecret: Bool
-
-    /// A file as it was found.
-    package init(owner: Owner, mode: mode_t, isMountedSecret: Bool = false) {
-        self.owner = owner
-        self.mode = mode
-        self.isMountedSecret = isMountedSecret
-    }
+    var isMountedSecret: Bool
 
     /// Why the file is not trusted, and the remedy.
     ///
@@ -32,7 +25,7 @@ package struct FileTrust: Hashable, Sendable {
     ///   - path: The path of the file.
     ///   - isSecret: Whether others must not read the file either.
     /// - Returns: The part of a sentence after the name of the file; `nil` if the file is trusted.
-    package func objection(to path: String, isSecret: Bool) -> String? {
+    func objection(to path: String, isSecret: Bool) -> String? {
         if case .other(let user) = owner {
             return "belongs to user \(user), who can change it; give it to root or to the user that runs this: chown"
         }

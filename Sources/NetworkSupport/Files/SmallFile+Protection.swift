@@ -47,17 +47,12 @@ extension SmallFile {
             var flags = statvfs()
             guard fstatvfs(descriptor, &flags) == 0, flags.f_flag & UInt(ST_RDONLY) != 0 else { return false }
             let type = MountTable.type(
-                fileInfo: text(of: "/proc/self/fdinfo/\(descriptor)"),
-                mounts: text(of: "/proc/self/mountinfo")
+                fileInfo: systemText("/proc/self/fdinfo/\(descriptor)"),
+                mounts: systemText("/proc/self/mountinfo")
             )
             return type == "tmpfs" || type == "ramfs"
         #else
             return false
         #endif
-    }
-
-    private static func text(of path: String) -> String {
-        let file = SmallFile(path, what: "what the system says of files", protection: .none)
-        return String(decoding: (try? file.read(atMost: 1 << 20)) ?? [], as: UTF8.self)
     }
 }

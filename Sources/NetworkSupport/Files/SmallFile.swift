@@ -51,7 +51,7 @@ package struct SmallFile {
         var chunk = [UInt8](repeating: 0, count: 4_096)
         while bytes.count <= limit {
             let wanted = min(chunk.count, limit + 1 - bytes.count)
-            let count = chunk.withUnsafeMutableBytes { Self.systemRead(descriptor, $0.baseAddress, wanted) }
+            let count = systemRead(descriptor, &chunk, wanted)
             if count == 0 { break }
             if count < 0 {
                 guard errno == EINTR else { throw .invalid("cannot read \(what) \(path): \(Self.reason)") }
@@ -62,14 +62,10 @@ package struct SmallFile {
         return bytes
     }
 
-    private static func systemRead(_ descriptor: Int32, _ target: UnsafeMutableRawPointer?, _ count: Int) -> Int {
-        #if canImport(Darwin)
-            Darwin.read(descriptor, target, count)
-        #elseif canImport(Glibc)
-            Glibc.read(descriptor, target, count)
-        #elseif canImport(Musl)
-            Musl.read(descriptor, target, count)
-        #endif
+    /// The text of a file in /proc; empty if it cannot be read.
+    static func systemText(_ path: String) -> String {
+        let file = SmallFile(path, what: "what the system says", protection: .none)
+        return String(decoding: (try? file.read(atMost: 1 << 20)) ?? [], as: UTF8.self)
     }
 
     /// The system's text for the call that has just failed on this thread.
@@ -77,4 +73,9 @@ package struct SmallFile {
         let code = errno
         return strerror(code).map { String(cString: $0) } ?? "error \(code)"
     }
+}
+
+/// The system's `read`, which the method of that name hides.
+private func systemRead(_ descriptor: Int32, _ target: UnsafeMutableRawPointer, _ count: Int) -> Int {
+    read(descriptor, target, count)
 }

@@ -1,4 +1,4 @@
-package import DistributedLocks
+import DistributedLocks
 
 extension ServerCredentials {
     /// Checks the form of the credentials, without the server.
@@ -7,7 +7,7 @@ extension ServerCredentials {
     ///   - service: The kind of server, for messages: `Redis`.
     ///   - needsUser: Whether the server has no default user, and takes no colon in the name of a user.
     /// - Throws: `LockError.invalid`, which contains neither the user nor the password.
-    package func validate(service: String, needsUser: Bool) throws(LockError) {
+    func validate(service: String, needsUser: Bool) throws(LockError) {
         guard !password.isEmpty else {
             throw .invalid("the password for \(service) is empty; leave the credentials out if there is none")
         }

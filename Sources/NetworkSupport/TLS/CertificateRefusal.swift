@@ -2,7 +2,7 @@ import DistributedLocks
 import NIOCore
 import NIOSSL
 
-/// Why a server's certificate was refused before its names were looked at.
+/// Why a server's certificate was refused.
 enum CertificateRefusal: Error, Hashable, Sendable {
     /// The certificate has expired.
     case expired(UnixTime)
@@ -14,6 +14,8 @@ enum CertificateRefusal: Error, Hashable, Sendable {
     case selfSigned
     /// None of the authorities that are trusted has issued it, or the chain to one of them is broken.
     case untrusted
+    /// The certificate is valid and trusted, but not for the expected server: it has these names.
+    case otherServer(ServerIdentity, [ServerIdentity.AlternativeName])
 }
 
 extension CertificateRefusal: CustomStringConvertible {
@@ -27,7 +29,18 @@ extension CertificateRefusal: CustomStringConvertible {
         case .selfSigned: "its certificate is not trusted: it was issued by itself; if that is right, name it (ca=…)"
         case .untrusted:
             "its certificate is not trusted: no authority that is trusted here has issued it; name yours (ca=…)"
+        case .otherServer(let expected, let names): Self.describe(expected, names)
         }
+    }
+
+    private static func describe(_ expected: ServerIdentity, _ names: [ServerIdentity.AlternativeName]) -> String {
+        let shown = names.prefix(4).map { "\($0)" }.joined(separator: ", ") + (names.count > 4 ? ", …" : "")
+        let found = names.isEmpty ? "nothing: it has no subject alternative names" : shown
+        let remedy = expected.indicatedName == nil ? "address, name the host instead" : "name"
+        return """
+            its certificate is not for \(expected) but for \(found); issue one for this \(remedy), or say which name \
+            to expect (server-name=…)
+            """
     }
 }
 
@@ -70,18 +83,16 @@ final class CertificateRefusalHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
     private let encryption: NIOSSLClientHandler
-    private let wallClock: WallClock
 
     /// A handler to be right behind the one that encrypts.
-    init(behind encryption: NIOSSLClientHandler, wallClock: WallClock) {
+    init(behind encryption: NIOSSLClientHandler) {
         self.encryption = encryption
-        self.wallClock = wallClock
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard error is NIOSSLError, "\(error)".contains("CERTIFICATE_VERIFY_FAILED"),
             let certificate = encryption.peerCertificate
         else { return context.fireErrorCaught(error) }
-        context.fireErrorCaught(CertificateRefusal(certificate, now: wallClock.now))
+        context.fireErrorCaught(CertificateRefusal(certificate, now: WallClock.system.now))
     }
 }

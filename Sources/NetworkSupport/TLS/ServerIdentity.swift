@@ -5,14 +5,14 @@ import SystemCLibrary
 ///
 /// Where a name was asked for, an address in the certificate does not count: an attacker that answers for the name in
 /// DNS has an address, too, and a certificate for it. The common name of a certificate is not looked at (RFC 9525).
-package enum ServerIdentity: Hashable, Sendable {
+enum ServerIdentity: Hashable, Sendable {
     /// A name; case does not matter.
     case name(String)
     /// The bytes of an address of IP version 4 or 6.
     case address([UInt8])
 
     /// The identity that a host as it was written stands for.
-    package init(_ host: String) {
+    init(_ host: String) {
         // The zone of an address says which interface leads to it, and is in no certificate.
         let address = host.contains(":") ? String(host.prefix { $0 != "%" }) : host
         self = Self.bytes(of: address).map(ServerIdentity.address) ?? .name(host)
@@ -20,13 +20,13 @@ package enum ServerIdentity: Hashable, Sendable {
 
     /// The name that the server gets, so that it can choose its certificate; `nil` for an address, which TLS has no
     /// room for.
-    package var indicatedName: String? {
+    var indicatedName: String? {
         guard case .name(let name) = self else { return nil }
         return name
     }
 
     /// Whether one of a certificate's alternative names is this server.
-    package func matches(_ alternative: AlternativeName) -> Bool {
+    func matches(_ alternative: AlternativeName) -> Bool {
         switch (self, alternative) {
         case (.name(let name), .name(let pattern)): Self.matches(name, pattern: pattern)
         case (.address(let address), .address(let other)): address == other
@@ -65,7 +65,7 @@ package enum ServerIdentity: Hashable, Sendable {
 
 extension ServerIdentity {
     /// One of the names for which a certificate was issued.
-    package enum AlternativeName: Hashable, Sendable {
+    enum AlternativeName: Hashable, Sendable {
         /// A name of DNS, possibly with `*` as its first label.
         case name(String)
         /// The bytes of an address.
@@ -77,7 +77,7 @@ extension ServerIdentity {
 
 extension ServerIdentity: CustomStringConvertible {
     /// The name, or the address.
-    package var description: String {
+    var description: String {
         switch self {
         case .name(let name): name
         case .address(let bytes): AlternativeName.address(bytes).description
@@ -87,7 +87,7 @@ extension ServerIdentity: CustomStringConvertible {
 
 extension ServerIdentity.AlternativeName: CustomStringConvertible {
     /// The name, or the address. Other signs than those of names come from the certificate, and are not shown.
-    package var description: String {
+    var description: String {
         switch self {
         case .name(let name):
             String(String.UnicodeScalarView(name.unicodeScalars.map { (0x21...0x7E).contains($0.value) ? $0 : "?" }))

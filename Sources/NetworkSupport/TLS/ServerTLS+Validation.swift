@@ -1,11 +1,11 @@
-package import DistributedLocks
+import DistributedLocks
 import NIOCore
 
 extension ServerTLS {
     /// Checks the configuration without reading the files.
     ///
     /// - Throws: `LockError.invalid`.
-    package func validate() throws(LockError) {
+    func validate() throws(LockError) {
         for (path, option) in [(trustRoots, "ca"), (certificateChain, "cert"), (privateKey, "key")] {
             guard let path else { continue }
             guard !path.isEmpty, !path.utf8.contains(0) else { throw .invalid("\(option) has to name a PEM file") }
@@ -16,7 +16,7 @@ extension ServerTLS {
             )
         }
         guard let serverName else { return }
-        guard Self.isName(serverName) else {
+        guard HostAddress.isHost(serverName), case .name = ServerIdentity(serverName) else {
             throw .invalid(
                 "server-name is the name in the server's certificate, such as db1.example.org, and no address"
             )
@@ -25,13 +25,7 @@ extension ServerTLS {
 
     /// The identity that the certificate of the server at `host` has to have: ``serverName`` if there is one, else the
     /// host, which is a name or an address.
-    package func identity(of host: String) -> ServerIdentity {
+    func identity(of host: String) -> ServerIdentity {
         ServerIdentity(serverName ?? host)
-    }
-
-    /// Whether this is a name, rather than an address of IP version 4 or 6.
-    package static func isName(_ host: String) -> Bool {
-        guard HostAddress.isHost(host), case .name = ServerIdentity(host) else { return false }
-        return true
     }
 }

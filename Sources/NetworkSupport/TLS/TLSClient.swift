@@ -1,41 +1,74 @@
-package import DistributedLocks
+import DistributedLocks
+import NIOCore
 import NIOSSL
 import Synchronization
 
 /// Encrypts connections as a configuration says, with its files as they are at each attempt to connect.
-package final class TLSClient: Sendable {
-    private struct Prepared: Sendable {
-        let files: TLSFiles
-        let context: NIOSSLContext
-    }
-
+final class TLSClient: Sendable {
     private let options: ServerTLS
-    private let wallClock: WallClock
     /// The last context, which serves again as long as the files are the same.
-    private let prepared: Mutex<Prepared>
+    private let prepared: Mutex<(files: TLSFiles, context: NIOSSLContext)>
 
     /// Reads the files once, so that a mistake in the configuration is found when a store is opened.
     ///
-    /// - Parameters:
-    ///   - options: The TLS configuration.
-    ///   - wallClock: Shows, for errors only, whether a certificate has expired.
     /// - Throws: `LockError.invalid` that says which file it is, and what is wrong with it.
-    package init(_ options: ServerTLS, wallClock: WallClock = .system) throws(LockError) {
+    init(_ options: ServerTLS) throws(LockError) {
         self.options = options
-        self.wallClock = wallClock
         let files = try TLSFiles(options)
-        prepared = Mutex(Prepared(files: files, context: try files.makeContext()))
+        prepared = Mutex((files, try files.makeContext()))
     }
 
     /// Reads the files for one attempt to connect.
-    ///
-    /// - Throws: `LockError.invalid` that says which file it is, and what is wrong with it.
-    package func makeContext() throws(LockError) -> TLSContext {
+    func makeContext() throws(LockError) -> NIOSSLContext {
         let files = try TLSFiles(options)
-        let context = try prepared.withLock { prepared throws(LockError) in
-            if prepared.files != files { prepared = Prepared(files: files, context: try files.makeContext()) }
+        return try prepared.withLock { prepared throws(LockError) in
+            if prepared.files != files { prepared = (files, try files.makeContext()) }
             return prepared.context
         }
-        return TLSContext(options: options, context: context, wallClock: wallClock)
+    }
+
+    /// Adds encryption to a channel. To be called on its event loop, before any handler that reads or writes.
+    ///
+    /// Bytes that are written to the channel are sent only after the server's certificate has been checked for `host`.
+    ///
+    /// - Parameters:
+    ///   - channel: The channel.
+    ///   - host: The host as it was written: a name or an address, not what the name was resolved to.
+    /// - Throws: `LockError.invalid` if the files cannot be used now; another error if the channel has been closed.
+    func encrypt(_ channel: any Channel, to host: String) throws {
+        let context = try makeContext()
+        let identity = options.identity(of: host)
+        let name = identity.indicatedName
+        guard options.verification == .full else {
+            return try channel.pipeline.syncOperations.addHandler(
+                NIOSSLClientHandler(context: context, serverHostname: name)
+            )
+        }
+        // NIOSSL's own check accepts the address that was connected to in place of the name, and the common name.
+        let handler = try NIOSSLClientHandler._makeSSLClientHandler(
+            context: context,
+            serverHostname: name
+        ) { certificate, channel in
+            let names = certificate.alternativeNames
+            guard names.contains(where: identity.matches) else {
+                return channel.eventLoop.makeFailedFuture(CertificateRefusal.otherServer(identity, names))
+            }
+            return channel.eventLoop.makeSucceededVoidFuture()
+        }
+        try channel.pipeline.syncOperations.addHandler(handler)
+        try channel.pipeline.syncOperations.addHandler(CertificateRefusalHandler(behind: handler))
+    }
+}
+
+extension NIOSSLCertificate {
+    /// The servers for which the certificate was issued.
+    fileprivate var alternativeNames: [ServerIdentity.AlternativeName] {
+        _subjectAlternativeNames().map { name in
+            switch name.nameType {
+            case .dnsName: .name(String(decoding: name.contents, as: UTF8.self))
+            case .ipAddress: .address(Array(name.contents))
+            default: .other
+            }
+        }
     }
 }

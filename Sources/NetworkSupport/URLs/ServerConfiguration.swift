@@ -1,28 +1,40 @@
 package import DistributedLocks
-package import Logging
 
-/// The common part of the configurations of all servers: what URLs can set, and what connecting needs.
+/// The configuration of one kind of server: how its URLs are written, what they can set, and what connecting needs.
 package protocol ServerConfiguration: Sendable {
+    /// The kind of server: `Redis`.
+    static var service: String { get }
+    /// How a server is written, for messages: a sentence without a full stop.
+    static var forms: String { get }
+    /// The schemes of the URLs, in lower case. The first one is the usual one, and the second one the same with TLS.
+    static var schemes: [String] { get }
+    /// The port that examples in messages have.
+    static var usualPort: Int { get }
+    /// Whether a password counts only together with a user.
+    static var needsUser: Bool { get }
+    /// Whether servers are greeted one after the other: where each greeting invalidates the one before.
+    static var greetsOneByOne: Bool { get }
+    /// The options that a URL can have after the question mark.
+    static var options: [URLOption<Self>] { get }
+    /// The configuration for a URL without options.
+    static var usual: Self { get }
+
+    /// The servers, in the order of the URL.
+    var serverNames: [ServerName] { get }
     /// The user and password; `nil` for none.
     var credentials: ServerCredentials? { get set }
     /// How connections are encrypted; `nil` if they are not.
     var tls: ServerTLS? { get set }
+    /// An answer that takes longer counts as lost.
+    var requestTimeout: Duration { get set }
+    /// How long a request without a time limit waits for the very first connection.
+    var connectWait: Duration { get set }
     /// How long one attempt to connect may take.
     var attemptTimeout: Duration { get }
-    /// How long a request without a time limit waits for the very first connection.
-    var connectWait: Duration { get }
     /// The servers, for messages and metrics, without user or password.
     var label: String { get }
     /// The URL in full, without a password.
     var publicURL: String { get }
-    /// The configuration for a URL without options.
-    static var usual: Self { get }
-    /// The name of a server's address in the log: `redis.address`.
-    static var addressKey: String { get }
-    /// The scheme of URLs with TLS: `rediss`.
-    static var tlsScheme: String { get }
-    /// Whether servers are greeted one after the other: where each greeting invalidates the one before.
-    static var greetsOneByOne: Bool { get }
 
     /// Checks the configuration without asking a server and without reading files.
     func validate() throws(LockError)
@@ -38,34 +50,41 @@ package protocol ServerConfiguration: Sendable {
 }
 
 extension ServerConfiguration {
+    static var plainScheme: String { schemes[0] }
+    static var tlsScheme: String { schemes[1] }
+
     /// Whether the password was written down in the URL or in code, rather than read from a file or a variable.
     package var hasWrittenPassword: Bool { credentials?.secret.source == .given }
 
-    /// The errors of the network for the users of these servers.
-    package static var errorText: NetworkErrorText { NetworkErrorText(tlsScheme: tlsScheme + "://") }
+    /// The user as it stands before the hosts.
+    package var userPart: String { credentials?.user.map { PercentCoding.encode($0) + "@" } ?? "" }
 
-    /// Reads URLs for a kind of store.
-    ///
-    /// - Parameters:
-    ///   - passwordVariable: The environment variable of a password that a URL says nothing about.
-    ///   - open: Opens the store of a configuration.
-    /// - Returns: For `StoreKind.read`.
-    package static func reader(
-        passwordVariable: String,
-        open: @escaping @Sendable (Self, Logger) throws(LockError) -> any LockStore
-    ) -> @Sendable (String, @escaping StoreKind.Environment) throws(LockError) -> NamedStore {
-        { (url, environment) throws(LockError) in
-            let configuration = try Self(
-                url: url,
-                fallbackPasswordVariable: passwordVariable,
-                environment: environment
-            )
-            return NamedStore(
-                url: configuration.publicURL,
-                hasWrittenPassword: configuration.hasWrittenPassword
-            ) { (logger) throws(LockError) in
-                try open(configuration, logger)
-            }
+    /// The options as they stand at the end of the URL; usual ones are left out.
+    package var query: String {
+        let options = Self.options.compactMap { option in
+            option.written(self).map { "\(option.option.name)=\(PercentCoding.encode($0, also: "/:"))" }
         }
+        return options.isEmpty ? "" : "?" + options.joined(separator: "&")
+    }
+
+    /// The URL up to the end of its hosts.
+    package func hostsURL(user: String) -> String {
+        let hosts = serverNames.map { PercentCoding.encode("\($0)", also: ":[]") }.joined(separator: ",")
+        return "\(tls == nil ? Self.plainScheme : Self.tlsScheme)://\(user)\(hosts)"
+    }
+
+    /// Checks that there are servers, and that each one is named once and in a valid form.
+    package func validateServers() throws(LockError) {
+        let (names, service) = (serverNames, Self.service)
+        guard !names.isEmpty else { throw .invalid("name a \(service) server: \(Self.plainScheme)://host") }
+        for name in names { try name.validate(service: service, usualPort: Self.usualPort) }
+        guard Set(names).count == names.count else { throw .invalid("a \(service) server is named more than once") }
+    }
+
+    /// Checks the values of the options, the credentials, and TLS. The error names the option.
+    package func validateOptions() throws(LockError) {
+        for option in Self.options { try option.check(self) }
+        try credentials?.validate(service: Self.service, needsUser: Self.needsUser)
+        try tls?.validate()
     }
 }

@@ -16,7 +16,7 @@ extension ServerURL {
 
     private static func host(_ text: Substring.UnicodeScalarView, port usualPort: Int) throws(LockError) -> HostAddress
     {
-        let (service, example) = (Dialect.service, "\(Dialect.plainScheme)://")
+        let (service, example) = (Configuration.service, "\(Configuration.plainScheme)://")
         var host = text
         var rest = Substring.UnicodeScalarView()
         if text.first == "[", let end = text.firstIndex(of: "]") {
@@ -32,7 +32,7 @@ extension ServerURL {
         guard rest.isEmpty || rest.first == ":",
             let port = rest.isEmpty ? usualPort : decimal(Substring(rest.dropFirst()))
         else {
-            let port = Dialect.usualPort
+            let port = Configuration.usualPort
             throw .invalid(
                 "what follows a host in a \(service) URL is its port: \(example)host:\(port), \(example)[::1]:\(port); a user and password go before an @"
             )

@@ -4,19 +4,21 @@ package import DistributedLocks
 ///
 /// No error repeats the text where a user, a password or a host is expected: in a malformed URL, any part of it may be
 /// the password.
-package struct ServerURL<Dialect: URLDialect>: Sendable {
-    package let scheme: Dialect.Scheme
-    package private(set) var user: String?
-    package private(set) var password: String?
+package struct ServerURL<Configuration: ServerConfiguration>: Sendable {
+    /// In lower case.
+    package let scheme: String
+    private(set) var user: String?
+    private(set) var password: String?
     /// The text between the user and the path.
     package let servers: Substring
     /// The path with its first slash; empty without a path. Not decoded.
     package let path: Substring
-    package private(set) var options: [String: String] = [:]
+    private(set) var options: [String: String] = [:]
 
     /// Whether `text` begins as a URL of this kind.
     package static func isRecognized(_ text: String) -> Bool {
-        text.unicodeScalars.firstIndex(of: ":").flatMap { Dialect.Scheme(rawValue: text[..<$0].lowercased()) } != nil
+        text.unicodeScalars.firstIndex(of: ":").map { Configuration.schemes.contains(text[..<$0].lowercased()) }
+            ?? false
     }
 
     /// Takes a URL apart: sign by sign of Unicode, and not by characters, since a sign (such as U+0301) that joins a
@@ -26,18 +28,16 @@ package struct ServerURL<Dialect: URLDialect>: Sendable {
     package init(_ text: String) throws(LockError) {
         let text = text.unicodeScalars
         let start = text.firstIndex(of: ":") ?? text.endIndex
-        guard let scheme = Dialect.Scheme(rawValue: String(text[..<start]).lowercased()),
-            text[start...].starts(with: "://".unicodeScalars)
-        else {
-            throw .invalid(Dialect.forms)
+        scheme = String(text[..<start]).lowercased()
+        guard Configuration.schemes.contains(scheme), text[start...].starts(with: "://".unicodeScalars) else {
+            throw .invalid(Configuration.forms)
         }
-        self.scheme = scheme
         let rest = text[start...].dropFirst(3)
         let authority = rest.prefix { !["/", "?", "#"].contains($0) }
         let tail = rest[authority.endIndex...]
         guard !tail.contains("@"), !tail.contains("#") else {
             throw .invalid(
-                "in a \(Dialect.service) URL an @ after the host is written %40, and # %23; in a password also / %2F and ? %3F"
+                "in a \(Configuration.service) URL an @ after the host is written %40, and # %23; in a password also / %2F and ? %3F"
             )
         }
         path = Substring(tail.prefix { $0 != "?" })
@@ -49,7 +49,7 @@ package struct ServerURL<Dialect: URLDialect>: Sendable {
     }
 
     private mutating func readUser(_ text: Substring.UnicodeScalarView) throws(LockError) {
-        let service = Dialect.service
+        let service = Configuration.service
         guard !text.contains("@") else {
             throw .invalid("an @ in the user or password of a \(service) URL is written %40")
         }
@@ -75,8 +75,8 @@ package struct ServerURL<Dialect: URLDialect>: Sendable {
     }
 
     private mutating func readOptions(_ text: Substring.UnicodeScalarView) throws(LockError) {
-        let service = Dialect.service
-        let names = Dialect.options.map(\.option.name)
+        let service = Configuration.service
+        let names = Configuration.options.map(\.option.name)
         for part in text.split(separator: "&", omittingEmptySubsequences: false) {
             let name = String(part.prefix { $0 != "=" })
             guard names.contains(name) else {

@@ -7,11 +7,11 @@ package struct URLOption<Configuration: ServerConfiguration>: Sendable {
     /// The description of the option.
     package let option: StoreOption
     /// Applies the value of the option; ``check`` comes after all options have been read.
-    package let read: @Sendable (String, inout Configuration) throws(LockError) -> Void
+    let read: @Sendable (String, inout Configuration) throws(LockError) -> Void
     /// Checks a configuration, whether it comes from a URL or from code.
-    package let check: @Sendable (Configuration) throws(LockError) -> Void
+    let check: @Sendable (Configuration) throws(LockError) -> Void
     /// The value for a URL; `nil` if it is the usual one.
-    package let written: @Sendable (Configuration) -> String?
+    let written: @Sendable (Configuration) -> String?
 
     /// An option that is read and written in a way of its own.
     package init(
@@ -28,11 +28,25 @@ package struct URLOption<Configuration: ServerConfiguration>: Sendable {
 }
 
 extension URLOption {
-    /// An option that is a duration.
+    /// The option for the timeout of requests.
+    package static var timeout: URLOption {
+        duration("timeout", \.requestTimeout, "an answer that takes longer counts as lost")
+    }
+
+    /// The option for the wait for the first connection.
+    package static var connectWait: URLOption {
+        duration(
+            "connect-wait",
+            \.connectWait,
+            "how long a request without a time limit waits for the first connection"
+        )
+    }
+
+    /// An option that is a duration. Servers measure their own timeouts in milliseconds.
     package static func duration(
         _ name: String,
         _ path: any WritableKeyPath<Configuration, Duration> & Sendable,
-        _ range: ClosedRange<Duration>,
+        in range: ClosedRange<Duration> = .milliseconds(1)...(.seconds(86_400)),
         _ meaning: String
     ) -> URLOption {
         let usual = Configuration.usual[keyPath: path]

@@ -1,7 +1,6 @@
 import DistributedLocks
 import NIOCore
 import NetworkSupport
-import Synchronization
 
 /// Makes connections to a server, greets it, and says which connection counts. Lives on one event loop.
 final class ConnectionLoop: ConnectionOwner {
@@ -28,14 +27,7 @@ final class ConnectionLoop: ConnectionOwner {
     /// Where requests wait for a connection.
     var gate: ConnectionGate<RedisConnection> { reconnector.gate }
 
-    /// Makes a loop that does nothing yet.
-    ///
-    /// - Parameters:
-    ///   - configuration: The address of the server, and how to talk to it.
-    ///   - channel: The channel to listen to, if any.
-    ///   - platform: What the client runs on.
-    ///   - timers: The timers of the client.
-    ///   - handlers: The functions to call.
+    /// Makes a loop that does nothing yet; see ``RedisClient``.
     init(
         _ configuration: RedisConfiguration,
         _ channel: String?,
@@ -47,10 +39,10 @@ final class ConnectionLoop: ConnectionOwner {
         self.platform = platform
         self.timers = timers
         self.handlers = handlers
-        greeter = Greeter(configuration: configuration, channel: channel, clock: platform.clock)
+        greeter = Greeter(configuration: configuration, channel: channel, platform: platform)
         reconnector = Reconnector(
             configuration,
-            names: configuration.addresses.map(\.serverName),
+            names: configuration.serverNames,
             on: platform,
             timers: timers,
             onDenied: handlers.onDenied
@@ -69,11 +61,9 @@ final class ConnectionLoop: ConnectionOwner {
     }
 
     func receiver(of link: Int) -> TransportReceiver {
-        let handlers = ReplyReader.Handlers(
-            onPush: handlers.onPush,
-            onServed: { [weak reconnector] in reconnector?.served() }
-        )
-        let reader = ReplyReader(handlers: handlers, clock: platform.clock, configuration: configuration)
+        let reader = ReplyReader(clock: platform.clock, configuration: configuration)
+        reader.onPush = handlers.onPush
+        reader.onServed = { [weak reconnector] in reconnector?.served() }
         let connection = RedisConnection(reader: reader, eventLoop: platform.executor.eventLoop, timers: timers)
         links[link] = Link(connection: connection, reader: reader)
         return TransportReceiver(
@@ -86,16 +76,7 @@ final class ConnectionLoop: ConnectionOwner {
         guard let connection = links[link]?.connection else { return }
         links[link]?.endpoint = endpoint
         links[link]?.reader.transport = transport
-        let me = NIOLoopBound(self, eventLoop: platform.executor.eventLoop)
-        Task(executorPreference: platform.executor) { [greeter, former] in
-            let result: Result<ServerProfile, ConnectionFailure>
-            do throws(ConnectionFailure) {
-                result = .success(try await greeter.greet(connection, after: former))
-            } catch {
-                result = .failure(error)
-            }
-            me.value.greeted(link, result)
-        }
+        greeter.greet(connection, after: former) { self.greeted(link, $0) }
     }
 
     func dropped(_ link: Int) {
@@ -111,15 +92,13 @@ final class ConnectionLoop: ConnectionOwner {
     }
 
     private func greeted(_ number: Int, _ result: Result<ServerProfile, ConnectionFailure>) {
-        guard let link = links[number], let endpoint = link.endpoint else { return }
+        guard let endpoint = links[number]?.endpoint else { return }
         switch result {
         case .success(let profile):
             guard let identity = profile.identity else { return accept(number, profile) }
             survey(number, profile, (endpoint, identity))
         case .failure(let failure):
-            links[number] = nil
-            link.connection.end(failure.reason)
-            reconnector.failed(number, failure.at("\(endpoint)"))
+            fail(number, failure.at("\(endpoint)"))
         }
     }
 
@@ -160,11 +139,9 @@ final class ConnectionLoop: ConnectionOwner {
 
     /// The connection must not be used: another host of the URL is a primary of another group.
     private func refuse(_ number: Int, _ conflict: GroupConflict) {
-        guard let link = links.removeValue(forKey: number), let endpoint = link.endpoint else { return }
+        guard let endpoint = links[number]?.endpoint else { return }
         conflicts.met(conflict, at: platform.clock.now)
-        let failure = ConnectionFailure(.unusable, conflict.reason).at("\(endpoint)")
-        end(link, failure)
-        reconnector.failed(number, failure)
+        fail(number, ConnectionFailure(.unusable, conflict.reason).at("\(endpoint)"))
     }
 
     private func ended(_ number: Int, _ failure: ConnectionFailure) {
@@ -176,6 +153,11 @@ final class ConnectionLoop: ConnectionOwner {
         let shown = link.isGreeted ? failure : Greeter.explain(failure, hasHeard: link.reader.hasHeard)
         end(link, shown)
         reconnector.failed(number, shown)
+    }
+
+    private func fail(_ number: Int, _ failure: ConnectionFailure) {
+        if let link = links.removeValue(forKey: number) { end(link, failure) }
+        reconnector.failed(number, failure)
     }
 
     private func end(_ link: Link, _ failure: ConnectionFailure) {

@@ -1,43 +1,43 @@
 import DistributedLocks
+import NIOCore
 import NetworkSupport
 
 /// Sends the first commands on a connection.
 struct Greeter: Sendable {
-    private let configuration: RedisConfiguration
+    let configuration: RedisConfiguration
     /// The channel to listen to, if any.
-    private let channel: String?
-    private let clock: LeaseClock
-
-    /// Makes a greeter.
-    ///
-    /// - Parameters:
-    ///   - configuration: The credentials, and the name of the client.
-    ///   - channel: The channel to listen to, if any.
-    ///   - clock: What deadlines are measured on.
-    init(configuration: RedisConfiguration, channel: String?, clock: LeaseClock) {
-        self.configuration = configuration
-        self.clock = clock
-        self.channel = channel
-    }
+    let channel: String?
+    let platform: ClientPlatform
 
     /// Sends the first commands, all at once.
     ///
     /// - Parameters:
     ///   - connection: The connection to greet on.
     ///   - former: The last connection of the client, which the server ends.
-    /// - Returns: What the server says of itself.
-    /// - Throws: ``ConnectionFailure`` if locks cannot be kept there, or not now.
+    ///   - done: Gets what the server says of itself, or why locks cannot be kept there; on the event loop.
     func greet(
         _ connection: RedisConnection,
-        after former: ServerConnection? = nil
-    ) async throws(ConnectionFailure) -> ServerProfile {
-        let handshake: Handshake
-        do {
-            handshake = try Handshake(configuration: configuration, channel: channel, former: former)
-        } catch {
-            throw ConnectionFailure(error)
+        after former: ServerConnection? = nil,
+        done: @escaping (Result<ServerProfile, ConnectionFailure>) -> Void
+    ) {
+        let done = NIOLoopBound(done, eventLoop: connection.eventLoop)
+        Task(executorPreference: platform.executor) {
+            let result: Result<ServerProfile, ConnectionFailure>
+            do throws(LockError) {
+                result = .success(try await profile(connection, after: former))
+            } catch {
+                result = .failure(ConnectionFailure(error))
+            }
+            done.value(result)
         }
-        let now = clock.now
+    }
+
+    private func profile(
+        _ connection: RedisConnection,
+        after former: ServerConnection?
+    ) async throws(LockError) -> ServerProfile {
+        let handshake = try Handshake(configuration: configuration, channel: channel, former: former)
+        let now = platform.clock.now
         let deadline = now.advanced(by: configuration.attemptTimeout)
         let requests = handshake.steps.map { PendingRequest([handshake.command($0)], deadline: deadline, sent: now) }
         for request in requests { connection.send(request) }
@@ -48,14 +48,10 @@ struct Greeter: Sendable {
                 // If HELLO is refused, the later replies say nothing new, and may never come.
                 if case .error = replies[0] { break }
             } catch {
-                throw ConnectionFailure(.passing, silence(error))
+                throw .unreachable(store: configuration.label, reason: silence(error))
             }
         }
-        do {
-            return try handshake.evaluate(replies)
-        } catch {
-            throw ConnectionFailure(error)
-        }
+        return try handshake.evaluate(replies)
     }
 
     private func silence(_ failure: RequestFailure) -> String {

@@ -13,9 +13,6 @@ struct GroupConflictRecord: Sendable {
     private var since: LeaseClock.Instant?
     private var latest: GroupConflict?
 
-    /// Makes an empty record.
-    init() {}
-
     /// All addresses are being tried.
     mutating func roundBegan() { latest = nil }
 

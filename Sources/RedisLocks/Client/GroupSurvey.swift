@@ -60,7 +60,7 @@ final class GroupSurvey {
                 eventLoop.execute { me.value.timeoutReached() }
             }
         }
-        let names = configuration.addresses.map(\.serverName)
+        let names = configuration.serverNames
         pending = names.count
         for name in names {
             platform.dialer.resolve(name).assumeIsolated().whenComplete { result in
@@ -81,7 +81,7 @@ final class GroupSurvey {
         guard handlers != nil, asked.insert(endpoint).inserted else { return }
         pending += 1
         let number = asked.count
-        let reader = ReplyReader(handlers: .init(), clock: platform.clock, configuration: configuration)
+        let reader = ReplyReader(clock: platform.clock, configuration: configuration)
         let connection = RedisConnection(reader: reader, eventLoop: platform.executor.eventLoop, timers: timers)
         let receiver = TransportReceiver(
             onBytes: { connection.received($0) },
@@ -92,17 +92,10 @@ final class GroupSurvey {
             guard self.handlers != nil else { return transport.close() }
             reader.transport = transport
             self.connections[number] = connection
-            self.greet(number, connection, at: endpoint)
-        }
-    }
-
-    private func greet(_ number: Int, _ connection: RedisConnection, at endpoint: Endpoint) {
-        let me = NIOLoopBound(self, eventLoop: platform.executor.eventLoop)
-        let greeter = Greeter(configuration: configuration, channel: nil, clock: platform.clock)
-        Task(executorPreference: platform.executor) {
-            // A replica fails here.
-            let profile = try? await greeter.greet(connection)
-            me.value.greeted(number, at: endpoint, profile?.identity)
+            Greeter(configuration: self.configuration, channel: nil, platform: self.platform).greet(connection) {
+                // A replica fails the greeting.
+                self.greeted(number, at: endpoint, try? $0.get().identity)
+            }
         }
     }
 

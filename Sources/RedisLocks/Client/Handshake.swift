@@ -64,27 +64,20 @@ struct Handshake: Sendable {
         let channel = channel ?? ""
         return switch step {
         case .hello: hello
-        case .select: RedisCommand("SELECT", .integer(Int64(configuration.database)))
-        case .endFormer:
-            RedisCommand("CLIENT", "KILL", "ID", .integer(former?.id ?? 0), "ADDR", .text(former?.address ?? ""))
+        case .select: RedisCommand("SELECT", "\(configuration.database)")
+        case .endFormer: RedisCommand("CLIENT", "KILL", "ID", "\(former?.id ?? 0)", "ADDR", former?.address ?? "")
         case .identifyConnection: RedisCommand("CLIENT", "INFO")
         case .track: RedisCommand("CLIENT", "TRACKING", "ON", "OPTIN")
-        case .subscribe: RedisCommand("SUBSCRIBE", .text(channel))
-        case .probe: RedisCommand("PUBLISH", .text(channel), "hello")
+        case .subscribe: RedisCommand("SUBSCRIBE", channel)
+        case .probe: RedisCommand("PUBLISH", channel, "hello")
         case .identifyGroup: RedisCommand("INFO", "replication")
         }
     }
 
     private var hello: RedisCommand {
-        var hello = RedisCommand("HELLO", 3)
-        if let password {
-            hello.append("AUTH")
-            hello.append(configuration.credentials?.user ?? "default")
-            hello.append(password)
-        }
-        hello.append("SETNAME")
-        hello.append(configuration.clientName)
-        return hello
+        guard let password else { return RedisCommand("HELLO", "3", "SETNAME", configuration.clientName) }
+        let user = configuration.credentials?.user ?? "default"
+        return RedisCommand("HELLO", "3", "AUTH", user, password, "SETNAME", configuration.clientName)
     }
 
     /// Reads the replies.
@@ -118,12 +111,10 @@ struct Handshake: Sendable {
     }
 
     private func check(_ profile: ServerProfile) throws(LockError) {
-        switch profile.objection {
-        case .unsupported(let reason):
+        if let reason = profile.objection {
             throw .unsupported(store: configuration.label, feature: "this server: \(reason)")
-        case .replica: throw .unreachable(store: configuration.label, reason: "it is a read-only replica")
-        case nil: break
         }
+        if profile.isReplica { throw .unreachable(store: configuration.label, reason: "it is a read-only replica") }
     }
 
     private func refusal(of error: RESPError) -> LockError {

@@ -18,8 +18,7 @@ extension RESPError {
     /// it, later versions ` script: …, on @user_script:1.` behind it.
     var insideScript: RESPError {
         if let range = message.firstRange(of: " script: "), message[range.upperBound...].contains("@user_script:") {
-            let error = RESPError(code: code, message: String(message[..<range.lowerBound]), isInsideScript: true)
-            return error
+            return RESPError(code: code, message: String(message[..<range.lowerBound]), isInsideScript: true)
         }
         guard code == "ERR", message.hasPrefix("Error running script") else { return self }
         if let range = message.firstRange(of: ": -") {

@@ -27,27 +27,15 @@ final class RedisClient: Sendable {
         let connection: RedisConnection
     }
 
-    private enum Life {
-        case idle
-        case started
-        case closed
-    }
-
     let configuration: RedisConfiguration
     let clock: LeaseClock
     private let eventLoop: any EventLoop
     private let timers: Timers
     private let gate: ConnectionGate<RedisConnection>
     private let loop: NIOLoopBoundBox<ConnectionLoop?>
-    private let life = Mutex(Life.idle)
+    private let mayStart = Atomic(true)
 
-    /// Makes a client that is not connected.
-    ///
-    /// - Parameters:
-    ///   - configuration: The address of the server, and how to talk to it.
-    ///   - channel: The channel to listen to, if any.
-    ///   - platform: What the client runs on.
-    ///   - handlers: The functions to call.
+    /// Makes a client that is not connected; it listens to the channel if there is one.
     init(
         configuration: RedisConfiguration,
         channel: String?,
@@ -156,7 +144,7 @@ final class RedisClient: Sendable {
 
     /// Ends the connection, and everything that waits for a reply.
     func close() {
-        life.withLock { $0 = .closed }
+        mayStart.store(false, ordering: .relaxed)
         gate.close()
         eventLoop.execute { [loop] in
             loop.value?.stop()
@@ -171,11 +159,6 @@ final class RedisClient: Sendable {
     }
 
     private func start() {
-        let isFirst = life.withLock { life in
-            guard life == .idle else { return false }
-            life = .started
-            return true
-        }
-        if isFirst { eventLoop.execute { [loop] in loop.value?.start() } }
+        if mayStart.exchange(false, ordering: .relaxed) { eventLoop.execute { [loop] in loop.value?.start() } }
     }
 }

@@ -6,14 +6,10 @@ struct ReplicationIdentity: Hashable, Sendable {
     /// The history that the server writes now.
     let current: String
     /// The history that the server continues; `nil` if its history began with its data.
-    let former: String?
+    var former: String?
+}
 
-    /// Makes the identity of a server.
-    init(current: String, former: String? = nil) {
-        self.current = current
-        self.former = former
-    }
-
+extension ReplicationIdentity {
     /// Reads the reply to `INFO replication`; `nil` if that does not say it.
     init?(info: String) {
         var fields: [Substring: Substring] = [:]

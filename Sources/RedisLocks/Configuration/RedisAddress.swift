@@ -1,4 +1,3 @@
-import DistributedLocks
 import NetworkSupport
 
 /// Where a Redis server listens.
@@ -11,35 +10,15 @@ public enum RedisAddress: Hashable, Sendable {
     /// Where a server listens if nothing else is said.
     public static let defaultPort = 6_379
 
-    /// The longest path of a socket on all systems, in bytes.
-    static let maximumPathLength = 103
+    var serverName: ServerName {
+        switch self {
+        case .host(let host, let port): .host(HostAddress(host: host, port: port))
+        case .unixSocket(let path): .unixSocket(path)
+        }
+    }
 }
 
 extension RedisAddress: CustomStringConvertible {
     /// `db1:6379`, `[::1]:6379` or `/run/redis.sock`.
-    public var description: String {
-        switch self {
-        case .host(let host, let port): "\(HostAddress(host: host, port: port))"
-        case .unixSocket(let path): path
-        }
-    }
-}
-
-extension RedisAddress {
-    /// Checks the address without asking a server. The address itself is not repeated in the error: it may be a
-    /// misplaced password.
-    ///
-    /// - Throws: `LockError.invalid`.
-    func validate() throws(LockError) {
-        switch self {
-        case .host(let host, let port):
-            try HostAddress(host: host, port: port).validate(service: "Redis", usualPort: Self.defaultPort)
-        case .unixSocket(let path):
-            guard path.isAbsolutePath, path.utf8.count <= Self.maximumPathLength, !path.utf8.contains(0) else {
-                throw .invalid(
-                    "the socket of a Redis server is an absolute path of at most \(Self.maximumPathLength) bytes, such as /run/redis.sock"
-                )
-            }
-        }
-    }
+    public var description: String { serverName.description }
 }

@@ -33,22 +33,48 @@ extension RedisConfiguration {
         fallbackPasswordVariable: String?,
         environment: ((String) -> String?)? = nil
     ) throws(LockError) {
-        let parts = try RedisURL(url)
-        self.init(addresses: try parts.addresses())
-        database = try parts.database()
-        if parts.scheme.isEncrypted { tls = RedisTLS() }
-        try parts.apply(to: &self)
-        credentials = try parts.credentials(fallback: fallbackPasswordVariable, environment: environment)
+        let parts = try ServerURL<Self>(url)
+        try self.init(place: parts)
+        try parts.apply(to: &self, fallback: fallbackPasswordVariable, environment: environment)
         try validate()
     }
 
     /// What can be said after the question mark of a URL.
-    public static var urlOptions: [StoreOption] { RedisURLDialect.options.map(\.option) }
-}
+    public static var urlOptions: [StoreOption] { options.map(\.option) }
 
-extension RedisConfiguration: ServerConfiguration {
-    package static var usual: RedisConfiguration { RedisConfiguration() }
-    package static var addressKey: String { "redis.address" }
-    package static var tlsScheme: String { RedisURLDialect.tlsScheme }
-    package static var greetsOneByOne: Bool { false }
+    /// Where it is, for messages and metrics: `redis://db1:6379/2`, `rediss://db1:6379,db2:6379`,
+    /// `redis+unix:///run/redis.sock`. No user, password or options.
+    public var label: String { place(user: "") + (isSocket && database != 0 ? "?db=\(database)" : "") }
+
+    /// The URL without the password itself, for another process that has the same files and environment variables.
+    ///
+    /// The user and all options are in it, with where the password is found if that is a file or variable. ``limits``
+    /// and switched-off verification cannot be said in a URL.
+    public var publicURL: String { place(user: userPart) + query }
+
+    private func place(user: String) -> String {
+        if case .unixSocket(let path) = addresses.first {
+            return "redis+unix://\(user)\(PercentCoding.encode(path, also: "/"))"
+        }
+        return hostsURL(user: user) + (database == 0 ? "" : "/\(database)")
+    }
+
+    /// Reads a socket, or hosts and the database behind them. The error repeats nothing of them.
+    private init(place url: ServerURL<Self>) throws(LockError) {
+        if url.scheme.hasSuffix("unix") {
+            guard url.servers.isEmpty, let path = PercentCoding.decode(url.path), path.utf8.count > 1 else {
+                throw .invalid(
+                    "the socket of a Redis server is written with three slashes: redis+unix:///run/redis.sock"
+                )
+            }
+            self.init(addresses: [.unixSocket(path)])
+            return
+        }
+        self.init(addresses: try url.hosts(port: RedisAddress.defaultPort).map { .host($0.host, port: $0.port) })
+        guard let number = url.path.utf8.count > 1 ? decimal(Substring(url.path.utf8.dropFirst())) : 0 else {
+            throw .invalid("the database of Redis is a number: redis://host/2, or redis+unix:///socket?db=2")
+        }
+        database = number
+        if ["rediss", "valkeys"].contains(url.scheme) { tls = RedisTLS() }
+    }
 }

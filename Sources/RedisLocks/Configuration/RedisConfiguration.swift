@@ -49,8 +49,9 @@ public struct RedisConfiguration: Hashable, Sendable {
     ///
     /// - Throws: `LockError.invalid` that says what is wrong and what would be right.
     public func validate() throws(LockError) {
-        try validateAddresses()
-        try RedisURL.validate(self)
+        try validateServers()
+        try validateSocket()
+        try validateOptions()
         try limits.validate()
         guard requiredReplicas == 0 || replicaTimeout < requestTimeout else {
             throw .invalid(
@@ -59,10 +60,10 @@ public struct RedisConfiguration: Hashable, Sendable {
         }
     }
 
-    private func validateAddresses() throws(LockError) {
-        guard !addresses.isEmpty else { throw .invalid("name a Redis server: redis://host") }
-        for address in addresses { try address.validate() }
-        guard Set(addresses).count == addresses.count else { throw .invalid("a Redis server is named more than once") }
+    /// Whether the server listens on a socket of this machine.
+    var isSocket: Bool { if case .unixSocket = addresses.first { true } else { false } }
+
+    private func validateSocket() throws(LockError) {
         let sockets = addresses.count { if case .unixSocket = $0 { true } else { false } }
         guard sockets == 0 || addresses.count == 1 else {
             throw .invalid("name one socket, or any number of hosts: redis+unix:///run/redis.sock or redis://host,host")

@@ -26,19 +26,15 @@ final class RedisConnection: Sendable {
     }
 
     /// The floor of the next fencing tokens.
-    let tokenFloor = TokenFloor()
+    let tokenFloor = ServerTokenFloor()
     /// The event loop that reads the replies.
     let eventLoop: any EventLoop
     private let reader: NIOLoopBound<ReplyReader>
+    /// The timers of the checks for overdue replies.
     private let timers: Timers
     private let outbox = Mutex(Outbox())
 
-    /// Makes a connection around its reader; to be called on the event loop.
-    ///
-    /// - Parameters:
-    ///   - reader: Reads the replies, and writes the requests.
-    ///   - eventLoop: The event loop of the reader.
-    ///   - timers: The timers of the checks for overdue replies.
+    /// Makes a connection around its reader; to be called on the event loop of the reader.
     init(reader: ReplyReader, eventLoop: any EventLoop, timers: Timers) {
         self.eventLoop = eventLoop
         self.reader = NIOLoopBound(reader, eventLoop: eventLoop)

@@ -61,3 +61,5 @@ struct ReplyQueue<Request> {
         return kind.readableBytesView.elementsEqual("subscribe".utf8)
     }
 }
+
+extension ReplyQueue.Arrival: Equatable where Request: Equatable {}

@@ -5,18 +5,9 @@ import NetworkSupport
 /// Reads the replies to the requests of one connection, and writes the requests. Lives on the event loop of its
 /// connection.
 final class ReplyReader {
-    /// The functions that the owner of a reader is called with, on the event loop.
-    struct Handlers {
-        /// A message has arrived.
-        var onPush: ([RESPValue]) -> Void = { _ in }
-        /// A request has been answered, for the first time since ``ReplyReader/isGreeted`` was set.
-        var onServed: () -> Void = {}
-    }
-
     /// The shortest time from one look at overdue replies to the next.
     private static let checkInterval = Duration.milliseconds(10)
 
-    private let handlers: Handlers
     private let clock: LeaseClock
     private let silenceLimit: Duration
     private let maximumOwed: Int
@@ -33,19 +24,17 @@ final class ReplyReader {
     private(set) var refusesGreeting = false
     /// Whether the server has accepted the client.
     var isGreeted = false
+    /// Called with each message.
+    var onPush: ([RESPValue]) -> Void = { _ in }
+    /// Called when a request is answered for the first time since ``isGreeted`` was set.
+    var onServed: () -> Void = {}
     /// Called when the last open request is answered, before its task goes on.
     var onQuiet: () -> Void = {}
     /// The connection, while it is open.
     var transport: (any Transport)?
 
-    /// Makes the reader of one connection.
-    ///
-    /// - Parameters:
-    ///   - handlers: The functions to call.
-    ///   - clock: The clock of deadlines.
-    ///   - configuration: Has the limits.
-    init(handlers: Handlers, clock: LeaseClock, configuration: RedisConfiguration) {
-        self.handlers = handlers
+    /// Makes the reader of one connection, with the limits of a configuration.
+    init(clock: LeaseClock, configuration: RedisConfiguration) {
         self.clock = clock
         silenceLimit = configuration.requestTimeout
         maximumOwed = configuration.limits.outstandingRequests
@@ -80,14 +69,14 @@ final class ReplyReader {
                 request.fail(.refused("too many requests wait for an answer"))
                 continue
             }
-            owed.sent(request, replies: request.commands.count)
+            wasSent(request)
             for command in request.commands { command.write(into: &bytes) }
         }
         guard bytes.readableBytes > 0 else { return }
         transport.write(bytes)
     }
 
-    /// A request has been written by another thread.
+    /// A request has been written, perhaps by another thread.
     func wasSent(_ request: PendingRequest) { owed.sent(request, replies: request.commands.count) }
 
     /// Whether every request has been answered.
@@ -131,7 +120,7 @@ final class ReplyReader {
             if isGreeted, !hasServed { serve(value) }
             if isQuiet { onQuiet() }
             request.succeed(value)
-        case .push(let message): handlers.onPush(message)
+        case .push(let message): onPush(message)
         case .nothing: break
         case .unexpected: return false
         }
@@ -142,7 +131,7 @@ final class ReplyReader {
     private func serve(_ value: RESPValue) {
         if case .error = value { return }
         hasServed = true
-        handlers.onServed()
+        onServed()
     }
 
     /// A server that has no room for another client says so unasked.

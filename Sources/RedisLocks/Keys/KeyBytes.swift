@@ -4,16 +4,6 @@ import NIOCore
 struct KeyBytes: Hashable, Comparable, Sendable {
     let bytes: [UInt8]
 
-    /// These bytes.
-    init(bytes: [UInt8]) {
-        self.bytes = bytes
-    }
-
-    /// The UTF-8 of a text.
-    init(_ text: String) {
-        bytes = Array(text.utf8)
-    }
-
     /// The text, for messages; bytes that are no UTF-8 are replaced.
     var text: String { String(decoding: bytes, as: UTF8.self) }
 
@@ -24,6 +14,11 @@ struct KeyBytes: Hashable, Comparable, Sendable {
 }
 
 extension KeyBytes {
+    /// The UTF-8 of a text.
+    init(_ text: String) {
+        bytes = Array(text.utf8)
+    }
+
     /// Reads what a server says; `nil` for anything but a string.
     init?(_ value: RESPValue) {
         guard case .string(let buffer) = value else { return nil }

@@ -24,3 +24,35 @@ enum RESPValue: Hashable, Sendable {
     /// A message or an invalidation, which comes without a request.
     case push([RESPValue])
 }
+
+extension RESPValue {
+    /// The text of a string; `nil` for anything else.
+    var text: String? {
+        if case .string(let bytes) = self { String(buffer: bytes) } else { nil }
+    }
+
+    /// The number, also if it comes as text.
+    var number: Int64? {
+        switch self {
+        case .integer(let number): number
+        case .string(let bytes): Self.number(bytes.readableBytesView)
+        default: nil
+        }
+    }
+
+    /// Reads a number of up to eighteen digits.
+    private static func number(_ digits: ByteBufferView) -> Int64? {
+        guard !digits.isEmpty, digits.count <= 18 else { return nil }
+        var number: Int64 = 0
+        for digit in digits {
+            guard digit >= UInt8(ascii: "0"), digit <= UInt8(ascii: "9") else { return nil }
+            number = number * 10 + Int64(digit - UInt8(ascii: "0"))
+        }
+        return number
+    }
+
+    /// The elements of a list.
+    var elements: [RESPValue]? {
+        if case .array(let elements) = self { elements } else { nil }
+    }
+}

@@ -23,15 +23,9 @@ struct RedisCommand: Sendable {
     }
 
     /// A command that is written down at once: `RedisCommand("CONFIG", "GET", "maxmemory")`.
-    init(_ name: StaticString, _ words: RedisWord...) {
+    init(_ name: StaticString, _ words: String...) {
         self.init(name, capacity: 128)
-        for word in words {
-            switch word {
-            case .text(let text): append(text)
-            case .bytes(let bytes): append(bytes)
-            case .integer(let number): append(number)
-            }
-        }
+        for word in words { append(word) }
     }
 
     /// Adds a word: the UTF-8 of `text`.
@@ -43,11 +37,6 @@ struct RedisCommand: Sendable {
     /// Adds a word: `bytes` as they are.
     mutating func append(_ bytes: [UInt8]) {
         bytes.withUnsafeBytes { append($0) }
-    }
-
-    /// Adds a word: the readable bytes of `bytes`.
-    mutating func append(_ bytes: ByteBuffer) {
-        bytes.withUnsafeReadableBytes { append($0) }
     }
 
     /// Adds a word: the decimal digits of `number`.

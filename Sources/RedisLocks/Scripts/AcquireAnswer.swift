@@ -16,11 +16,8 @@ enum AcquireAnswer: Sendable {
     /// Reads a reply; `nil` if it makes no sense.
     init?(_ reply: RESPValue) {
         if let token = FencingToken(reply) {
-            if case .integer = reply {
-                self = .granted(token, isUncontended: true)
-            } else {
-                self = .granted(token, isUncontended: false)
-            }
+            let isUncontended = if case .integer = reply { true } else { false }
+            self = .granted(token, isUncontended: isUncontended)
             return
         }
         guard let fields = reply.elements, let state = fields.first?.text else { return nil }

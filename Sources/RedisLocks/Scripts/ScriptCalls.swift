@@ -3,7 +3,8 @@ import NIOCore
 import NetworkSupport
 import Synchronization
 
-/// The scripts as functions with typed arguments and results.
+/// The scripts as functions with typed arguments and results. They throw ``RequestFailure``, ``RESPError`` and
+/// `LockError`.
 struct ScriptCalls: Sendable {
     typealias Reply<Answer: Sendable> = RedisClient.Reply<Answer>
 
@@ -42,7 +43,7 @@ struct ScriptCalls: Sendable {
         onSend: () -> Void,
         inspect: @escaping @Sendable (AcquireAnswer, LeaseClock.Instant) -> Void
     ) async throws -> Reply<AcquireAnswer> {
-        var floor = TokenFloor.none
+        var floor = ServerTokenFloor.none
         let inspected = Mutex<AcquireAnswer?>(nil)
         let reply = try await handOver(
             .acquire,
@@ -99,10 +100,7 @@ struct ScriptCalls: Sendable {
         }
     }
 
-    /// Gives a lock back that no other claim waits for.
-    ///
-    /// - Returns: Whether that was so. If not, nothing has changed.
-    /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
+    /// Gives a lock back that no other claim waits for, and says whether that was so. If not, nothing has changed.
     func free(_ owner: OwnerID, _ keys: LockKeys) async throws -> Bool {
         try await run(.free, keys: 1, read: Self.flag) { _, command in
             command.append(keys.lock)
@@ -110,15 +108,8 @@ struct ScriptCalls: Sendable {
         }.value
     }
 
-    /// Gives a claim back, or withdraws it.
-    ///
-    /// - Parameters:
-    ///   - owner: The owner of the claim.
-    ///   - keys: The keys of the lock.
-    ///   - deadline: When to give up; the request timeout from now if `nil`.
-    ///   - kept: How long a claim that is held stays locked, by the server's own doing; `nil` to be free at once.
-    /// - Returns: What the server had of the claim.
-    /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
+    /// Gives a claim back, or withdraws it. With `kept`, a claim that is held stays locked for that long, by the
+    /// server's own doing. Without a deadline, the request timeout counts.
     func release(
         _ owner: OwnerID,
         _ keys: LockKeys,
@@ -131,14 +122,8 @@ struct ScriptCalls: Sendable {
         }
     }
 
-    /// Extends leases.
-    ///
-    /// - Parameters:
-    ///   - leases: The leases, each with its new length.
-    ///   - inspection: Sees the answer before any message that came after it. If it is given, the server also reports
-    ///     the next change of each lock; the renewal itself comes first.
-    /// - Returns: The state of each lease.
-    /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
+    /// Extends leases, each to its length. An inspection sees the answer before any message that came after it. With
+    /// one, the server also reports the next change of each lock; the renewal itself comes first.
     func renew(
         _ leases: [ServerLease],
         watching inspection: PendingRequest.Inspection? = nil
@@ -146,13 +131,8 @@ struct ScriptCalls: Sendable {
         try await renew(leases, isExtending: true, isWatching: inspection != nil, inspection)
     }
 
-    /// Looks whether leases are held, and changes nothing.
-    ///
-    /// - Parameters:
-    ///   - leases: The leases.
-    ///   - isWatching: Whether the server has to report the next change of each lock.
-    /// - Returns: The state of each lease.
-    /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
+    /// Looks whether leases are held, and changes nothing. With `isWatching` the server reports the next change of each
+    /// lock.
     func check(_ leases: [ServerLease], isWatching: Bool) async throws -> [RenewAnswer] {
         try await renew(leases, isExtending: false, isWatching: isWatching, nil).value
     }
@@ -202,7 +182,7 @@ struct ScriptCalls: Sendable {
     /// - Returns: How many have confirmed.
     /// - Throws: Also if the connection has ended: `WAIT` counts only the writes of its own connection.
     func wait(for replicas: Int, timeout: Duration, on connection: RedisConnection) async throws -> Int {
-        let command = RedisCommand("WAIT", .integer(Int64(replicas)), .integer(max(1, timeout.milliseconds)))
+        let command = RedisCommand("WAIT", "\(replicas)", "\(max(1, timeout.milliseconds))")
         let request = PendingRequest([command], deadline: standardDeadline.advanced(by: timeout), sent: clock.now)
         connection.send(request)
         let value: RESPValue
@@ -231,15 +211,8 @@ struct ScriptCalls: Sendable {
         return isTooLong ? nil : LockNote(bytes: note, storeTime: UnixTime(microseconds: whole &+ microseconds))
     }
 
-    /// Replaces the note beside a lock.
-    ///
-    /// - Parameters:
-    ///   - note: The note; none if it is empty.
-    ///   - owner: The owner that has to hold the lock.
-    ///   - keys: The keys of the lock.
-    ///   - time: How long the server keeps the note, ten years at the most.
-    /// - Returns: Whether the owner held the lock.
-    /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
+    /// Replaces the note beside a lock if the owner holds that, and says whether it does. An empty note is none. The
+    /// server keeps a note for ten years at the most.
     func writeNote(
         _ note: [UInt8],
         _ owner: OwnerID,
@@ -255,14 +228,8 @@ struct ScriptCalls: Sendable {
         }
     }
 
-    /// The holders and the waiters of a lock.
-    ///
-    /// - Parameters:
-    ///   - keys: The keys of the lock.
-    ///   - places: The part of the holders, and of the queue, to return.
-    ///   - isWatching: Whether the server has to report the next change of the lock.
-    /// - Returns: The holders and waiters at these places.
-    /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
+    /// The holders and the waiters of a lock that are at these places. With `isWatching` the server reports the next
+    /// change of the lock.
     func status(_ keys: LockKeys, places: Range<Int>, isWatching: Bool = false) async throws -> StatusAnswer {
         try await run(
             .status,

@@ -14,7 +14,6 @@ final class RequestBatch: Sendable {
         var outcomes: [Outcome?]
         var missing: Int
         var continuation: UnsafeContinuation<[Outcome], Never>?
-        var isTaken = false
     }
 
     /// The operations, each with the watch that it sets.
@@ -33,7 +32,7 @@ final class RequestBatch: Sendable {
     /// Waits for the outcomes, in the order of the requests.
     func outcomes() async -> [Outcome] {
         await withTaskCancellationHandler {
-            await withUnsafeContinuation { enter($0) }
+            await withUnsafeContinuation { continuation in change { $0.continuation = continuation } }
         } onCancel: {
             end(.cancelled)
         }
@@ -44,44 +43,41 @@ final class RequestBatch: Sendable {
     /// - Returns: Whether it had none before.
     @discardableResult
     func finish(_ index: Int, _ outcome: Outcome) -> Bool {
-        var isFirst = false
-        let ready = state.withLock { state -> (UnsafeContinuation<[Outcome], Never>, [Outcome])? in
-            guard state.outcomes[index] == nil else { return nil }
-            isFirst = true
+        change { state in
+            guard state.outcomes[index] == nil else { return false }
             state.outcomes[index] = outcome
             state.missing -= 1
-            return Self.take(&state)
+            return true
         }
-        if let (continuation, outcomes) = ready { continuation.resume(returning: outcomes) }
-        return isFirst
     }
 
     /// Gives up on whatever has no outcome yet.
     func end(_ failure: RequestFailure) {
-        let ready = state.withLock { state -> (UnsafeContinuation<[Outcome], Never>, [Outcome])? in
-            guard state.missing > 0 else { return nil }
+        change { state in
             for index in state.outcomes.indices where state.outcomes[index] == nil {
                 state.outcomes[index] = .failure(failure)
             }
             state.missing = 0
-            return Self.take(&state)
         }
-        if let (continuation, outcomes) = ready { continuation.resume(returning: outcomes) }
     }
 
-    /// The continuation is resumed exactly once: here, or with the last outcome. (It is not a checked one, since
-    /// this is what every request passes through.)
-    private func enter(_ continuation: UnsafeContinuation<[Outcome], Never>) {
-        let ready = state.withLock { state in
-            state.continuation = continuation
-            return Self.take(&state)
+    /// Changes the state, and resumes the task that waits once nothing is missing. (Its continuation is not a checked
+    /// one, since every request passes through it.)
+    private func change<Value: Sendable>(_ body: (inout State) -> Value) -> Value {
+        var ready: (UnsafeContinuation<[Outcome], Never>, [Outcome])?
+        let value = state.withLock { state in
+            let value = body(&state)
+            if state.missing == 0, let continuation = state.continuation.take() {
+                ready = (continuation, state.outcomes.compactMap(\.self))
+            }
+            return value
         }
         if let (continuation, outcomes) = ready { continuation.resume(returning: outcomes) }
+        return value
     }
+}
 
-    private static func take(_ state: inout State) -> (UnsafeContinuation<[Outcome], Never>, [Outcome])? {
-        guard state.missing == 0, !state.isTaken, let continuation = state.continuation.take() else { return nil }
-        state.isTaken = true
-        return (continuation, state.outcomes.compactMap(\.self))
-    }
+extension RequestBatch.Outcome {
+    /// What the server has answered; `nil` if the request did not get through.
+    var answered: Result<Reply, ServerError>? { try? get().result }
 }

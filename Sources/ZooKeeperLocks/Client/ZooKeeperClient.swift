@@ -30,21 +30,12 @@ final class ZooKeeperClient: Sendable {
     private let logger: Logger
     private let timers: Timers
     private let gate: ConnectionGate<Void>
-    let loop: NIOLoopBoundBox<SessionLoop?>
+    let loop: NIOLoopBoundBox<ClientLoop?>
     private let handlers: Handlers
     private let state: Mutex<State>
     private let hasClosed = Latch<Void>()
 
-    /// Makes a client that is not connected.
-    ///
-    /// - Parameters:
-    ///   - configuration: Where to connect to, and how.
-    ///   - clock: What deadlines are measured on.
-    ///   - random: What jitter, and the order of the servers, are drawn from.
-    ///   - logger: Where to log.
-    ///   - executor: Where the connection lives, and everything that is done for it.
-    ///   - dialer: What opens connections.
-    ///   - handlers: What is called on events.
+    /// Makes a client that is not connected; the parts are those of a `ClientPlatform`.
     init(
         configuration: ZooKeeperConfiguration,
         clock: LeaseClock,
@@ -61,23 +52,9 @@ final class ZooKeeperClient: Sendable {
         self.handlers = handlers
         timers = Timers(clock: clock, executor: executor)
         state = Mutex(State(view: SessionView(times: SessionTimes(timeout: configuration.sessionTimeout))))
-        let reconnector = Reconnector<Void>(
-            configuration,
-            names: random.shuffled(configuration.addresses).map(\.serverName),
-            on: ClientPlatform(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer),
-            timers: timers,
-            onDenied: handlers.onDenied
-        )
-        gate = reconnector.gate
-        let loop = SessionLoop(
-            machine: SessionMachine(options: SessionOptions(configuration), now: clock.now),
-            reconnector: reconnector,
-            frameLimit: configuration.limits.frameLength,
-            credentials: { () throws(LockError) in try SessionOptions.credentials(for: configuration) },
-            clock: clock,
-            timers: timers,
-            eventLoop: executor.eventLoop
-        )
+        let platform = ClientPlatform(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer)
+        let loop = ClientLoop(configuration, on: platform, timers: timers, onDenied: handlers.onDenied)
+        gate = loop.gate
         self.loop = NIOLoopBoundBox.makeBoxSendingValue(loop, eventLoop: executor.eventLoop)
     }
 
@@ -145,7 +122,7 @@ final class ZooKeeperClient: Sendable {
 
     /// The number of nodes that have a watch of this client.
     func watchCount() async throws -> Int {
-        try await executor.eventLoop.submit { self.loop.value?.watchCount ?? 0 }.get()
+        try await executor.eventLoop.submit { self.loop.value?.machine.watches.count ?? 0 }.get()
     }
 
     /// Suspends until there is a connection.
@@ -182,7 +159,7 @@ final class ZooKeeperClient: Sendable {
                 timers.close()
             }
             guard isOpen, let session = loop.value else { return end() }
-            session.handlers = SessionLoop.Handlers(onClosed: end)
+            session.onClosed = end
             session.close()
         }
     }
@@ -201,7 +178,7 @@ extension ZooKeeperClient {
         }
         guard isFirst else { return }
         executor.eventLoop.execute {
-            self.loop.value?.handlers = self.makeHandlers()
+            self.loop.value?.client = self
             self.loop.value?.start()
         }
     }
@@ -221,18 +198,11 @@ extension ZooKeeperClient {
             self.loop.value?.submit(batches)
         }
     }
+}
 
-    private func makeHandlers() -> SessionLoop.Handlers {
-        SessionLoop.Handlers(
-            onAttached: { [weak self] in self?.attached($0) },
-            onDetached: { [weak self] in self?.detached($0) },
-            onExpired: { [weak self] in self?.expired($0) },
-            onProof: { [weak self] in self?.proved($0) },
-            onClosed: { [weak self] in self?.shut() }
-        )
-    }
-
-    private func attached(_ info: SessionInfo) {
+// The events of the session, on the event loop.
+extension ZooKeeperClient {
+    func attached(_ info: SessionInfo) {
         logger.debug(
             "Attached to a server",
             metadata: ["zookeeper.session": "\(info.id.hex)", "zookeeper.timeout": "\(info.timeout)"]
@@ -247,12 +217,12 @@ extension ZooKeeperClient {
         _ = gate.connected(())
     }
 
-    private func detached(_ failure: ConnectionFailure) {
+    func detached(_ failure: ConnectionFailure) {
         state.withLock { $0.view.isAttached = false }
         gate.lost(failure)
     }
 
-    private func expired(_ id: Int64) {
+    func expired(_ id: Int64) {
         logger.info("The session has expired", metadata: ["zookeeper.session": "\(id.hex)"])
         state.withLock { state in
             state.view.id = nil
@@ -262,14 +232,14 @@ extension ZooKeeperClient {
         handlers.onExpired(id)
     }
 
-    private func proved(_ proof: ProofSummary) {
+    func proved(until deadline: LeaseClock.Instant?, lastConfirmed: LeaseClock.Instant?) {
         state.withLock { state in
-            state.view.deadline = proof.deadline
-            state.view.lastConfirmed = proof.lastConfirmed
+            state.view.deadline = deadline
+            state.view.lastConfirmed = lastConfirmed
         }
     }
 
-    private func shut() {
+    func shut() {
         let batches = state.withLock { state in
             state.isClosed = true
             state.view.isAttached = false

@@ -1,4 +1,3 @@
-import DistributedLocks
 import NetworkSupport
 
 /// Where a ZooKeeper server listens for clients.
@@ -20,21 +19,10 @@ public struct ZooKeeperAddress: Hashable, Sendable {
         self.port = port
     }
 
-    /// Checks the address without looking the name up. The address itself is not repeated in the error: it may be a
-    /// misplaced password.
-    ///
-    /// - Throws: `LockError.invalid`.
-    func validate() throws(LockError) {
-        try HostAddress(host: host, port: port).validate(service: "ZooKeeper", usualPort: Self.defaultPort)
-    }
+    var serverName: ServerName { .host(HostAddress(host: host, port: port)) }
 }
 
 extension ZooKeeperAddress: CustomStringConvertible {
     /// `zk1:2181` or `[::1]:2181`.
-    public var description: String { "\(HostAddress(host: host, port: port))" }
-}
-
-extension ZooKeeperAddress {
-    /// The name of this address.
-    var serverName: ServerName { .host(HostAddress(host: host, port: port)) }
+    public var description: String { serverName.description }
 }

@@ -32,18 +32,29 @@ extension ZooKeeperConfiguration {
         fallbackPasswordVariable: String?,
         environment: ((String) -> String?)? = nil
     ) throws(LockError) {
-        let parts = try ZooKeeperURL(Self.withPresentOptions(url))
-        let port = parts.scheme == .tls ? ZooKeeperAddress.defaultTLSPort : ZooKeeperAddress.defaultPort
+        let parts = try ServerURL<Self>(Self.withPresentOptions(url))
+        let isEncrypted = parts.scheme == "zookeepers"
+        let port = isEncrypted ? ZooKeeperAddress.defaultTLSPort : ZooKeeperAddress.defaultPort
         self.init(addresses: try parts.hosts(port: port).map { ZooKeeperAddress(host: $0.host, port: $0.port) })
         chroot = try Self.chroot(parts.path)
-        if parts.scheme == .tls { tls = ZooKeeperTLS() }
-        try parts.apply(to: &self)
-        credentials = try parts.credentials(fallback: fallbackPasswordVariable, environment: environment)
+        if isEncrypted { tls = ZooKeeperTLS() }
+        try parts.apply(to: &self, fallback: fallbackPasswordVariable, environment: environment)
         try validate()
     }
 
     /// What can be said after the question mark of a URL.
-    public static var urlOptions: [StoreOption] { ZooKeeperURLDialect.options.map(\.option) }
+    public static var urlOptions: [StoreOption] { options.map(\.option) }
+
+    /// Where it is, for messages and metrics: `zookeeper://zk1:2181,zk2:2181/locks`. No user, password or options.
+    public var label: String { place(user: "") }
+
+    /// The URL without the password itself, for another process that has the same files and environment variables.
+    ///
+    /// The user and all options are in it, with where the password is found if that is a file or variable. ``limits``
+    /// and switched-off verification cannot be said in a URL.
+    public var publicURL: String { place(user: userPart) + query }
+
+    private func place(user: String) -> String { hostsURL(user: user) + PercentCoding.encode(chroot, also: "/") }
 
     /// A slash at the end is left out.
     private static func chroot(_ path: Substring) throws(LockError) -> String {
@@ -60,12 +71,4 @@ extension ZooKeeperConfiguration {
         }
         return chroot
     }
-}
-
-extension ZooKeeperConfiguration: ServerConfiguration {
-    package static var usual: ZooKeeperConfiguration { ZooKeeperConfiguration() }
-    package static var addressKey: String { "zookeeper.address" }
-    package static var tlsScheme: String { ZooKeeperURLDialect.tlsScheme }
-    /// A handshake moves the session to the server that answers it.
-    package static var greetsOneByOne: Bool { true }
 }

@@ -51,13 +51,9 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
     ///
     /// - Throws: `LockError.invalid` that says what is wrong and what would be right.
     public func validate() throws(LockError) {
-        guard !addresses.isEmpty else { throw .invalid("name a ZooKeeper server: zookeeper://host") }
-        for address in addresses { try address.validate() }
-        guard Set(addresses).count == addresses.count else {
-            throw .invalid("a ZooKeeper server is named more than once")
-        }
+        try validateServers()
         try ZooKeeperPath.validate(chroot: chroot)
-        try ZooKeeperURL.validate(self)
+        try validateOptions()
         try limits.validate()
         guard recipe != .kazooSemaphore || pathMapping == .escaped else {
             throw .invalid(

@@ -7,7 +7,7 @@ extension ZooKeeperConfiguration {
     /// - Parameter url: Any URL. One of another store stays as it is, and so does what is wrong in it.
     /// - Returns: The URL.
     package static func withPresentOptions(_ url: String) -> String {
-        guard ZooKeeperURL.isRecognized(url), let mark = url.unicodeScalars.firstIndex(of: "?") else { return url }
+        guard ServerURL<Self>.isRecognized(url), let mark = url.unicodeScalars.firstIndex(of: "?") else { return url }
         let start = url.unicodeScalars.index(after: mark)
         let options = url.unicodeScalars[start...].split(separator: "&", omittingEmptySubsequences: false)
         return url[..<start] + options.map { present(String($0)) }.joined(separator: "&")

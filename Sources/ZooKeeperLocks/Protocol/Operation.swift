@@ -90,7 +90,10 @@ extension Operation {
     private func writeBody(below chroot: Chroot, into bytes: inout ByteBuffer) {
         switch self {
         case .create(let path, let data, let access, let mode):
-            bytes.writeCreate(chroot.full(path), data, access, mode)
+            bytes.writeJute(chroot.full(path))
+            bytes.writeJute(data)
+            bytes.writeJute(access) { rule, bytes in rule.write(into: &bytes) }
+            bytes.writeJute(mode.rawValue)
         case .delete(let path, let version):
             bytes.writeJute(chroot.full(path))
             bytes.writeJute(version)
@@ -117,7 +120,11 @@ extension Operation {
             }
             bytes.writeMultiHeader(type: -1, isDone: true)
         case .multi(let operations):
-            for operation in operations { operation.write(below: chroot, into: &bytes) }
+            for operation in operations {
+                let (code, body) = operation.record
+                bytes.writeMultiHeader(type: code.rawValue, isDone: false)
+                body.writeBody(below: chroot, into: &bytes)
+            }
             bytes.writeMultiHeader(type: -1, isDone: true)
         case .closeSession:
             break
@@ -126,42 +133,25 @@ extension Operation {
 }
 
 extension MultiOperation {
-    fileprivate func write(below chroot: Chroot, into bytes: inout ByteBuffer) {
-        bytes.writeMultiHeader(type: code.rawValue, isDone: false)
-        switch self {
-        case .create(let path, let data, let access, let mode):
-            bytes.writeCreate(chroot.full(path), data, access, mode)
-        case .delete(let path, let version), .check(let path, let version):
-            bytes.writeJute(chroot.full(path))
-            bytes.writeJute(version)
-        case .setData(let path, let data, let version):
-            bytes.writeJute(chroot.full(path))
-            bytes.writeJute(data)
-            bytes.writeJute(version)
-        }
-    }
-
+    /// The number of the step, and a request with the same fields.
+    ///
     /// Within a transaction, what makes a node is answered with its path alone: the longer form had no complete answer
     /// there before https://issues.apache.org/jira/browse/ZOOKEEPER-4026.
-    private var code: OpCode {
+    fileprivate var record: (code: OpCode, body: Operation) {
         switch self {
-        case .create(_, _, _, .container): .createContainer
-        case .create: .create
-        case .delete: .delete
-        case .setData: .setData
-        case .check: .check
+        case .create(let path, let data, let access, let mode):
+            (
+                mode == .container ? .createContainer : .create,
+                .create(path: path, data: data, access: access, mode: mode)
+            )
+        case .delete(let path, let version): (.delete, .delete(path: path, version: version))
+        case .setData(let path, let data, let version): (.setData, .setData(path: path, data: data, version: version))
+        case .check(let path, let version): (.check, .delete(path: path, version: version))
         }
     }
 }
 
 extension ByteBuffer {
-    fileprivate mutating func writeCreate(_ path: String, _ data: [UInt8], _ access: [AccessRule], _ mode: CreateMode) {
-        writeJute(path)
-        writeJute(data)
-        writeJute(access) { rule, bytes in rule.write(into: &bytes) }
-        writeJute(mode.rawValue)
-    }
-
     fileprivate mutating func writeMultiHeader(type: Int32, isDone: Bool) {
         writeJute(type)
         writeJute(isDone)

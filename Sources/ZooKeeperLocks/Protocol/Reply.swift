@@ -25,6 +25,9 @@ enum MultiResult: Hashable, Sendable {
     case stat(Stat)
     /// This step failed (or, if it is ``ServerError/runtimeInconsistency``, was not tried), and so the transaction.
     case failed(ServerError)
+
+    /// The error of a step that failed.
+    var error: ServerError? { if case .failed(let error) = self { error } else { nil } }
 }
 
 extension Reply {

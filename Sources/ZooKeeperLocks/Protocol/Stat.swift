@@ -1,5 +1,3 @@
-import NIOCore
-
 /// What a server knows of a node beside its data.
 struct Stat: Hashable, Sendable {
     /// The transaction that made the node. Transactions have a 32-bit epoch of the leader above a 32-bit counter.
@@ -24,9 +22,6 @@ struct Stat: Hashable, Sendable {
     var numChildren: Int32 = 0
     /// The transaction that changed its list of children last.
     var pzxid: Int64 = 0
-
-    /// How many bytes it has when it is sent.
-    static let length = 68
 }
 
 extension Stat {
@@ -43,15 +38,5 @@ extension Stat {
         dataLength = try reader.readInt()
         numChildren = try reader.readInt()
         pzxid = try reader.readLong()
-    }
-
-    /// Writes it.
-    func write(into bytes: inout ByteBuffer) {
-        for number in [czxid, mzxid, ctime, mtime] { bytes.writeJute(number) }
-        for number in [version, cversion, aversion] { bytes.writeJute(number) }
-        bytes.writeJute(ephemeralOwner)
-        bytes.writeJute(dataLength)
-        bytes.writeJute(numChildren)
-        bytes.writeJute(pzxid)
     }
 }

@@ -8,9 +8,6 @@ struct WatchEvent: Hashable, Sendable {
         case deleted = 2
         case dataChanged = 3
         case childrenChanged = 4
-        case dataWatchRemoved = 5
-        case childWatchRemoved = 6
-        case persistentWatchRemoved = 7
     }
 
     var kind: Kind
@@ -22,7 +19,7 @@ struct WatchEvent: Hashable, Sendable {
 }
 
 extension WatchEvent {
-    /// Reads one; `nil` for a kind that is not known, as a later server may send.
+    /// Reads one; `nil` for other kinds: removed watches, and what a later server may send.
     static func read(from reader: inout JuteReader) throws(JuteError) -> WatchEvent? {
         let kind = Kind(rawValue: try reader.readInt())
         _ = try reader.readInt()

@@ -17,12 +17,10 @@ protocol ClaimMachine: Sendable {
     mutating func begin() -> Step
     /// Begins with a search for the nodes that the claim may have already.
     mutating func search() -> Step
-    /// The requests of the last step have ended; there is one outcome for each, in their order.
-    mutating func answered(_ outcomes: [Outcome]) -> Step
+    /// What ``answered(_:)`` leads to in the present phase.
+    mutating func next(after outcomes: [Outcome]) throws(Detour) -> Step
     /// The chroot exists.
     mutating func rootMade() -> Step
-    /// The caller knows that the claim is queued.
-    mutating func wait() -> Step
     /// The watch has fired, or the session has expired if there is no event.
     mutating func woken(by event: WatchEvent?) -> Step
     /// No event has come for a while, or the client has connected anew: events may be kept back.
@@ -81,6 +79,21 @@ struct Detour: Error {
 }
 
 extension ClaimMachine {
+    /// How often a claim begins anew before it fails.
+    static var maximumRetries: Int { 100 }
+
+    /// The requests of the last step have ended; there is one outcome for each, in their order.
+    mutating func answered(_ outcomes: [Outcome]) -> Step {
+        do throws(Detour) {
+            return try next(after: outcomes)
+        } catch {
+            return error.step
+        }
+    }
+
+    /// The caller knows that the claim is queued.
+    mutating func wait() -> Step { .wait }
+
     /// The answer to a request.
     ///
     /// - Parameters:

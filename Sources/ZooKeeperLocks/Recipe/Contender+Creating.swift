@@ -45,7 +45,7 @@ extension Contender {
 
     mutating func ancestorsMade(_ outcomes: [Outcome]) throws(Detour) -> Step {
         for outcome in outcomes.dropLast(2) {
-            guard case .success(let answer) = outcome, case .failure(let error) = answer.result else { continue }
+            guard case .failure(let error) = outcome.answered else { continue }
             switch error {
             case .nodeExists: continue
             case .noNode: return creationFailed(outcomes) ? .makeRoot : try created(outcomes)
@@ -64,12 +64,10 @@ extension Contender {
 
     /// Whether the nodes of the claim were certainly not made.
     private func creationFailed(_ outcomes: [Outcome]) -> Bool {
-        guard case .success(let answer) = outcomes[outcomes.count - 2] else { return false }
-        switch answer.result {
-        case .failure: return true
-        case .success(.results(let results)):
-            return results.contains { if case .failed = $0 { true } else { false } }
-        case .success: return false
+        switch outcomes[outcomes.count - 2].answered {
+        case .failure: true
+        case .success(.results(let results)): results.contains { $0.error != nil }
+        case .success, nil: false
         }
     }
 
@@ -107,10 +105,7 @@ extension Contender {
 
     /// Deletes nodes that bear the name of the claim and are of no use, and begins anew.
     private mutating func discard(_ nodes: [String]) -> Step {
-        vanished += 1
-        guard vanished < Self.maximumRetries else {
-            return .failed(.unexpected("nodes of another session have the name of this claim"))
-        }
+        guard mayRetry() else { return .failed(.unexpected("nodes of another session have the name of this claim")) }
         own = nil
         phase = .searching
         return .send(nodes.map { .delete(path: plan.path($0)) }.suffix(1) + [listing])

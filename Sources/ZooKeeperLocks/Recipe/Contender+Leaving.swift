@@ -25,11 +25,10 @@ extension Contender {
     /// Whether a node that was read is that of a holder: it is there, and not that of a claim that may be about to
     /// leave.
     private static func showsHolder(_ outcome: Outcome) -> Bool {
-        guard case .success(let answer) = outcome else { return true }
-        switch answer.result {
-        case .success(.data(let data, let stat)): return !NodeText(data, stat).isAsking || stat.aversion > 0
-        case .failure(.noNode): return false
-        case .success, .failure: return true
+        switch outcome.answered {
+        case .success(.data(let data, let stat)): !NodeText(data, stat).isAsking || stat.aversion > 0
+        case .failure(.noNode): false
+        default: true
         }
     }
 
@@ -62,7 +61,7 @@ extension Contender {
             contention.ahead = order.waitersAhead
             return described(outcomes.prefix(looks))
         }
-        guard case .success(let answer) = outcomes[0], case .success(.children(let children)) = answer.result,
+        guard case .success(.children(let children)) = outcomes[0].answered,
             case .present(let order) = ContenderOrder.view(of: children, own: nodes), !order.predecessors.isEmpty
         else { return .left(contention) }
         contention.ahead = order.waitersAhead
@@ -82,9 +81,7 @@ extension Contention {
     /// Notes what is in the nodes of the holders; what was known before counts if none could be read.
     mutating func describe(_ outcomes: some Sequence<RequestBatch.Outcome>) {
         let holders = outcomes.compactMap { outcome -> Holder? in
-            guard case .success(let answer) = outcome, case .success(.data(let data, let stat)) = answer.result else {
-                return nil
-            }
+            guard case .success(.data(let data, let stat)) = outcome.answered else { return nil }
             return NodeText(data, stat).holder
         }
         if !holders.isEmpty { self.holders = holders }

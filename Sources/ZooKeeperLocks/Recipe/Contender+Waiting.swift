@@ -114,6 +114,6 @@ extension Contender {
 
     mutating func confirmed(_ outcome: Outcome) throws(Detour) -> Step {
         guard let results = try reply(outcome)?.results() else { return again() }
-        return results.contains { if case .failed = $0 { true } else { false } } ? again() : hold()
+        return results.contains { $0.error != nil } ? again() : hold()
     }
 }

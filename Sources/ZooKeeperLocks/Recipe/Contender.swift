@@ -91,8 +91,6 @@ struct Contender: ClaimMachine {
     /// Whether the last list of nodes has shown a place for permits.
     var hasPermits = false
 
-    static let maximumRetries = 100
-
     /// Makes a claim that has not begun.
     init(_ plan: ClaimPlan, isImpatient: Bool, describesHolder: Bool, verifiesNode: Bool = false) {
         self.plan = plan
@@ -145,23 +143,13 @@ struct Contender: ClaimMachine {
 
     mutating func rootMade() -> Step { makeAncestors() }
 
-    mutating func wait() -> Step { .wait }
-
     mutating func confirm() -> Step {
         guard let own else { return begin() }
         phase = .confirming
         return .send([.multi(own.paths.map { .check(path: $0) })])
     }
 
-    mutating func answered(_ outcomes: [Outcome]) -> Step {
-        do throws(Detour) {
-            return try next(after: outcomes)
-        } catch {
-            return error.step
-        }
-    }
-
-    private mutating func next(after outcomes: [Outcome]) throws(Detour) -> Step {
+    mutating func next(after outcomes: [Outcome]) throws(Detour) -> Step {
         switch phase {
         case .creating: try created(outcomes)
         case .makingAncestors: try ancestorsMade(outcomes)
@@ -196,21 +184,21 @@ struct Contender: ClaimMachine {
         return .send([.multi([.check(path: plan.directory)]), listing])
     }
 
+    /// Counts that something has vanished, and says whether the claim may begin anew.
+    mutating func mayRetry() -> Bool {
+        vanished += 1
+        return vanished < Self.maximumRetries
+    }
+
     /// Something that was there a moment ago is gone; begins anew.
     mutating func again() -> Step {
-        vanished += 1
-        guard vanished < Self.maximumRetries else {
-            return .failed(.unexpected("what belongs to the lock vanishes again and again"))
-        }
+        guard mayRetry() else { return .failed(.unexpected("what belongs to the lock vanishes again and again")) }
         // With two nodes per claim one may still exist, and would stay ahead of the new ones: look for it first.
         return own.map { $0.paths.count > 1 } ?? false ? search() : begin()
     }
 
     mutating func makeAncestors() -> Step {
-        vanished += 1
-        guard vanished < Self.maximumRetries else {
-            return .failed(.unexpected("the node of the lock vanishes again and again"))
-        }
+        guard mayRetry() else { return .failed(.unexpected("the node of the lock vanishes again and again")) }
         phase = .makingAncestors
         return .send(plan.makingAncestors(directoryMode) + [plan.creation, listing])
     }

@@ -111,7 +111,7 @@ struct LockPaths: Hashable, Sendable {
 
     /// Whether a character stands for itself, at the beginning of the rest of a name.
     private func isAllowed(_ character: Unicode.Scalar, at bytes: ArraySlice<UInt8>) -> Bool {
-        if character == "/" || (character == "%" && Self.isEscape(bytes)) { return false }
+        if character == "/" || Self.escapedByte(bytes) != nil { return false }
         return character.utf16.allSatisfy { ZooKeeperPath.isAllowed($0) }
     }
 
@@ -131,10 +131,12 @@ struct LockPaths: Hashable, Sendable {
         byte >= 0x20 && byte < 0x7F && byte != UInt8(ascii: "/") && byte != UInt8(ascii: "%")
     }
 
-    /// A percent sign stands for itself, unless it would be taken for the start of an escape.
-    private static func isEscape(_ bytes: ArraySlice<UInt8>) -> Bool {
-        let digits = bytes.dropFirst().prefix(2)
-        return digits.count == 2 && digits.allSatisfy { digit($0) != nil }
+    /// The byte that an escape at the beginning stands for; `nil` if there is none. Any other percent sign stands for
+    /// itself.
+    private static func escapedByte(_ bytes: ArraySlice<UInt8>) -> UInt8? {
+        guard bytes.first == UInt8(ascii: "%") else { return nil }
+        let digits = bytes.dropFirst().prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+        return digits.count == 2 ? UInt8(digits[0] << 4 | digits[1]) : nil
     }
 
     private static func hex(of bytes: some Sequence<UInt8>) -> String {
@@ -148,23 +150,10 @@ struct LockPaths: Hashable, Sendable {
         var bytes: [UInt8] = []
         var rest = Array(text.utf8)[...]
         while let byte = rest.first {
-            if byte == UInt8(ascii: "%"), isEscape(rest) {
-                bytes.append(rest.dropFirst().prefix(2).reduce(0) { $0 << 4 | (digit($1) ?? 0) })
-                rest = rest.dropFirst(3)
-            } else {
-                bytes.append(byte)
-                rest = rest.dropFirst()
-            }
+            let escaped = escapedByte(rest)
+            bytes.append(escaped ?? byte)
+            rest = rest.dropFirst(escaped == nil ? 1 : 3)
         }
         return bytes
-    }
-
-    private static func digit(_ byte: UInt8) -> UInt8? {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-        default: nil
-        }
     }
 }

@@ -74,9 +74,9 @@ extension PermitContender {
             isTurnedDown = true
             return .failed(failure)
         }
-        guard case .success(let answer) = outcomes[0], case .success(.children(let leases)) = answer.result,
-            !leases.isEmpty
-        else { return .left(contention) }
+        guard case .success(.children(let leases)) = outcomes[0].answered, !leases.isEmpty else {
+            return .left(contention)
+        }
         phase = .left
         return .send(describing(LockNodes.inOrder(leases)))
     }

@@ -14,9 +14,13 @@ struct SemaphoreView: Hashable, Sendable {
 
     /// Reads the answers: the data of the name's node, and the list of permits; `nil` if they do not say it.
     init?(_ outcomes: [RequestBatch.Outcome]) {
-        guard outcomes.count == 2, case .success(let first) = outcomes[0], case .success(let last) = outcomes[1],
-            let data = Self.data(first)
-        else { return nil }
+        guard outcomes.count == 2, case .success(let last) = outcomes[1] else { return nil }
+        let data: [UInt8]
+        switch outcomes[0].answered {
+        case .success(.data(let written, _)): data = written
+        case .failure(.noNode): data = []
+        default: return nil
+        }
         switch last.result {
         case .success(.children(let nodes)): leases = LockNodes.inOrder(nodes)
         case .failure(.noNode): leases = []
@@ -25,15 +29,6 @@ struct SemaphoreView: Hashable, Sendable {
         limit = PermitPlan.limit(data)
         isLimitFree = data.isEmpty || limit != nil
         sessionID = last.sessionID
-    }
-
-    /// What the node of the name says; nothing if there is no such node yet.
-    private static func data(_ answer: Answer) -> [UInt8]? {
-        switch answer.result {
-        case .success(.data(let data, _)): data
-        case .failure(.noNode): []
-        default: nil
-        }
     }
 }
 
@@ -92,7 +87,7 @@ extension PermitContender {
     }
 
     private mutating func notTaken(_ results: [MultiResult]) -> Step {
-        let errors = results.map { result in if case .failed(let error) = result { error } else { ServerError.ok } }
+        let errors = results.map { $0.error ?? .ok }
         guard let index = errors.firstIndex(where: { $0 != .ok && $0 != .runtimeInconsistency }) else {
             return .failed(.unexpected("the server has not said why it has made no permit"))
         }

@@ -74,8 +74,6 @@ struct PermitContender: ClaimMachine {
     /// How often the claim has begun anew.
     private var attempts = 0
 
-    private static let maximumAttempts = 100
-
     /// Makes a claim that has not begun.
     init(_ plan: PermitPlan, isImpatient: Bool) {
         self.plan = plan
@@ -112,8 +110,6 @@ struct PermitContender: ClaimMachine {
         if case .guarding = phase { guarded { $0.rootMade() } } else { queue(turn.rootMade()) }
     }
 
-    mutating func wait() -> Step { .wait }
-
     mutating func woken(by event: WatchEvent?) -> Step {
         switch phase {
         case .waiting(.turn): queue(turn.woken(by: event))
@@ -147,15 +143,7 @@ struct PermitContender: ClaimMachine {
         return .send([.multi(lease.paths.map { .check(path: $0) })])
     }
 
-    mutating func answered(_ outcomes: [Outcome]) -> Step {
-        do throws(Detour) {
-            return try next(after: outcomes)
-        } catch {
-            return error.step
-        }
-    }
-
-    private mutating func next(after outcomes: [Outcome]) throws(Detour) -> Step {
+    mutating func next(after outcomes: [Outcome]) throws(Detour) -> Step {
         switch phase {
         case .queueing: queue(turn.answered(outcomes))
         case .guarding(isLooking: false): guarded { $0.answered(outcomes) }
@@ -230,7 +218,7 @@ struct PermitContender: ClaimMachine {
             return .wait
         }
         phase = .assessing(awaited)
-        return .send([.getData(path: plan.paths.name), .getChildren(path: plan.paths.permits)])
+        return .send(looks(isWatching: false))
     }
 
     private mutating func assessed(_ awaited: Awaited, _ outcomes: [Outcome]) -> Step {
@@ -282,7 +270,7 @@ struct PermitContender: ClaimMachine {
     /// Begins anew, with nothing of its own left.
     mutating func again() -> Step {
         attempts += 1
-        guard attempts < Self.maximumAttempts else {
+        guard attempts < Self.maximumRetries else {
             return .failed(.unexpected("what belongs to the semaphore vanishes again and again"))
         }
         return search()

@@ -1,4 +1,3 @@
-import DistributedLocks
 import Synchronization
 
 /// The answer of a server to one request, or to several that share it.
@@ -12,15 +11,12 @@ struct Answer: Sendable {
     let result: Result<Reply, ServerError>
     /// The session in which the request was made.
     let sessionID: Int64
-    /// Just before the request was sent.
-    let sent: LeaseClock.Instant
     private var memo: Memo?
 
     /// Makes the answer to one request.
-    init(result: Result<Reply, ServerError>, sessionID: Int64, sent: LeaseClock.Instant) {
+    init(result: Result<Reply, ServerError>, sessionID: Int64) {
         self.result = result
         self.sessionID = sessionID
-        self.sent = sent
     }
 
     /// The same for several requests: what one of them makes of the result is there for the others.

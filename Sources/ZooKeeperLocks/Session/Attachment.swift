@@ -12,22 +12,12 @@ struct Attachment<Request: Sendable, Watcher: Hashable & Sendable>: Sendable {
         let sent: LeaseClock.Instant
     }
 
-    /// Credentials that have been sent and not been answered.
-    struct UnprovedCredentials: Sendable {
-        /// How many have not been answered.
-        var count: Int
-        /// When they were sent.
-        let sent: LeaseClock.Instant
-        /// The session to announce once all of them are accepted.
-        let session: SessionInfo
-    }
-
     /// The requests that have not been answered, in the order in which they were sent.
     var pending: Deque<Pending> = []
     /// When the pings were sent that have not been answered.
     var pings: Deque<LeaseClock.Instant> = []
-    /// The credentials that no server has accepted yet on this connection; `nil` if all are accepted.
-    var unproved: UnprovedCredentials?
+    /// When the credentials were sent that the server has not accepted yet; `nil` once it has, or without any.
+    var unprovedSince: LeaseClock.Instant?
     /// How many portions of watches were sent and have not been answered.
     var unsetPortions = 0
     /// The watchers of requests that set several watches and have not been answered. Their events come before the
@@ -39,15 +29,10 @@ struct Attachment<Request: Sendable, Watcher: Hashable & Sendable>: Sendable {
     /// of turn.
     var lastHeard: LeaseClock.Instant?
 
-    /// Makes the attachment of a connection on which nothing has been sent.
-    init(at now: LeaseClock.Instant) {
-        lastSent = now
-    }
-
     /// Since when the server owes an answer and is silent; `nil` if it owes none.
     var owedSince: LeaseClock.Instant? {
         var earliest = pending.first?.sent
-        for sent in [pings.first, unproved?.sent] {
+        for sent in [pings.first, unprovedSince] {
             if let sent { earliest = min(earliest ?? sent, sent) }
         }
         // Many answers, or long ones, may be on their way before the one that is owed for the longest time.

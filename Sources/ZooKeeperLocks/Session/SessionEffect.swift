@@ -35,6 +35,4 @@ struct SessionInfo: Hashable, Sendable {
     let id: Int64
     /// After how long without a sign of life the servers end it.
     let timeout: Duration
-    /// Whether it has only just begun.
-    let isNew: Bool
 }

@@ -41,7 +41,7 @@ extension SessionMachine {
             return attemptFailed(failure)
         case .attached: return detach(reason)
         // Only a server can say whether the session has ended.
-        case .endingAbandonedSession, .closing: return attemptFailed(ConnectionFailure(.passing, reason))
+        case .ending: return attemptFailed(ConnectionFailure(.passing, reason))
         }
     }
 
@@ -62,16 +62,11 @@ extension SessionMachine {
         guard number == connection else { return [] }
         do {
             switch phase {
-            case .handshaking(let sent, _): return try greeted(ConnectResponse(frame), to: sent, at: now)
+            case .handshaking(let sent, _): return greeted(try ConnectResponse(frame), to: sent, at: now)
             case .attached: return try arrived(frame, at: now)
-            case .endingAbandonedSession(let xid, _):
+            case .ending(let xid, _):
                 var reader = JuteReader(frame)
-                guard try ReplyHeader(from: &reader).xid == xid else { return [] }
-                return disconnected() + abandonedSessionEnded()
-            case .closing(let xid, _):
-                var reader = JuteReader(frame)
-                guard try ReplyHeader(from: &reader).xid == xid else { return [] }
-                return disconnected() + shut()
+                return try ReplyHeader(from: &reader).xid == xid ? disconnected() + sessionEnded() : []
             case .idle, .connecting, .closed: return []
             }
         } catch {
@@ -81,10 +76,7 @@ extension SessionMachine {
 
     /// A part of a frame has arrived: a long answer is on its way.
     mutating func receiving(on number: Int, at now: Instant) {
-        guard number == connection, case .attached(var attachment) = phase else { return }
-        phase = .closed  // So that the queue is not copied.
-        attachment.lastHeard = now
-        phase = .attached(attachment)
+        if number == connection, case .attached = phase { attachment.lastHeard = now }
     }
 
     /// The stream of bytes cannot be understood.
@@ -96,19 +88,15 @@ extension SessionMachine {
         case .attached: return disconnected() + detach(text)
         // Whatever answers a handshake like that is no ZooKeeper.
         case .handshaking: return disconnected() + attemptFailed(ConnectionFailure(.unusable, text))
-        case .endingAbandonedSession, .closing: return disconnected() + attemptFailed(ConnectionFailure(.passing, text))
+        case .ending: return disconnected() + attemptFailed(ConnectionFailure(.passing, text))
         }
     }
-}
 
-extension SessionMachine {
     /// A frame is longer than allowed. What was asked for has no other answer, so that it is not asked for again.
     mutating func overlong(_ reason: String, on number: Int, at now: Instant) -> [Effect] {
-        guard number == connection, case .attached(var attachment) = phase,
-            let asked = attachment.pending.first, !asked.submission.operation.isWrite
+        guard number == connection, let asked = attachment.pending.first, !asked.submission.operation.isWrite
         else { return protocolError(reason, on: number, at: now) }
         attachment.pending.removeFirst()
-        phase = .attached(attachment)
         let failure = RequestFailure.refused(
             "the answer is too long: \(reason); raise ZooKeeperLimits.frameLength, or have fewer claims of one name"
         )
@@ -119,11 +107,7 @@ extension SessionMachine {
 
 extension SessionMachine {
     /// The server has answered the handshake that was sent at `handshake`.
-    private mutating func greeted(
-        _ response: ConnectResponse,
-        to handshake: Instant,
-        at now: Instant
-    ) throws(JuteError) -> [Effect] {
+    private mutating func greeted(_ response: ConnectResponse, to handshake: Instant, at now: Instant) -> [Effect] {
         guard !response.isReadOnly else {
             // The leader has not been asked.
             return disconnected()
@@ -138,9 +122,7 @@ extension SessionMachine {
         // Some servers that only look like ZooKeeper give a session another number without saying that the old one has
         // expired.
         if let session, isNew, !session.isGivenUp { effects += forgetSession(session.id) }
-        if let session, !isNew, session.isGivenUp {
-            return end(at: now)
-        }
+        if let session, !isNew, session.isGivenUp { return end(at: now) }
         let timeout = Duration.milliseconds(Int64(response.timeout))
         // A new leader begins with what was granted at first.
         let shortest = isNew ? timeout : min(timeout, session?.times.timeout ?? timeout)
@@ -148,27 +130,26 @@ extension SessionMachine {
         let earlier = isNew ? nil : proof
         proof = SessionProof(timeout: shortest, handshakeSent: sent, answered: now, after: earlier)
         lastContact = handshake
-        if closingDeadline != nil {
-            return effects + end(at: now)
-        }
-        return effects + attach(isNew: isNew, at: now)
+        return effects + (closingDeadline == nil ? attach(at: now) : end(at: now))
     }
 
     /// Sends the credentials, sets the watches again, and lets requests through.
-    private mutating func attach(isNew: Bool, at now: Instant) -> [Effect] {
-        guard let session else { return [] }
-        let info = SessionInfo(id: session.id, timeout: session.times.timeout, isNew: isNew)
-        var attachment = Attachment<Request, Watcher>(at: now)
-        let count = options.credentials.count
-        attachment.unproved = count > 0 ? .init(count: count, sent: now, session: info) : nil
+    private mutating func attach(at now: Instant) -> [Effect] {
+        phase = .attached
+        attachment.lastSent = now
         var bytes = ByteBuffer()
-        for credential in options.credentials {
-            let frame = ControlFrame.auth(scheme: credential.scheme, secret: credential.secret)
-            frame.write(below: options.chroot, into: &bytes)
+        if let digest = options.digest {
+            ControlFrame.auth(scheme: "digest", secret: digest).write(below: options.chroot, into: &bytes)
+            attachment.unprovedSince = now
         }
         attachment.unsetPortions = setWatchesAgain(&bytes)
-        phase = .attached(attachment)
-        return (bytes.readableBytes > 0 ? [.write(bytes)] : []) + (count == 0 ? [.attached(info)] : [])
+        return (bytes.readableBytes > 0 ? [.write(bytes)] : []) + (options.digest == nil ? announce() : [])
+    }
+
+    /// The session is announced only once the credentials are accepted: a user whose credentials are refused learns of
+    /// the refusal, instead of losing requests.
+    private func announce() -> [Effect] {
+        session.map { [.attached(SessionInfo(id: $0.id, timeout: $0.times.timeout))] } ?? []
     }
 
     /// Writes the requests that set all watches again.
@@ -191,14 +172,7 @@ extension SessionMachine {
             return attemptFailed(ConnectionFailure(.passing, "the server grants no session"))
         }
         let effects = old.isGivenUp ? [] : forgetSession(old.id)
-        session = nil
-        return effects + (closingDeadline == nil ? connectAgain() : shut())
-    }
-
-    /// The session that had been given up has ended now.
-    private mutating func abandonedSessionEnded() -> [Effect] {
-        session = nil
-        return closingDeadline == nil ? connectAgain() : shut()
+        return effects + sessionEnded()
     }
 }
 
@@ -212,9 +186,11 @@ extension SessionMachine {
         switch header.xid {
         case Xid.event:
             return try WatchEvent.read(from: &reader).map { fired($0) } ?? []
-        case Xid.ping: return pinged(at: now)
+        case Xid.ping:
+            if let sent = attachment.pings.popFirst() { touched(sent, at: now) }
+            return []
         case Xid.auth:
-            guard header.error != .ok else { return proved() }
+            guard header.error != .ok else { return attachment.unprovedSince.take() == nil ? [] : announce() }
             let denied = ConnectionFailure(.denied, "it does not accept the credentials: \(header.error)")
             return disconnected() + detach("the credentials were not accepted", denied: denied)
         case Xid.setWatches:
@@ -226,7 +202,6 @@ extension SessionMachine {
 
     /// A watch has fired, or the server has found its node deleted when it was to set the watch.
     private mutating func fired(_ event: WatchEvent) -> [Effect] {
-        guard case .attached(let attachment) = phase else { return [] }
         var event = event
         event.path = options.chroot.stripped(event.path)
         return watches.fired(event).map { watcher in
@@ -235,29 +210,10 @@ extension SessionMachine {
         }
     }
 
-    /// The server has accepted one of the credentials. The session is announced once all are accepted: a user whose
-    /// credentials are refused learns of the refusal, instead of losing requests.
-    private mutating func proved() -> [Effect] {
-        guard case .attached(var attachment) = phase, var unproved = attachment.unproved else { return [] }
-        unproved.count -= 1
-        attachment.unproved = unproved.count > 0 ? unproved : nil
-        phase = .attached(attachment)
-        return unproved.count > 0 ? [] : [.attached(unproved.session)]
-    }
-
     /// The server has set one portion of the watches again.
     private mutating func watchesSet() -> [Effect] {
-        guard case .attached(var attachment) = phase else { return [] }
         attachment.unsetPortions -= 1
         if attachment.unsetPortions == 0 { watchesSince = nil }
-        phase = .attached(attachment)
-        return []
-    }
-
-    private mutating func pinged(at now: Instant) -> [Effect] {
-        guard case .attached(var attachment) = phase, let sent = attachment.pings.popFirst() else { return [] }
-        phase = .attached(attachment)
-        touched(sent, at: now)
         return []
     }
 
@@ -266,11 +222,7 @@ extension SessionMachine {
         _ reader: inout JuteReader,
         at now: Instant
     ) throws(JuteError) -> [Effect] {
-        guard case .attached(var attachment) = phase else { return [] }
-        phase = .closed  // So that the queue is not copied; what is in it comes back below.
-        defer { if case .closed = phase { phase = .attached(attachment) } }
         guard let pending = attachment.pending.first, pending.xid == header.xid else {
-            phase = .attached(attachment)
             return protocolError("an answer to a request that is not in turn", on: connection, at: now)
         }
         let submission = pending.submission
@@ -280,14 +232,13 @@ extension SessionMachine {
         attachment.pending.removeFirst()
         attachment.lastHeard = now
         if let watcher = submission.watcher { attachment.settingWatchers.remove(watcher) }
-        phase = .attached(attachment)
         if let error = result.connectionEnd {
             return [turnedAway(pending, error)] + disconnected() + detach("\(error)")
         }
         touched(pending.sent, at: now)
         if submission.operation.isWrite, header.error.comesFromLeader { proof?.confirmed(sent: pending.sent, at: now) }
         if let watcher = submission.watcher { watch(submission.operation, result, watcher) }
-        let answer = Answer(result: result, sessionID: session?.id ?? 0, sent: pending.sent)
+        let answer = Answer(result: result, sessionID: session?.id ?? 0)
         return [.answered(submission.request, answer)]
     }
 
@@ -296,7 +247,7 @@ extension SessionMachine {
     private func turnedAway(_ pending: Attachment<Request, Watcher>.Pending, _ error: ServerError) -> Effect {
         let request = pending.submission.request
         guard error.isDenial else { return .failed(request, .notSent("\(error)")) }
-        return .answered(request, Answer(result: .failure(error), sessionID: session?.id ?? 0, sent: pending.sent))
+        return .answered(request, Answer(result: .failure(error), sessionID: session?.id ?? 0))
     }
 
     private static func result(
@@ -335,9 +286,7 @@ extension Result<Reply, ServerError> {
     fileprivate var connectionEnd: ServerError? {
         switch self {
         case .failure(let error): error.endsConnection ? error : nil
-        case .success(.results(let results)):
-            results.lazy.compactMap { result in if case .failed(let error) = result { error } else { nil } }
-                .first(where: \.endsConnection)
+        case .success(.results(let results)): results.lazy.compactMap(\.error).first(where: \.endsConnection)
         case .success: nil
         }
     }

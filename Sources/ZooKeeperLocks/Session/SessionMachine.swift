@@ -6,24 +6,23 @@ import NetworkSupport
 /// out.
 ///
 /// ```
-///          start            opened              answer to the handshake
-///   idle ─────────▶ connecting ─────▶ handshaking ─────▶ attached ───────── close ─────────▶ ending ─▶ closed
-///                  ▲   ▲                   │              │   │                               ▲
-///                  │   │                   ▼              │   │ connection lost               │
-///                  │   └───────────────────┴──────────────┼───┘                               │
-///                  │                                      ▼                                   │
-///                  └────────── new session ◀──────────── endingAbandonedSession ◀── answer of a session that was given up
+///          start            opened              answer                 close
+///   idle ─────────▶ connecting ─────▶ handshaking ─────▶ attached ─────────▶ ending ─────▶ closed
+///                    ▲  ▲                │    │             │                ▲    │
+///                    │  └──── failed ────┘    └─────────────┼─ given up ─────┘    │
+///                    ├─────────── connection lost ──────────┘                     │
+///                    └─────────── for a new session ──────────────────────────────┘
 /// ```
 ///
 /// - *idle*: no request has been made yet.
 /// - *connecting*: there is no connection; the `ConnectionPlan` brings one.
 /// - *handshaking*: the connection is open, and the handshake is sent: it asks for a new session, or continues the
 ///   present one.
-/// - *attached*: requests are sent and answered in order, and the session is announced once all credentials are
+/// - *attached*: requests are sent and answered in order, and the session is announced once the credentials are
 ///   accepted. Pings go out when nothing else does. If the server owes an answer and is silent for a quarter to a third
 ///   of the session timeout, be it that it answers no ping or that it cannot write, another one is tried.
-/// - *endingAbandonedSession*: the session that had been given up turns out to live; it is ended now, with its nodes.
-/// - *ending*: the user is done, and the session is being ended.
+/// - *ending*: the session is being ended, with its nodes: its user is done, or it had been given up and turns out to
+///   live.
 /// - *closed*: the end.
 ///
 /// A session that has had no sign of life from any server for four thirds of its timeout is given up: every holder and
@@ -50,9 +49,8 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
         case idle
         case connecting
         case handshaking(sent: Instant, until: Instant)
-        case attached(Attachment<Request, Watcher>)
-        case endingAbandonedSession(xid: Int32, until: Instant)
-        case closing(xid: Int32, until: Instant)
+        case attached
+        case ending(xid: Int32, until: Instant)
         case closed
     }
 
@@ -67,7 +65,11 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
 
     /// The credentials may differ from connection to connection.
     var options: SessionOptions
-    var phase = Phase.idle
+    var phase = Phase.idle {
+        didSet { attachment = Attachment(lastSent: lastContact) }
+    }
+    /// What is known of the connection while the session is attached; empty in every other phase.
+    var attachment: Attachment<Request, Watcher>
     var session: Session?
     var proof: SessionProof?
     var watches = WatchRegistry<Watcher>()
@@ -102,6 +104,7 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
     init(options: SessionOptions, now: Instant) {
         self.options = options
         lastContact = now
+        attachment = Attachment(lastSent: now)
     }
 
     /// What follows from the session timeout that was granted, or else from the one that is asked for.
@@ -116,9 +119,8 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
         switch phase {
         case .idle, .closed: return nil
         case .connecting: return [givingUp, closingDeadline].compactMap(\.self).min()
-        case .handshaking(_, let until), .endingAbandonedSession(_, let until), .closing(_, let until):
-            wake = givingUp.map { min($0, until) } ?? until
-        case .attached(let attachment):
+        case .handshaking(_, let until), .ending(_, let until): wake = givingUp.map { min($0, until) } ?? until
+        case .attached:
             let (times, owed) = (times, attachment.owedSince)
             wake =
                 owed.map { $0.advanced(by: times.answerTimeout) }
@@ -136,11 +138,10 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
 
     /// Sends requests, one right after the other. If that is not possible now, they fail.
     mutating func submit(_ requests: [Submission], at now: Instant) -> [Effect] {
-        guard case .attached(var attachment) = phase, closingDeadline == nil else {
+        guard case .attached = phase, closingDeadline == nil else {
             let failure = closingDeadline == nil ? RequestFailure.notSent("there is no connection") : .closed
             return requests.map { .failed($0.request, failure) }
         }
-        phase = .closed  // So that the queue is not copied; what is in it comes back below.
         var effects: [Effect] = []
         var bytes = ByteBuffer()
         bytes.reserveCapacity(Self.usualLength * requests.count)
@@ -158,9 +159,7 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
                 effects.append(.failed(submission.request, .refused("the request is too large for a server")))
                 continue
             }
-            attachment.pending.append(
-                .init(xid: xid, submission: submission, chroot: chroot, sent: now)
-            )
+            attachment.pending.append(.init(xid: xid, submission: submission, chroot: chroot, sent: now))
             if case .watch(let paths) = submission.operation, let watcher = submission.watcher {
                 attachment.settingWatchers.insert(watcher)
                 for path in paths { watches.add(watcher, .data, at: path) }
@@ -170,7 +169,6 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
             attachment.lastSent = now
             effects.append(.write(bytes))
         }
-        phase = .attached(attachment)
         return effects
     }
 
@@ -186,13 +184,10 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
             if case .attached = phase { options.closingTimeout } else { options.closingTimeoutWithoutConnection }
         closingDeadline = now.advanced(by: limit)
         switch phase {
-        case .closed, .closing: return []
-        case .attached(let attachment):
-            let failed = attachment.pending.map { Effect.failed($0.submission.request, .closed) }
-            return failed + end(at: now)
+        case .closed: return []
+        case .attached: return failPending(.closed) + end(at: now)
         case .idle: return shut()
-        case .connecting, .handshaking, .endingAbandonedSession:
-            return session == nil ? disconnected() + shut() : []
+        case .connecting, .handshaking, .ending: return session == nil ? disconnected() + shut() : []
         }
     }
 }
@@ -206,27 +201,23 @@ extension SessionMachine {
         }
         var effects = giveUpIfSilent(at: now)
         switch phase {
-        case .idle, .closed: break
-        case .handshaking(_, let until) where until <= now, .endingAbandonedSession(_, let until) where until <= now,
-            .closing(_, let until) where until <= now:
+        case .handshaking(_, let until) where until <= now, .ending(_, let until) where until <= now:
             effects += disconnected() + attemptFailed(ConnectionFailure(.passing, "no answer in time"))
-        case .attached(let attachment): effects += keepAlive(attachment, at: now)
-        case .connecting, .handshaking, .endingAbandonedSession, .closing: break
+        case .attached: effects += keepAlive(at: now)
+        case .idle, .connecting, .handshaking, .ending, .closed: break
         }
         return effects
     }
 
     /// Sends a ping if nothing else was sent for a while, and leaves a server that owes an answer for too long.
-    private mutating func keepAlive(_ attachment: Attachment<Request, Watcher>, at now: Instant) -> [Effect] {
+    private mutating func keepAlive(at now: Instant) -> [Effect] {
         if let owed = attachment.owedSince, owed.advanced(by: times.answerTimeout) <= now {
             let reason = "the server has not answered for \(times.answerTimeout.shortText)"
             return disconnected() + detach(reason)
         }
         guard attachment.mayPing, attachment.lastSent.advanced(by: times.pingInterval) <= now else { return [] }
-        var attachment = attachment
         attachment.pings.append(now)
         attachment.lastSent = now
-        phase = .attached(attachment)
         return [.write(Self.bytes { ControlFrame.ping.write(below: options.chroot, into: &$0) })]
     }
 
@@ -257,26 +248,16 @@ extension SessionMachine {
     /// Ends the present session on an open connection.
     mutating func end(at now: Instant) -> [Effect] {
         let number = xid.next()
-        let until = now.advanced(by: min(times.answerTimeout, options.closingTimeout))
-        phase =
-            closingDeadline == nil
-            ? .endingAbandonedSession(xid: number, until: until) : .closing(xid: number, until: until)
+        phase = .ending(xid: number, until: now.advanced(by: min(times.answerTimeout, options.closingTimeout)))
         let chroot = options.chroot
         return [.write(Self.bytes { Operation.closeSession.write(xid: number, below: chroot, into: &$0) })]
     }
 
     /// The connection that is open, or being opened, is closed.
-    mutating func disconnected() -> [Effect] {
-        switch phase {
-        case .idle, .closed: []
-        case .connecting, .handshaking, .attached, .endingAbandonedSession, .closing:
-            [.disconnect(connection: connection)]
-        }
-    }
+    func disconnected() -> [Effect] { [.disconnect(connection: connection)] }
 
     /// The end of everything.
     mutating func shut() -> [Effect] {
-        guard closingDeadline != nil else { return [] }
         phase = .closed
         proof = nil
         return watches.removeAll().map { .notify($0, nil) } + [.closed]
@@ -284,8 +265,7 @@ extension SessionMachine {
 
     /// Fails what waits for an answer.
     private func failPending(_ failure: RequestFailure) -> [Effect] {
-        guard case .attached(let attachment) = phase else { return [] }
-        return attachment.pending.map { .failed($0.submission.request, failure) }
+        attachment.pending.map { .failed($0.submission.request, failure) }
     }
 
     mutating func connect() -> [Effect] {
@@ -294,8 +274,11 @@ extension SessionMachine {
         return [.connect(connection: connection)]
     }
 
-    /// The server answers, but has to be asked anew on another connection.
-    mutating func connectAgain() -> [Effect] {
+    /// A server has confirmed the end of the session. Unless the user is done, it is asked for a new one on another
+    /// connection.
+    mutating func sessionEnded() -> [Effect] {
+        session = nil
+        guard closingDeadline == nil else { return shut() }
         connection += 1
         phase = .connecting
         return [.reconnect(connection: connection)]
@@ -305,9 +288,8 @@ extension SessionMachine {
     mutating func detach(_ reason: String, denied: ConnectionFailure? = nil) -> [Effect] {
         let failed = failPending(.unanswered(reason))
         // A connection on which the credentials were never accepted has not been announced.
-        let isUnproved = if case .attached(let attachment) = phase { attachment.unproved != nil } else { false }
-        let end: Effect =
-            isUnproved ? .attemptFailed(denied ?? ConnectionFailure(.passing, reason)) : .detached(reason)
+        let isUnproved = attachment.unprovedSince != nil
+        let end: Effect = isUnproved ? .attemptFailed(denied ?? ConnectionFailure(.passing, reason)) : .detached(reason)
         return failed + [end] + connect()
     }
 

@@ -1,6 +1,3 @@
-import DistributedLocks
-import NetworkSupport
-
 /// What a session asks servers for, and its limits.
 struct SessionOptions: Sendable {
     /// What to ask for as the session timeout.
@@ -13,18 +10,12 @@ struct SessionOptions: Sendable {
     var closingTimeoutWithoutConnection = Duration.milliseconds(250)
     /// What all paths begin with.
     var chroot = Chroot()
-    /// What to prove on each connection: a scheme, and a secret in its terms.
-    var credentials: [Credential] = []
+    /// `user:password`, which proves the client's identity on each connection; `nil` without credentials.
+    var digest: [UInt8]?
     /// How many requests may wait for an answer.
     var maximumRequests = 65_536
     /// How large a request may be, in bytes: servers end connections on which a larger one comes.
     var maximumRequestLength = 1_048_575
-
-    /// A proof of the identity of the client.
-    struct Credential: Sendable {
-        let scheme: String
-        let secret: [UInt8]
-    }
 }
 
 extension SessionOptions {
@@ -35,14 +26,5 @@ extension SessionOptions {
         chroot = Chroot(configuration.chroot)
         maximumRequests = configuration.limits.outstandingRequests
         maximumRequestLength = configuration.limits.requestLength
-    }
-
-    /// Reads what to prove on a connection.
-    ///
-    /// - Throws: `LockError.invalid` if the password cannot be read at the moment.
-    static func credentials(for configuration: ZooKeeperConfiguration) throws(LockError) -> [Credential] {
-        guard let credentials = configuration.credentials, let user = credentials.user else { return [] }
-        let password = try credentials.secret.current()
-        return [Credential(scheme: "digest", secret: Array("\(user):\(password)".utf8))]
     }
 }

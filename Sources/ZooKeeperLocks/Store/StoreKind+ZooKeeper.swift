@@ -3,9 +3,7 @@ import NetworkSupport
 
 extension StoreKind {
     /// ZooKeeper ensembles.
-    public static let zooKeeper = StoreKind(
-        name: ZooKeeperURLDialect.service,
-        schemes: ZooKeeperURLDialect.Scheme.allCases.map(\.rawValue),
+    public static let zooKeeper = StoreKind.server(
         forms: [
             Form(
                 "zookeeper://[user[:password]@]host[:port][,host[:port]...][/path][?option=value&...]",
@@ -13,14 +11,8 @@ extension StoreKind {
             ),
             Form("zookeepers://...", "the same with TLS"),
         ],
-        example: "zookeeper://host",
-        options: ZooKeeperConfiguration.urlOptions,
-        passwordVariable: passwordVariable,
-        read: ZooKeeperConfiguration.reader(passwordVariable: passwordVariable) {
-            (configuration, logger) throws(LockError) in
-            try ZooKeeperStore(configuration, logger: logger)
-        }
-    )
-
-    private static let passwordVariable = "DLOCK_ZOOKEEPER_PASSWORD"
+        passwordVariable: "DLOCK_ZOOKEEPER_PASSWORD"
+    ) { (configuration: ZooKeeperConfiguration, logger) throws(LockError) in
+        try ZooKeeperStore(configuration, logger: logger)
+    }
 }

@@ -107,7 +107,7 @@ struct WatchRegistry<Watcher: Hashable & Sendable>: Sendable {
         case .created, .dataChanged: [.data, .existence]
         case .deleted: [.data, .existence, .children]
         case .childrenChanged: [.children]
-        case .none, .dataWatchRemoved, .childWatchRemoved, .persistentWatchRemoved: []
+        case .none: []
         }
     }
 

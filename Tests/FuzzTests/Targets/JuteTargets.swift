@@ -33,16 +33,9 @@ extension FuzzTarget {
             guard let reply = try? Reply(to: operation, from: &reader, below: Chroot("/app")) else { continue }
             try require(reader.remaining == 0, "a reply is read to its end")
             try require(size(reply) <= bytes.count, "a reply is not larger than its frame")
+            // A child takes four bytes at least, and has room for sixteen; arrays are rounded up.
+            try require(room(reply) <= 6 * bytes.count + 64, "no room for what has not come")
         }
-        var statReader = body
-        guard let stat = try? Stat(from: &statReader) else { return }
-        var written = ByteBuffer()
-        stat.write(into: &written)
-        let start = bytes.count - body.remaining
-        try require(
-            written.readableBytesView.elementsEqual(bytes[start..<start + Stat.length]),
-            "a stat is written as it was"
-        )
     }
 
     private static let operations: [Operation] = [
@@ -51,7 +44,18 @@ extension FuzzTarget {
         .multi([.check(path: "/a")]),
         .getChildrenOfAll(paths: ["/a", "/b"]),
         .multi([MultiOperation](repeating: .delete(path: "/a"), count: 3)),
+        .multi([MultiOperation](repeating: .delete(path: "/a"), count: 5)),
     ]
+
+    /// How many bytes the lists of a reply have room for.
+    private static func room(_ reply: Reply) -> Int {
+        switch reply {
+        case .data(let bytes, _): bytes.capacity
+        case .children(let names): names.capacity * MemoryLayout<String>.stride
+        case .childrenOfAll(let listings): listings.reduce(0) { $0 + room(.children((try? $1.get()) ?? [])) }
+        default: 0
+        }
+    }
 
     private static func size(_ reply: Reply) -> Int {
         switch reply {

@@ -12,7 +12,8 @@ extension FuzzTarget {
         let contenders = nodes.compactMap { ContenderNode($0) }
         for contender in contenders {
             try require(contender.node.utf8.count > 1 && !contender.claim.isEmpty, "a contender has a name and a claim")
-            try require(contender.node.last.map { "0"..."9" ~= $0 } ?? false, "a contender ends with its number")
+            let digits = String(contender.sequence.magnitude).utf8.reversed()
+            try require(contender.node.utf8.reversed().starts(with: digits), "a contender ends with its number")
         }
         if let order = ContenderOrder.order(of: nodes) {
             try require(Set(order) == Set(contenders.map(\.node)), "the order has all contenders")

@@ -21,7 +21,8 @@ extension FuzzTarget {
         }
         try require(again.url.utf8.elementsEqual(store.url.utf8), "what was read again is written the same")
         try require(!again.hasWrittenPassword, "no password is written")
-        try compare(text, store.url)
+        try compare(text, store.url, as: RedisConfiguration.self)
+        try compare(text, store.url, as: ZooKeeperConfiguration.self)
     }
 
     /// URLs with a password: it is never shown. The zero byte separates what is around it.
@@ -66,24 +67,14 @@ extension FuzzTarget {
         }
     }
 
-    private static func compare(_ text: String, _ written: String) throws {
-        if var one = try? RedisConfiguration(url: text, fallbackPasswordVariable: nil, environment: environment),
-            var other = try? RedisConfiguration(url: written, fallbackPasswordVariable: nil, environment: environment)
-        {
-            try require(one.credentials?.user == other.credentials?.user, "the user stays the same")
-            (one.credentials, other.credentials) = (nil, nil)
-            try require(one == other, "the configuration stays the same")
-        }
-        if var one = try? ZooKeeperConfiguration(url: text, fallbackPasswordVariable: nil, environment: environment),
-            var other = try? ZooKeeperConfiguration(
-                url: written,
-                fallbackPasswordVariable: nil,
-                environment: environment
-            )
-        {
-            try require(one.credentials?.user == other.credentials?.user, "the user stays the same")
-            (one.credentials, other.credentials) = (nil, nil)
-            try require(one == other, "the configuration stays the same")
-        }
+    private static func compare<Kind: ServerConfiguration & Equatable>(_ text: String, _ written: String, as: Kind.Type)
+        throws
+    {
+        guard var one = try? Kind(url: text, fallbackPasswordVariable: nil, environment: environment),
+            var other = try? Kind(url: written, fallbackPasswordVariable: nil, environment: environment)
+        else { return }
+        try require(one.credentials?.user == other.credentials?.user, "the user stays the same")
+        (one.credentials, other.credentials) = (nil, nil)
+        try require(one == other, "the configuration stays the same")
     }
 }

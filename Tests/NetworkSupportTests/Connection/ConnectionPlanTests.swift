@@ -1,5 +1,6 @@
-import NetworkSupport
 import Testing
+
+@testable import NetworkSupport
 
 @Suite struct ConnectionPlanTests {
     private typealias Script = PlanScript
@@ -25,9 +26,7 @@ import Testing
     }
 
     @Test func `An address that is silent holds up the next for a quarter of a second`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2")
         #expect(script.wait(249).isEmpty && script.nextWake == 250)
         #expect(script.wake() == ["open 2 10.0.0.2"])
         #expect(script.open(2) == ["greet 2"])
@@ -36,17 +35,13 @@ import Testing
     }
 
     @Test func `An address that fails gives way at once, also while another one is silent`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2", "10.0.0.3")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", "10.0.0.3")
         #expect(script.wake() == ["open 2 10.0.0.2"])
         #expect(script.fail(2) == ["open 3 10.0.0.3"])
     }
 
-    @Test func `So does a server that takes the connection and does not answer`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+    @Test func `A server that takes the connection and does not answer holds up the next as long`() {
+        var script = Script.opening("10.0.0.1", "10.0.0.2")
         _ = script.open(1)
         #expect(script.wake() == ["open 2 10.0.0.2"] && script.now == 250)
         #expect(script.open(2) == ["greet 2"])
@@ -72,9 +67,7 @@ import Testing
     }
 
     @Test func `An attempt to open has its time`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1")
+        var script = Script.opening("10.0.0.1")
         #expect(script.nextWake == 2_000)
         #expect(script.wake() == ["drop 1", "round failed: a:1 (10.0.0.1): no answer within 2 s"])
         #expect(script.open(1) == ["drop 1"], "it is of no use now")
@@ -83,8 +76,8 @@ import Testing
     @Test func `A resolver that hangs ends its round, and an answer of an earlier round does not count`() {
         var script = Script("a")
         _ = script.start()
-        #expect(script.wake() == ["round failed: a:1: looking the name up took longer than 5 s"])
-        #expect(script.now == 5_000)
+        #expect(script.wake() == ["round failed: a:1: looking the name up took longer than 2 s"])
+        #expect(script.now == 2_000)
         #expect(script.wake() == ["resolve a:1"])
         #expect(script.resolve("a", round: 1, "10.0.0.1").isEmpty)
         #expect(script.resolve("a", round: 2, "10.0.0.2") == ["open 1 10.0.0.2"])
@@ -93,9 +86,7 @@ import Testing
     // MARK: Servers that are greeted one after the other
 
     @Test func `No server is greeted while another one is`() {
-        var script = Script("a", greetsOneByOne: true)
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2", "10.0.0.3")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", "10.0.0.3", greetsOneByOne: true)
         #expect(script.wake() == ["open 2 10.0.0.2"])
         #expect(script.open(1) == ["greet 1"])
         #expect(script.open(2).isEmpty)
@@ -106,9 +97,7 @@ import Testing
     }
 
     @Test func `A greeted server that is silent gives way to the next one after a quarter of a second, for good`() {
-        var script = Script("a", greetsOneByOne: true)
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2", "10.0.0.3")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", "10.0.0.3", greetsOneByOne: true)
         #expect(script.open(1) == ["greet 1"])
         #expect(script.wake() == ["open 2 10.0.0.2"] && script.now == 250)
         #expect(script.open(2) == ["drop 1", "greet 2"])
@@ -119,9 +108,7 @@ import Testing
 
     @Test func `A connection that was open before is greeted as soon as the server before it was silent for too long`()
     {
-        var script = Script("a", greetsOneByOne: true)
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", greetsOneByOne: true)
         _ = script.wake()
         _ = script.open(1)
         _ = script.open(2)
@@ -130,9 +117,7 @@ import Testing
     }
 
     @Test func `A silent server without an alternative is waited for`() {
-        var script = Script("a", greetsOneByOne: true)
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", greetsOneByOne: true)
         _ = script.open(1)
         #expect(script.wake() == ["open 2 10.0.0.2"])
         #expect(script.wait(1_000).isEmpty)
@@ -141,9 +126,7 @@ import Testing
     }
 
     @Test func `A server that has said something does not give way`() {
-        var script = Script("a", greetsOneByOne: true)
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", greetsOneByOne: true)
         _ = script.wake()
         _ = script.open(1)
         _ = script.open(2)
@@ -154,9 +137,7 @@ import Testing
     }
 
     @Test func `Those that are open and were not needed are dropped`() {
-        var script = Script("a", greetsOneByOne: true)
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", greetsOneByOne: true)
         _ = script.wake()
         _ = script.open(2)
         _ = script.open(1)
@@ -164,9 +145,7 @@ import Testing
     }
 
     @Test func `A server that has to be greeted anew is, at once`() {
-        var script = Script("a", greetsOneByOne: true)
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2", greetsOneByOne: true)
         _ = script.open(1)
         #expect(script.again(1) == ["open 2 10.0.0.1"])
         _ = script.open(2)
@@ -178,9 +157,7 @@ import Testing
     // MARK: From round to round
 
     @Test func `Each round looks the names up anew, and what has failed comes last`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2")
         _ = script.fail(1)
         #expect(script.fail(2) == ["round failed: a:1 (10.0.0.2): gone"])
         #expect(script.wake() == ["resolve a:1"])
@@ -190,9 +167,7 @@ import Testing
     }
 
     @Test func `A server whose connection has ended is the last that is tried`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2")
         _ = script.open(1)
         _ = script.greet(1)
         #expect(script.fail(1).isEmpty)
@@ -201,9 +176,7 @@ import Testing
     }
 
     @Test func `An address that was silent while another one won is tried after that`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2")
         _ = script.wake()
         _ = script.open(2)
         _ = script.greet(2)
@@ -309,9 +282,7 @@ import Testing
     // MARK: The end
 
     @Test func `A stopped plan has no effects`() {
-        var script = Script("a")
-        _ = script.start()
-        _ = script.resolve("a", "10.0.0.1", "10.0.0.2")
+        var script = Script.opening("10.0.0.1", "10.0.0.2")
         _ = script.wake()
         #expect(script.stop() == ["drop 1", "drop 2"])
         #expect(script.nextWake == nil && script.open(1) == ["drop 1"] && script.fail(2).isEmpty)

@@ -1,6 +1,7 @@
 import DistributedLocks
 import NIOCore
-import NetworkSupport
+
+@testable import NetworkSupport
 
 /// A plan, its time, and short ways to say what happens. Pauses are as long as they can be.
 struct PlanScript {
@@ -15,19 +16,20 @@ struct PlanScript {
     var now = 0
     let names: [ServerName]
 
-    /// Begins to connect.
-    ///
-    /// - Parameters:
-    ///   - hosts: The names of the hosts.
-    ///   - greetsOneByOne: See ``ConnectionTerms``.
+    /// A plan for the hosts with these names, which rests.
     init(_ hosts: String..., greetsOneByOne: Bool = false) {
         names = hosts.map { .host(HostAddress(host: $0, port: 1)) }
-        let terms = ConnectionTerms(
-            resolveTimeout: .seconds(5),
-            openTimeout: .seconds(2),
-            greetsOneByOne: greetsOneByOne
-        )
+        let terms = ConnectionTerms(timeout: .seconds(2), greetsOneByOne: greetsOneByOne)
         plan = ConnectionPlan(names: names, terms: terms, random: RandomSource(Constant(value: .max)))
+    }
+
+    /// A plan that has found these addresses for its one host `a`, and opens a connection to the first.
+    static func opening(_ addresses: String..., greetsOneByOne: Bool = false) -> PlanScript {
+        var script = PlanScript("a", greetsOneByOne: greetsOneByOne)
+        _ = script.start()
+        let found = addresses.map { endpoint("a", $0) }
+        _ = script.plan.resolved(script.names[0], in: 1, .success(found), at: script.instant)
+        return script
     }
 
     private var instant: LeaseClock.Instant { LeaseClock.Instant(offset: .milliseconds(now)) }

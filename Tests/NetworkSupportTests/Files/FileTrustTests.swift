@@ -1,5 +1,6 @@
-import NetworkSupport
 import Testing
+
+@testable import NetworkSupport
 
 @Suite struct FileTrustTests {
     private static func objection(

@@ -1,6 +1,7 @@
 import DistributedLocks
-import NetworkSupport
 import Testing
+
+@testable import NetworkSupport
 
 @Suite struct ServerIdentityTests {
     private static let address: ServerIdentity.AlternativeName = .address([127, 0, 0, 1])
@@ -45,16 +46,16 @@ import Testing
     }
 
     @Test func `A refusal says what was expected, what was found, and what to do`() {
-        let named = ServerIdentityError(expected: ServerIdentity("db"), names: [.name("other"), Self.address])
+        let named = CertificateRefusal.otherServer(ServerIdentity("db"), [.name("other"), Self.address])
         #expect(
             named.description == """
                 its certificate is not for db but for other, 127.0.0.1; issue one for this name, or say which name to \
                 expect (server-name=…)
                 """
         )
-        let strange = ServerIdentityError(expected: ServerIdentity("db"), names: [.name("a\u{1B}[2Jb")])
+        let strange = CertificateRefusal.otherServer(ServerIdentity("db"), [.name("a\u{1B}[2Jb")])
         #expect(strange.description.contains("but for a?[2Jb;"))
-        let nameless = ServerIdentityError(expected: ServerIdentity("::1"), names: [])
+        let nameless = CertificateRefusal.otherServer(ServerIdentity("::1"), [])
         #expect(nameless.description.contains("not for ::1 but for nothing: it has no subject alternative names"))
         #expect(nameless.description.contains("issue one for this address"))
     }

@@ -1,7 +1,8 @@
 import DistributedLocks
-import NetworkSupport
 import TestSupport
 import Testing
+
+@testable import NetworkSupport
 
 @Suite struct TLSClientTests {
     private let folder: TemporaryFolder
@@ -71,13 +72,13 @@ import Testing
         tls.privateKey = try folder.file("key.pem", TestCertificate.key)
         let client = try TLSClient(tls)
         let first = try client.makeContext()
-        #expect(try client.makeContext().isSame(as: first))
+        #expect(try client.makeContext() === first)
         // In the middle of a rotation the key does not fit.
         _ = try folder.file("key.pem", TestCertificate.otherKey)
         #expect(throws: LockError.self) { try client.makeContext() }
         _ = try folder.file("key.pem", TestCertificate.key)
-        #expect(try client.makeContext().isSame(as: first))
+        #expect(try client.makeContext() === first)
         _ = try folder.file("ca.pem", TestCertificate.certificate + "\n")
-        #expect(try !client.makeContext().isSame(as: first))
+        #expect(try client.makeContext() !== first)
     }
 }

@@ -29,9 +29,12 @@ import Testing
         .push([.text("subscribe"), .text("dlock:1"), .integer(1)]), .integer(1),
     ]
 
-    private static func refusal(_ replies: [RESPValue]) throws -> LockError? {
+    /// The text of the error for replies, which has to be of a kind.
+    private static func refusal(_ replies: [RESPValue], _ kind: String) throws -> String {
         let handshake = try handshake()
-        return #expect(throws: LockError.self) { try handshake.evaluate(replies) }
+        let error = #expect(throws: LockError.self) { try handshake.evaluate(replies) }
+        #expect(error?.kind == kind)
+        return error?.description ?? ""
     }
 
     @Test func `Only the steps that are needed are sent`() throws {
@@ -105,17 +108,10 @@ import Testing
             (Self.hello(version: "5.0.1"), "6.2 or later"),
         ]
         for (hello, advice) in cases {
-            guard case .unsupported(_, let feature)? = try Self.refusal([hello] + Self.rest) else {
-                Issue.record("\(advice)")
-                continue
-            }
-            #expect(feature.contains(advice))
+            #expect(try Self.refusal([hello] + Self.rest, "unsupported").contains(advice))
         }
-        let replica = try Self.refusal([Self.hello(role: "replica")] + Self.rest)
-        guard case .unreachable(_, "it is a read-only replica")? = replica else {
-            Issue.record("\(replica as Any)")
-            return
-        }
+        let replica = try Self.refusal([Self.hello(role: "replica")] + Self.rest, "unreachable")
+        #expect(replica.contains("it is a read-only replica"))
     }
 
     @Test func `A field that the server does not send stays empty`() {
@@ -125,7 +121,7 @@ import Testing
         ]
         for value in odd {
             #expect(ServerProfile(hello: value) == ServerProfile())
-            #expect(ServerProfile(hello: value).objection == nil)
+            #expect(ServerProfile(hello: value).objection == nil && !ServerProfile(hello: value).isReplica)
         }
     }
 
@@ -136,30 +132,18 @@ import Testing
         ]
     )
     func `A server without HELLO is refused`(_ text: String) throws {
-        let error = try Self.refusal([.error(RESPError(text: text))] + Self.rest)
-        guard case .unsupported(_, let feature)? = error else {
-            Issue.record("\(error as Any)")
-            return
-        }
+        let feature = try Self.refusal([.error(RESPError(text: text))] + Self.rest, "unsupported")
         #expect(feature.contains("HELLO 3") && feature.contains("RESP3") && feature.contains("6.2"))
         #expect(feature.contains("proxy"))
     }
 
     @Test func `The first refusal counts`() throws {
-        let denied = try Self.refusal([.error(RESPError(text: "WRONGPASS invalid username-password pair"))] + Self.rest)
-        guard case .denied(_, let reason)? = denied else {
-            Issue.record("\(denied as Any)")
-            return
-        }
-        #expect(reason.contains("password is wrong"))
+        let wrong = RESPValue.error(RESPError(text: "WRONGPASS invalid username-password pair"))
+        #expect(try Self.refusal([wrong] + Self.rest, "denied").contains("password is wrong"))
         for (index, step) in ["subscribe", "probe"].enumerated() {
             var rest = Self.rest
             rest[index + 2] = .error(RESPError(text: "NOPERM no such channel"))
-            let error = try Self.refusal([Self.hello()] + rest)
-            guard case .denied(_, let reason)? = error else {
-                Issue.record("\(error as Any)")
-                return
-            }
+            let reason = try Self.refusal([Self.hello()] + rest, "denied")
             #expect(reason.contains(step) && reason.contains("no such channel"))
         }
     }

@@ -70,14 +70,10 @@ import Testing
         var random = SeededGenerator(seed: seed)
         let configuration = Self.random(&random)
         try configuration.validate()
-        let environment: (String) -> String? = { $0 == "A=&ü" ? "p" : nil }
-        #expect(
-            try RedisConfiguration(
-                url: configuration.publicURL,
-                fallbackPasswordVariable: nil,
-                environment: environment
-            ) == configuration
-        )
+        let read = try RedisConfiguration(url: configuration.publicURL, fallbackPasswordVariable: nil) {
+            $0 == "A=&ü" ? "p" : nil
+        }
+        #expect(read == configuration)
     }
 
     private static func random(_ random: inout SeededGenerator) -> RedisConfiguration {

@@ -1,6 +1,4 @@
 import DistributedLocks
-import DistributedLocksTesting
-import Foundation
 import NetworkSupport
 import TestSupport
 import Testing
@@ -8,37 +6,20 @@ import Testing
 @testable import RedisLocks
 
 @Suite struct RedisPasswordTests {
-    @Test func `The password comes from the variable that the URL names, or from the usual one if the URL names none`()
-        throws
-    {
-        func credentials(_ url: String, _ variables: [String: String]) throws -> RedisCredentials? {
-            try RedisConfiguration(url: url, fallbackPasswordVariable: "USUAL", environment: { variables[$0] })
-                .credentials
+    @Test func `The password comes from the variable that the URL names, or else from the usual one`() throws {
+        func credentials(_ url: String, usual: String? = "p") throws -> RedisCredentials? {
+            try RedisConfiguration.read(url, usual: usual).credentials
         }
-        #expect(try credentials("redis://a", [:]) == nil)
-        #expect(try credentials("redis://a", ["USUAL": ""]) == nil)
-        #expect(
-            try credentials("redis://a", ["USUAL": "p"])
-                == RedisCredentials(user: nil, secret: Password("p", source: .fallback("USUAL")))
-        )
-        #expect(try credentials("redis://u@a", ["USUAL": "p"])?.user == "u")
-        #expect(try credentials("redis://u:q@a", ["USUAL": "p"])?.password == "q")
-        #expect(try credentials("redis://a?password-env=X", ["USUAL": "p", "X": "q"])?.password == "q")
-        #expect(throws: LockError.self) { try credentials("redis://a?password-env=X", ["USUAL": "p"]) }
-        #expect(throws: LockError.self) { try credentials("redis://a?password-env=X", ["X": ""]) }
-        #expect(throws: LockError.self) { try credentials("redis://u@a", ["USUAL": ""]) }
+        #expect(try credentials("redis://a", usual: nil) == nil && credentials("redis://a", usual: "") == nil)
+        let usual = Password("p", source: .fallback("USUAL"))
+        #expect(try credentials("redis://a") == RedisCredentials(user: nil, secret: usual))
+        #expect(try credentials("redis://u@a")?.user == "u")
+        #expect(try credentials("redis://u:q@a")?.password == "q")
+        #expect(try credentials("redis://a?password-env=SECRET")?.password == "from it")
+        #expect(throws: LockError.self) { try credentials("redis://a?password-env=UNSET") }
+        #expect(throws: LockError.self) { try credentials("redis://a?password-env=USUAL", usual: "") }
+        #expect(throws: LockError.self) { try credentials("redis://u@a", usual: "") }
         #expect(try RedisConfiguration(url: "redis://a?password-env=PATH").credentials?.password.isEmpty == false)
-    }
-
-    @Test func `Only a password in the URL counts as a written one`() throws {
-        let variables = ["X": "p"]
-        func isWritten(_ url: String) throws -> Bool {
-            try RedisConfiguration(url: url, fallbackPasswordVariable: "X", environment: { variables[$0] })
-                .hasWrittenPassword
-        }
-        #expect(try isWritten("redis://:p@a"))
-        #expect(try !isWritten("redis://a"))
-        #expect(try !isWritten("redis://a?password-env=X"))
     }
 
     /// The parts of a URL around a password, right and wrong.
@@ -58,42 +39,12 @@ import Testing
 
     @Test(arguments: 0..<10 as Range<UInt64>)
     func `No text of the configuration contains the password`(_ chunk: UInt64) async {
-        var random = SeededGenerator(seed: chunk)
-        var (read, refused) = (0, 0)
-        for _ in 0..<20 {
-            await Task.yield()
-            let secret = Secret.random(using: &random)
-            for written in [secret, PercentCoding.encode(secret), PercentCoding.encode(secret, also: "@/?#")] {
-                for shape in Self.shapes {
-                    let url = shape.replacingOccurrences(of: "_", with: written)
-                    let shown = Self.shown(url)
-                    if shown.isError { refused += 1 } else { read += 1 }
-                    #expect(!shown.text.contains(secret) && !shown.text.contains(written), "\(shape) with \(secret)")
-                }
-            }
-        }
-        #expect(read > 100 && refused > 100)
-    }
-
-    /// Everything that can be had of a URL as text.
-    private static func shown(_ url: String) -> (text: String, isError: Bool) {
-        do {
-            let configuration = try RedisConfiguration(
-                url: url,
-                fallbackPasswordVariable: nil,
-                environment: { _ in nil }
-            )
-            // A name without a colon before it is a host, and hosts are shown.
-            guard let credentials = configuration.credentials else { return ("", false) }
-            let text = "\(configuration.label) \(configuration.publicURL)"
-            return (text + Secret.shown(configuration) + Secret.shown(credentials), false)
-        } catch {
-            return (Secret.shown(error), true)
-        }
+        await RedisConfiguration.expectHiddenPasswords(in: Self.shapes, seed: chunk)
     }
 
     @Test func `Credentials show the user`() {
         #expect("\(RedisCredentials(user: "deploy", password: "secret"))" == "deploy (password not shown)")
         #expect("\(RedisCredentials(password: "secret"))" == "default user (password not shown)")
+        #expect(!Secret.shown(RedisCredentials(user: "deploy", password: "sesame")).contains("sesame"))
     }
 }

@@ -1,5 +1,6 @@
 import DistributedLocks
 import NetworkSupport
+import TestSupport
 import Testing
 
 @testable import RedisLocks
@@ -92,7 +93,7 @@ import Testing
             configuration([local]) {
                 $0.credentials = RedisCredentials(
                     user: "u",
-                    secret: Password("from the variable", source: .variable("SECRET"))
+                    secret: Password("from it", source: .variable("SECRET"))
                 )
             }, nil
         ),
@@ -105,26 +106,10 @@ import Testing
         ),
     ]
 
-    private static func environment(_ name: String) -> String? { name == "SECRET" ? "from the variable" : nil }
-
     @Test(arguments: good.indices)
     func `A URL is read and passed on with its meaning`(_ index: Int) throws {
         let (url, meaning, publicURL) = Self.good[index]
-        let configuration = try RedisConfiguration(
-            url: url,
-            fallbackPasswordVariable: nil,
-            environment: Self.environment
-        )
-        #expect(configuration == meaning)
-        #expect(configuration.publicURL == publicURL ?? url)
-        guard configuration.credentials?.secret.source != .given else { return }
-        #expect(
-            try RedisConfiguration(
-                url: configuration.publicURL,
-                fallbackPasswordVariable: nil,
-                environment: Self.environment
-            ) == meaning
-        )
+        try RedisConfiguration.expect(url, means: meaning, publicURL: publicURL ?? url)
     }
 
     /// URLs that are none, and what the error says among other things.
@@ -180,20 +165,12 @@ import Testing
 
     @Test(arguments: bad)
     func `A wrong URL is refused with the reason`(_ url: String, _ says: String) throws {
-        let error = #expect(throws: LockError.self) {
-            try RedisConfiguration(url: url, fallbackPasswordVariable: nil, environment: { _ in nil })
-        }
-        guard case .invalid(let message) = try #require(error) else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
-        #expect(message.contains(says))
+        let error = #expect(throws: LockError.self) { try RedisConfiguration.read(url) }
+        #expect(try #require(error?.invalidReason).contains(says))
     }
 
     @Test func `A label names the servers and nothing else`() throws {
-        func label(_ url: String) throws -> String {
-            try RedisConfiguration(url: url, fallbackPasswordVariable: nil, environment: Self.environment).label
-        }
+        func label(_ url: String) throws -> String { try RedisConfiguration.read(url).label }
         #expect(try label("redis://u:p@db1/2?prefix=x") == "redis://db1:6379/2")
         #expect(try label("rediss://db1,db2:7000?timeout=1s") == "rediss://db1:6379,db2:7000")
         #expect(try label("redis://u@[::1]?password-env=SECRET") == "redis://[::1]:6379")

@@ -51,7 +51,7 @@ import Testing
     }
 
     @Test(arguments: BadServer.allCases)
-    func `So does a URL whose first host is no good`(_ bad: BadServer) async throws {
+    func `A URL whose first host is no good works by the second`(_ bad: BadServer) async throws {
         try await TestRedisServer.with { server in
             try await bad.serve(at: "127.0.0.2", server.port) {
                 let store = try RedisStore("redis://127.0.0.2:\(server.port),127.0.0.1:\(server.port)")
@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test(arguments: [BadServer.silent, .hangsUp, .nonsense])
-    func `With TLS as well`(_ bad: BadServer) async throws {
+    func `With TLS, too, a name works by its second address`(_ bad: BadServer) async throws {
         let certificates = try await TestCertificates.make()
         let options = TestRedisServer.Options(tls: .init(certificates: certificates, clients: .must))
         try await TestRedisServer.with(.redis7, options) { server in

@@ -11,7 +11,7 @@ import Testing
             let client = scene.store.calls.client
             let deadline = client.clock.now.advanced(by: .seconds(30))
             let size = 20_000_000
-            let command = RedisCommand("SET", "large", .text(String(repeating: "7", count: size)))
+            let command = RedisCommand("SET", "large", String(repeating: "7", count: size))
             let isMade = Latch<Void>()
             scene.proxy.stall(.requests)
             let first = Task {
@@ -41,9 +41,7 @@ import Testing
                         for number in 0..<300 {
                             let text = "\(task) \(number)"
                             let deadline = client.clock.now.advanced(by: .seconds(30))
-                            let reply = try await client.send(until: deadline) { _ in
-                                [RedisCommand("ECHO", .text(text))]
-                            }
+                            let reply = try await client.send(until: deadline) { _ in [RedisCommand("ECHO", text)] }
                             #expect(reply.value.text == text)
                         }
                     }

@@ -24,41 +24,39 @@ import Testing
     ) async throws -> RedisLocks.RedisConnection {
         let eventLoop = group.any()
         return try await eventLoop.submit {
-            let reader = ReplyReader(handlers: .init(), clock: clock.leaseClock, configuration: RedisConfiguration())
+            let reader = ReplyReader(clock: clock.leaseClock, configuration: RedisConfiguration())
             reader.transport = Hole()
             return RedisLocks.RedisConnection(reader: reader, eventLoop: eventLoop, timers: timers)
         }.get()
     }
 
     @Test func `A request that is made during a look at older ones expires in time`() async throws {
-        do {
-            let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-            let clock = ManualClock()
-            let timers = Timers(clock: clock.leaseClock)
-            let connection = try await Self.makeConnection(clock, timers, group)
-            func exchange(_ seconds: Int) -> PendingRequest {
-                let deadline = LeaseClock.Instant(offset: .seconds(seconds))
-                return PendingRequest([RedisCommand("PING")], deadline: deadline, sent: clock.now)
-            }
-            let first = exchange(1)
-            connection.send(first)
-            first.fail(.cancelled)
-            // The event loop is busy while the first deadline passes and the second request is made.
-            let gate = DispatchSemaphore(value: 0)
-            connection.eventLoop.execute { gate.wait() }
-            clock.jump(by: .seconds(1))
-            try await waitUntil("the first check") { clock.sleeperCount == 0 }
-            try await Task.sleep(for: .milliseconds(100))
-            let second = exchange(2)
-            connection.send(second)
-            gate.signal()
-            try await connection.eventLoop.submit {}.get()
-            try await connection.eventLoop.submit {}.get()
-            clock.jump(by: .seconds(2))
-            try await waitUntil("the end of the second request") { second.isDone }
-            connection.close()
-            try await group.shutdownGracefully()
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let clock = ManualClock()
+        let timers = Timers(clock: clock.leaseClock)
+        let connection = try await Self.makeConnection(clock, timers, group)
+        func exchange(_ seconds: Int) -> PendingRequest {
+            let deadline = LeaseClock.Instant(offset: .seconds(seconds))
+            return PendingRequest([RedisCommand("PING")], deadline: deadline, sent: clock.now)
         }
+        let first = exchange(1)
+        connection.send(first)
+        first.fail(.cancelled)
+        // The event loop is busy while the first deadline passes and the second request is made.
+        let gate = DispatchSemaphore(value: 0)
+        connection.eventLoop.execute { gate.wait() }
+        clock.jump(by: .seconds(1))
+        try await waitUntil("the first check") { clock.sleeperCount == 0 }
+        try await Task.sleep(for: .milliseconds(100))
+        let second = exchange(2)
+        connection.send(second)
+        gate.signal()
+        try await connection.eventLoop.submit {}.get()
+        try await connection.eventLoop.submit {}.get()
+        clock.jump(by: .seconds(2))
+        try await waitUntil("the end of the second request") { second.isDone }
+        connection.close()
+        try await group.shutdownGracefully()
     }
 
     @Test(arguments: [nil, 2] as [Int?])
@@ -70,7 +68,7 @@ import Testing
         let eventLoop = group.any()
         let clockOfReader = clock.leaseClock
         let checks = try await eventLoop.submit {
-            let reader = ReplyReader(handlers: .init(), clock: clockOfReader, configuration: RedisConfiguration())
+            let reader = ReplyReader(clock: clockOfReader, configuration: RedisConfiguration())
             reader.transport = Hole()
             let start = clockOfReader.now
             func exchange(_ silenceLimit: Duration?) -> PendingRequest {

@@ -12,8 +12,8 @@ import Testing
         queue.sent("a", replies: 1)
         queue.sent("b", replies: 1)
         #expect(queue.count == 2)
-        #expect(Seen(queue.received(.integer(1))) == .reply("a", .integer(1)))
-        #expect(Seen(queue.received(.null)) == .reply("b", .null))
+        #expect(queue.received(.integer(1)) == .reply("a", .integer(1)))
+        #expect(queue.received(.null) == .reply("b", .null))
         #expect(queue.count == 0)
     }
 
@@ -21,30 +21,30 @@ import Testing
         var queue = ReplyQueue<String>()
         queue.sent("a", replies: 2)
         queue.sent("b", replies: 1)
-        #expect(Seen(queue.received(.error(RESPError(text: "ERR CLIENT CACHING")))) == .nothing)
+        #expect(queue.received(.error(RESPError(text: "ERR CLIENT CACHING"))) == .nothing)
         #expect(queue.count == 2)
-        #expect(Seen(queue.received(.integer(1))) == .reply("a", .integer(1)))
-        #expect(Seen(queue.received(.integer(2))) == .reply("b", .integer(2)))
+        #expect(queue.received(.integer(1)) == .reply("a", .integer(1)))
+        #expect(queue.received(.integer(2)) == .reply("b", .integer(2)))
     }
 
     @Test func `A message is no reply, and the answer to SUBSCRIBE is one`() {
         var queue = ReplyQueue<String>()
-        #expect(Seen(queue.received(.push(Self.message))) == .push(Self.message))
+        #expect(queue.received(.push(Self.message)) == .push(Self.message))
         queue.sent("a", replies: 1)
-        #expect(Seen(queue.received(.push(Self.message))) == .push(Self.message))
-        #expect(Seen(queue.received(.push([]))) == .push([]))
-        #expect(Seen(queue.received(.push([.text("invalidate"), .null]))) == .push([.text("invalidate"), .null]))
+        #expect(queue.received(.push(Self.message)) == .push(Self.message))
+        #expect(queue.received(.push([])) == .push([]))
+        #expect(queue.received(.push([.text("invalidate"), .null])) == .push([.text("invalidate"), .null]))
         let confirmation = RESPValue.push([.text("subscribe"), .text("c"), .integer(1)])
-        #expect(Seen(queue.received(confirmation)) == .reply("a", confirmation))
+        #expect(queue.received(confirmation) == .reply("a", confirmation))
     }
 
     @Test func `A reply without a request is unexpected`() {
         var queue = ReplyQueue<String>()
-        #expect(Seen(queue.received(.text("OK"))) == .unexpected)
-        #expect(Seen(queue.received(.push([.text("subscribe"), .text("c"), .integer(1)]))) == .unexpected)
+        #expect(queue.received(.text("OK")) == .unexpected)
+        #expect(queue.received(.push([.text("subscribe"), .text("c"), .integer(1)])) == .unexpected)
         queue.sent("a", replies: 1)
-        #expect(Seen(queue.received(.null)) == .reply("a", .null))
-        #expect(Seen(queue.received(.null)) == .unexpected)
+        #expect(queue.received(.null) == .reply("a", .null))
+        #expect(queue.received(.null) == .unexpected)
     }
 
     @Test func `At the end every request is failed once`() {
@@ -70,9 +70,9 @@ import Testing
                 let replies = Int.random(in: 1...3, using: &random)
                 queue.sent(step, replies: replies)
                 owed.append((step, replies))
-            case 2: #expect(Seen(queue.received(.push(Self.message))) == .push(Self.message))
+            case 2: #expect(queue.received(.push(Self.message)) == .push(Self.message))
             default:
-                let seen = Seen(queue.received(.integer(Int64(step))))
+                let seen = queue.received(.integer(Int64(step)))
                 guard !owed.isEmpty else {
                     #expect(seen == .unexpected)
                     continue
@@ -87,23 +87,5 @@ import Testing
             #expect(queue.count == owed.count)
         }
         #expect(queue.end() == owed.map(\.request))
-    }
-}
-
-/// An arrival that can be compared.
-private enum Seen<Request: Equatable>: Equatable {
-    case reply(Request, RESPValue)
-    case push([RESPValue])
-    case nothing
-    case unexpected
-
-    init(_ arrival: ReplyQueue<Request>.Arrival) {
-        self =
-            switch arrival {
-            case .reply(let request, let value): .reply(request, value)
-            case .push(let message): .push(message)
-            case .nothing: .nothing
-            case .unexpected: .unexpected
-            }
     }
 }

@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @testable import RedisLocks
@@ -16,7 +17,9 @@ import Testing
     ]
 
     @Test(arguments: names, ["", "p:", "{p}:", "\u{600}"])
-    func `The key of a lock is the prefix and the name, nothing else`(_ name: String, _ prefix: String) throws {
+    func `The key of a lock is the prefix and the name, and the other keys name it`(_ name: String, _ prefix: String)
+        throws
+    {
         // A name that is refused is a name that stands beside another lock.
         guard LockKeys.lock(besides: KeyBytes(prefix + name)) == nil else {
             #expect(throws: LockError.self) { try LockKeys(LockName(name), prefix: prefix) }
@@ -26,16 +29,6 @@ import Testing
         #expect(keys.lock.bytes == Array(prefix.utf8) + Array(name.utf8))
         #expect(Set(keys.all).count == 5)
         #expect(keys.all.first == keys.lock)
-    }
-
-    @Test(arguments: names, ["", "p:", "{p}:", "\u{600}"])
-    func `The name of the lock can be read from the keys beside it`(_ name: String, _ prefix: String) throws {
-        // A name that is refused is a name that stands beside another lock.
-        guard LockKeys.lock(besides: KeyBytes(prefix + name)) == nil else {
-            #expect(throws: LockError.self) { try LockKeys(LockName(name), prefix: prefix) }
-            return
-        }
-        let keys = try LockKeys(LockName(name), prefix: prefix)
         #expect(LockKeys.lock(besides: keys.lock) == nil)
         for key in keys.all.dropFirst() {
             #expect(LockKeys.lock(besides: key) == keys.lock, "\(key.debugDescription)")
@@ -78,17 +71,11 @@ import Testing
                 continue
             }
             for key in keys.all {
-                #expect(
-                    locks[key, default: keys.lock] == keys.lock,
-                    "shared: \(key.text.debugDescription)"
-                )
+                #expect(locks[key, default: keys.lock] == keys.lock, "shared: \(key.text.debugDescription)")
                 locks[key] = keys.lock
             }
             for key in keys.all.dropFirst() {
-                #expect(
-                    LockKeys.lock(besides: key) == keys.lock,
-                    "\(key.debugDescription)"
-                )
+                #expect(LockKeys.lock(besides: key) == keys.lock, "\(key.debugDescription)")
             }
         }
     }
@@ -103,11 +90,7 @@ import Testing
     func `Names that are keys beside a lock are refused`(_ name: String) throws {
         let name = try LockName(name)
         let error = #expect(throws: LockError.self) { try LockKeys(name, prefix: "") }
-        guard case .invalid(let reason) = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
-        #expect(reason.contains("reserved"))
+        #expect(error?.invalidReason?.contains("reserved") == true)
     }
 
     @Test func `All keys of a lock are in its slot, for names without braces or with a hash tag`() throws {

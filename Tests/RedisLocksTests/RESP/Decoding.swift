@@ -38,16 +38,6 @@ struct Decoding: Hashable {
     }
 }
 
-extension [UInt8] {
-    /// Two reads.
-    func cut(at index: Int) -> [ArraySlice<UInt8>] { [self[..<index], self[index...]] }
-
-    /// Reads of up to `size` bytes each.
-    func pieces(of size: Int) -> [ArraySlice<UInt8>] {
-        stride(from: 0, to: count, by: size).map { self[$0..<Swift.min($0 + size, count)] }
-    }
-}
-
 extension RESPValue {
     /// The same, with something that equals itself for the one number that does not.
     var comparable: RESPValue {

@@ -1,4 +1,5 @@
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @testable import RedisLocks

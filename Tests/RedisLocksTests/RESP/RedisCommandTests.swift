@@ -12,7 +12,7 @@ import Testing
 
     @Test func `A command is an array of bulk strings`() {
         #expect(encoded(RedisCommand("PING")) == "*1\r\n$4\r\nPING\r\n")
-        let command = RedisCommand("SET", "käy", .bytes(ByteBuffer(bytes: [13, 10])), 17, "", "PX", -1)
+        let command = RedisCommand("SET", "käy", "\r\n", "17", "", "PX", "-1")
         let expected = "*7\r\n$3\r\nSET\r\n$4\r\nkäy\r\n$2\r\n\r\n\r\n$2\r\n17\r\n$0\r\n\r\n$2\r\nPX\r\n$2\r\n-1\r\n"
         #expect(encoded(command) == expected)
         #expect(command.count == 7)
@@ -23,10 +23,10 @@ import Testing
         command.append("käy")
         command.append([13, 10] as [UInt8])
         command.append(17)
-        command.append(ByteBuffer())
+        command.append("")
         command.append("PX")
         command.append(-1)
-        #expect(encoded(command) == encoded(RedisCommand("SET", "käy", "\r\n", 17, "", "PX", -1)))
+        #expect(encoded(command) == encoded(RedisCommand("SET", "käy", "\r\n", "17", "", "PX", "-1")))
     }
 
     @Test(
@@ -34,7 +34,9 @@ import Testing
     )
     func `Numbers of every length are written`(_ number: Int64) {
         let digits = "\(number)"
-        #expect(encoded(RedisCommand("A", .integer(number))) == "*2\r\n$1\r\nA\r\n$\(digits.count)\r\n\(digits)\r\n")
+        var command = RedisCommand("A")
+        command.append(number)
+        #expect(encoded(command) == "*2\r\n$1\r\nA\r\n$\(digits.count)\r\n\(digits)\r\n")
     }
 
     @Test(arguments: [9, 10, 99, 100, 70_000])
@@ -49,7 +51,7 @@ import Testing
 
     @Test func `Commands follow each other in a buffer, and are read as they were written`() {
         var buffer = ByteBuffer(string: "+x\r\n")
-        RedisCommand("A", "b", 1).write(into: &buffer)
+        RedisCommand("A", "b", "1").write(into: &buffer)
         RedisCommand("C").write(into: &buffer)
         let expected: [RESPValue] = [
             .text("x"), .array([.text("A"), .text("b"), .text("1")]), .array([.text("C")]),

@@ -1,5 +1,4 @@
 import DistributedLocks
-import DistributedLocksTesting
 import NIOCore
 import Testing
 
@@ -167,20 +166,6 @@ import Testing
             var fields = [.text("string"), .text(""), one, waiters]
             fields[index] = .null
             #expect(StatusAnswer(.array(fields)) == nil)
-        }
-    }
-
-    @Test(arguments: 0..<10 as Range<UInt64>)
-    func `No reply of a server makes a reader of answers trap`(_ chunk: UInt64) {
-        for seed in chunk * 200..<(chunk + 1) * 200 {
-            var encoder = RESPEncoder(seed: seed)
-            let value = encoder.value()
-            _ = (
-                AcquireAnswer(value), ReleaseAnswer(value), HeartbeatAnswer(value), StatusAnswer(value),
-                ForceAnswer(value),
-                ServerProfile(hello: value)
-            )
-            if case .array(let elements) = value { _ = ServerMessage(elements) }
         }
     }
 }

@@ -24,7 +24,7 @@ import Testing
             let losses = try await watchedLosses(of: try StoreScene.request(ttl: .seconds(3_600)), scene)
             let calls = scene.stores[0].calls
             let reply = try await calls.client.send(until: calls.standardDeadline) { _ in
-                [RedisCommand("DEL", .text(FaultScene.name))]
+                [RedisCommand("DEL", FaultScene.name)]
             }
             #expect(reply.value == .integer(1))
             try await waitUntil("the loss") { losses.all == [.removed] }

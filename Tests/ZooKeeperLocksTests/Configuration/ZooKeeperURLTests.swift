@@ -1,5 +1,6 @@
 import DistributedLocks
 import NetworkSupport
+import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
@@ -92,75 +93,49 @@ import Testing
         ),
     ]
 
-    private static func read(_ url: String) throws -> ZooKeeperConfiguration {
-        try ZooKeeperConfiguration(url: url, fallbackPasswordVariable: nil) { $0 == "SECRET" ? "from it" : nil }
-    }
-
     @Test(arguments: good.indices)
     func `A URL gives the configuration that it names, and is passed on without its password`(_ index: Int) throws {
         let (url, meaning, publicURL) = Self.good[index]
-        let configuration = try Self.read(url)
-        #expect(configuration == meaning)
-        #expect(configuration.publicURL == publicURL ?? url)
-        guard configuration.credentials?.secret.source != .given else { return }
-        #expect(try Self.read(configuration.publicURL) == meaning)
+        try ZooKeeperConfiguration.expect(url, means: meaning, publicURL: publicURL ?? url)
     }
 
-    /// URLs that are none, and what the error says among other things.
+    /// URLs that are none, and what the error says among other things. What is wrong in the URLs of all servers is in
+    /// `RedisURLTests`.
     static let bad: [(url: String, says: String)] = [
-        ("", "zookeeper://host"), ("zookeeper", "zookeeper://host"), ("zookeeper:localhost", "zookeeper://host"),
-        ("zookeeper:/a", "zookeeper://host"), ("zk://a", "zookeepers://host"), ("http://a", "zookeeper://host"),
-        ("zookeeper://", "no name"), ("zookeeper:///app", "no name"), ("zookeeper://:1", "no name"),
-        ("zookeeper://a,", "no name"), ("zookeeper://a,,b", "no name"), ("zookeeper://u:p@", "no name"),
-        ("zookeeper://?recipe=both", "no name"), ("zookeeper://a:", "zookeeper://host:2181"),
-        ("zookeeper://a:x", "port"), ("zookeeper://a:0", "between 1 and 65535, usually 2181"),
-        ("zookeeper://a:65536", "between 1 and 65535"), ("zookeeper://::1", "zookeeper://[::1]:2181"),
-        ("zookeeper://[::1", "port"), ("zookeeper://[a]:1", "brackets"), ("zookeeper://a b", "letters"),
-        ("zookeeper://a,a:2181", "more than once"), ("zookeeper://a/x,b", "host,host/path"),
-        ("zookeeper://a:2181/x,b:2181/x", "host,host/path"),
+        ("", "zookeeper://host"), ("zk://a", "zookeepers://host"), ("zookeeper:///app", "no name"),
+        ("zookeeper://a:", "zookeeper://host:2181"), ("zookeeper://a:0", "between 1 and 65535, usually 2181"),
+        ("zookeeper://::1", "zookeeper://[::1]:2181"), ("zookeeper://a,a:2181", "more than once"),
+        ("zookeeper://a/x,b", "host,host/path"), ("zookeeper://a:2181/x,b:2181/x", "host,host/path"),
         ("zookeeper://a//b", "empty parts"), ("zookeeper://a//", "empty parts"), ("zookeeper://a/b//", "empty parts"),
         ("zookeeper://a/.", "is ."), ("zookeeper://a/b/../c", "is ."), ("zookeeper://a/b%2F..", "is ."),
         ("zookeeper://a/b%0A", "control characters"), ("zookeeper://a/b%F0%9F%94%92", "emoji"),
         ("zookeeper://a/b%", "%25"), ("zookeeper://a/b%00", "not 00"), ("zookeeper://a/%FF", "%25"),
         ("zookeeper://a/zookeeper", "another path"), ("zookeeper://a/zookeeper/quota", "another path"),
         ("zookeeper://a/\(String(repeating: "a", count: 1_024))", "at most 1024"),
-        ("zookeeper://a#x", "%23"), ("zookeeper://a/b@c", "%40"), ("zookeeper://u:a/b@c", "%2F"),
-        ("zookeeper://u:a@b@c", "%40"), ("zookeeper://@a", "no user"), ("zookeeper://u:@a", "password"),
-        ("zookeeper://:p@a", "needs a user"), ("zookeeper://u@a", "needs a password"), ("zookeeper://u:%4@a", "%25"),
-        ("zookeeper://u%20v:x@a", "user"), ("zookeeper://u%3Av:x@a", "colon"),
-        ("zookeeper://a?", "unknown option"), ("zookeeper://a?prefix=1", "there are session-timeout, timeout"),
-        ("zookeeper://a?recipe", "is empty"), ("zookeeper://a?recipe=both&recipe=both", "twice"),
+        ("zookeeper://a/b@c", "%40"), ("zookeeper://:p@a", "needs a user"), ("zookeeper://u@a", "needs a password"),
+        ("zookeeper://a?password-env=SECRET", "needs a user"), ("zookeeper://u%3Av:x@a", "colon"),
+        ("zookeeper://a?prefix=1", "there are session-timeout, timeout"),
         ("zookeeper://a?recipe=Curator", "curator, curator-rw, curator-latch, kazoo, kazoo-semaphore or both"),
         ("zookeeper://a?path-mapping=path", "escaped or nested"),
         ("zookeeper://a?acl=all", "open or creator"),
         ("zookeeper://a?acl=creator", "a client that authenticates"),
         ("zookeepers://a?acl=creator", "a client that authenticates"),
-        ("zookeeper://a?timeout=x", "timeout takes a duration"), ("zookeeper://a?timeout=0s", "from 1ms to 1d"),
-        ("zookeeper://a?timeout=2d", "from 1ms to 1d"), ("zookeeper://a?session-timeout=x", "a duration from"),
+        ("zookeeper://a?timeout=0s", "from 1ms to 1d"), ("zookeeper://a?session-timeout=x", "a duration from"),
         ("zookeeper://a?session-timeout=999ms", "from 1s to 1h"),
         ("zookeeper://a?session-timeout=61m", "from 1s to 1h"),
-        ("zookeeper://a?ca=x", "zookeepers://"), ("zookeeper://a?server-name=x", "zookeepers://"),
-        ("zookeepers://a?cert=x", "private key"), ("zookeepers://a?key=x", "private key"),
-        ("zookeepers://a?server-name=10.0.0.1", "no address"),
-        ("zookeeper://u:p@a?password-env=A", "one password"),
-        ("zookeeper://u@a?password-env=A&password-file=b", "one password"),
-        ("zookeeper://a?password-env=SECRET", "needs a user"), ("zookeeper://u@a?password-env=UNSET", "UNSET"),
-        ("zookeeper://u@a?password-file=/nowhere/at/all", "/nowhere/at/all"),
+        ("zookeeper://a?ca=x", "zookeepers://"), ("zookeepers://a?cert=x", "private key"),
     ]
 
     @Test(arguments: bad)
     func `A wrong URL is refused with an error that says what is expected`(_ url: String, _ says: String) throws {
-        let error = #expect(throws: LockError.self) { try Self.read(url) }
-        guard case .invalid(let message) = try #require(error) else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
-        #expect(message.contains(says), "\(message)")
+        let error = #expect(throws: LockError.self) { try ZooKeeperConfiguration.read(url) }
+        #expect(try #require(error?.invalidReason).contains(says))
     }
 
     @Test func `Labels tell where it is, and nothing else`() throws {
-        #expect(try Self.read("zookeeper://u:p@a,b:1/app?recipe=both").label == "zookeeper://a:2181,b:1/app")
-        #expect(try Self.read("zookeepers://[::1]?timeout=1s").label == "zookeepers://[::1]:2281")
-        #expect("\(try Self.read("zookeeper://u:p@a/a%20b"))" == "zookeeper://a:2181/a%20b")
+        func label(_ url: String) throws -> String { "\(try ZooKeeperConfiguration.read(url))" }
+        #expect(try label("zookeeper://u:p@a,b:1/app?recipe=both") == "zookeeper://a:2181,b:1/app")
+        #expect(try label("zookeepers://[::1]?timeout=1s") == "zookeepers://[::1]:2281")
+        #expect(try label("zookeeper://u:p@a/a%20b") == "zookeeper://a:2181/a%20b")
     }
 }

@@ -8,12 +8,10 @@ import Testing
 
 /// A server that takes no more connections from one address (`maxClientCnxns`) resets them.
 @Suite struct FullServerTests {
-    private static let wait = Duration.seconds(30)
+    private static let wait = ZooKeeperConfiguration().connectWait
 
     private static func isFull(afterReset isReset: Bool) throws -> (isFull: Bool, reason: String) {
-        var machine = SessionMachine<Int, String>(options: SessionScript.options, now: .at(0))
-        _ = machine.start(at: .at(0))
-        _ = machine.opened(1, at: .at(1))
+        var machine = SessionScript.handshaking().machine
         let effects = machine.ended(1, "Connection reset by peer", isReset: isReset, at: .at(2))
         let failure = effects.lazy.compactMap { if case .attemptFailed(let failure) = $0 { failure } else { nil } }
             .first
@@ -31,13 +29,9 @@ import Testing
     private static func end(isFull: Bool) async throws -> LockError? {
         let time = ManualClock()
         let timers = Timers(clock: time.leaseClock)
-        let gate = ConnectionGate<Int>(
-            store: "zookeeper://zk1",
-            clock: time.leaseClock,
-            timers: timers,
-            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-            firstWait: wait
-        )
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let gate = ConnectionGate<Int>(ZooKeeperConfiguration(), clock: time.leaseClock, timers: timers, logger: logger)
+        { _ in }
         let request = Task { try await gate.connection(.unlimited) }
         gate.roundFailed(.unreachable(store: "zookeeper://zk1", reason: "no"), isHopeless: false, isFull: isFull)
         for _ in 0..<3 {

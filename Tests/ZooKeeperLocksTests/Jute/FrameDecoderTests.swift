@@ -1,5 +1,6 @@
 import DistributedLocksTesting
 import NIOCore
+import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
@@ -8,20 +9,13 @@ import Testing
     static let stream = wire("00000003 'abc' 00000000 00000001 ff 00000005 '12345'")
     static let frames = [wire("'abc'"), [], [255], wire("'12345'")]
 
-    @Test func `Frames come out whole, wherever the stream is cut in two`() {
-        for index in 0...Self.stream.count {
-            let framing = Framing(Self.stream.cut(at: index))
-            #expect(framing.frames == Self.frames, "cut at \(index)")
-            #expect(framing.failure == nil && framing.rest == 0)
-        }
-    }
-
-    @Test func `Frames come out whole, wherever the stream is cut in three`() {
+    @Test func `Frames come out whole, wherever the stream is cut in two or three`() {
         let stream = Self.stream
         for first in 0...stream.count {
             for second in first...stream.count {
                 let framing = Framing([stream[..<first], stream[first..<second], stream[second...]])
                 #expect(framing.frames == Self.frames, "cut at \(first) and \(second)")
+                #expect(framing.failure == nil && framing.rest == 0)
             }
         }
     }

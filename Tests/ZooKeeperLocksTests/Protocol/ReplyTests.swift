@@ -68,12 +68,6 @@ import Testing
         #expect(reply == .created(path: "/a", Self.stat))
     }
 
-    @Test func `The Stat of a node has 68 bytes, and is written as it is read`() {
-        let bytes = ByteBuffer(Self.stat.write).bytes
-        #expect(bytes == wire(Self.statText))
-        #expect(bytes.count == Stat.length)
-    }
-
     @Test func `A header`() throws {
         var reader = JuteReader(ByteBuffer(bytes: wire("00000007 0000000200000003 ffffff9b 00")))
         let header = try ReplyHeader(from: &reader)

@@ -9,19 +9,17 @@ import Testing
         return try WatchEvent.read(from: &reader)
     }
 
-    @Test(
-        arguments: [
-            ("ffffffff", .none), ("00000001", .created), ("00000002", .deleted), ("00000003", .dataChanged),
-            ("00000004", .childrenChanged), ("00000005", .dataWatchRemoved), ("00000006", .childWatchRemoved),
-            ("00000007", .persistentWatchRemoved),
-        ] as [(String, WatchEvent.Kind)]
-    )
+    @Test(arguments: [
+        ("ffffffff", WatchEvent.Kind.none), ("00000001", .created), ("00000002", .deleted), ("00000003", .dataChanged),
+        ("00000004", .childrenChanged),
+    ])
     func `Every kind of event`(_ number: String, _ kind: WatchEvent.Kind) throws {
         #expect(try read("\(number) 00000003 (/a/b)") == WatchEvent(kind: kind, path: "/a/b"))
     }
 
-    @Test func `An unknown kind of event is no error`() throws {
-        #expect(try read("00000063 00000003 (/a)") == nil)
+    @Test(arguments: ["00000005", "00000006", "00000007", "00000063"])
+    func `Another kind of event is no error`(_ number: String) throws {
+        #expect(try read("\(number) 00000003 (/a)") == nil)
     }
 
     @Test func `An event that ends too early`() {

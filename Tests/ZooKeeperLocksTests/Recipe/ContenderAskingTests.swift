@@ -16,17 +16,16 @@ import Testing
     /// What is read of a claim that does not want to wait.
     private static func asking(showsHolder: Bool = false) -> Script.Outcome {
         let text = NodeText.bytes(Script.owner, Holder(host: "web-3", waitingSince: nil), isAsking: true)
-        let stat = Stat(czxid: 30, aversion: showsHolder ? 1 : 0)
-        return .success(Answer(result: .success(.data(text, stat)), sessionID: 1, sent: .at(0)))
+        return .reply(.data(text, Stat(czxid: 30, aversion: showsHolder ? 1 : 0)))
     }
 
     /// A claim that stays, since the first in the queue did not want to wait either.
     private static func staying() -> Script {
         var script = Script(isImpatient: true, describesHolder: false)
         #expect(script.begin(nodes) == .send([read, delete]))
-        #expect(script.answer(asking(), Script.done()).operations.last == Script.listing)
-        #expect(script.answer(Script.made(), Script.children(nodes)) == .send([watch, read]))
-        #expect(script.answer(Script.done(), asking()) == .wait)
+        #expect(script.answer(asking(), .done()).operations.last == Script.listing)
+        #expect(script.answer(.made(), .children(nodes)) == .send([watch, read]))
+        #expect(script.answer(.done(), asking()) == .wait)
         return script
     }
 
@@ -42,8 +41,7 @@ import Testing
         #expect(script.answer(Self.asking()) == .wait)
         #expect(script.contender.unsure(on: 1) == .send([Self.read]))
         #expect(script.answer(Self.asking(showsHolder: true)) == .send([Self.delete]))
-        guard case .left(let contention) = script.answer(Script.done()) else { Issue.record("not left"); return }
-        #expect(contention.holders.first?.host == "web-3")
+        #expect(script.answer(.done()).leftContention?.holders.first?.host == "web-3")
     }
 
     @Test func `It leaves when its time is up`() {
@@ -52,28 +50,26 @@ import Testing
     }
 
     @Test func `A holder that shows it, or has waited, is one at once`() {
-        for holder in [Self.asking(showsHolder: true), Script.data(), Script.data("dlock host=web-3")] {
-            var script = Script(isImpatient: true)
-            _ = script.begin(Self.nodes)
-            guard case .left = script.answer(holder, Script.done()) else { Issue.record("not left"); continue }
+        for holder in [Self.asking(showsHolder: true), .data(), .data("dlock host=web-3")] {
+            let script = Script.listed(Self.first, Script.node, isImpatient: true)
+            #expect(script.step(after: holder, .done()).leftContention != nil)
         }
     }
 
     @Test func `If the holder is gone when it is looked at, the lock may be free`() {
-        var script = Script(isImpatient: true)
-        _ = script.begin(Self.nodes)
-        #expect(script.answer(Script.error(.noNode), Script.done()).operations.last == Script.listing)
-        #expect(script.answer(Script.made(), Script.children([Script.node])) == Contender.holding)
+        var script = Script.listed(Self.first, Script.node, isImpatient: true)
+        #expect(script.answer(.error(.noNode), .done()).operations.last == Script.listing)
+        #expect(script.answer(.made(), .children([Script.node])) == Contender.holding)
     }
 
     @Test func `A claim of a permit in the way is a reason to leave`() {
         var script = Self.staying()
         let event = WatchEvent(kind: .deleted, path: Script.path)
         _ = script.contender.woken(by: event)
-        _ = script.answer(Script.children([]))
+        _ = script.answer(.children([]))
         let nodes = ["_c_1-permit-lock-0000000003", Script.node]
-        _ = script.answer(Script.made(), Script.children(nodes))
-        #expect(script.answer(Script.done()) == .send([Self.delete]))
+        _ = script.answer(.made(), .children(nodes))
+        #expect(script.answer(.done()) == .send([Self.delete]))
     }
 
     @Test func `The text of a node says so`() {

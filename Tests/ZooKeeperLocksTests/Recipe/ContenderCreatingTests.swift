@@ -25,7 +25,7 @@ import Testing
     @Test func `The node is made and the contenders are listed in one flush, and the claim is the first`() {
         var script = Script()
         #expect(script.contender.begin() == Self.beginning)
-        #expect(script.answer(Script.made(), Script.children([Script.node, "stray"])) == Contender.holding)
+        #expect(script.answer(.made(), .children([Script.node, "stray"])) == Contender.holding)
         #expect(script.contender.own == ClaimNodes(sessionID: 1, czxid: 70, paths: [Script.path]))
     }
 
@@ -35,47 +35,39 @@ import Testing
     }
 
     @Test func `The list is lost, but not the node`() {
-        var script = Script()
-        _ = script.contender.begin()
-        #expect(script.answer(Script.made(), Script.lost) == .send([Script.listing]))
-        #expect(script.answer(Script.children([Script.node])) == Contender.holding)
+        var script = Script.creating()
+        #expect(script.answer(.made(), .lost) == .send([Script.listing]))
+        #expect(script.answer(.children([Script.node])) == Contender.holding)
     }
 
     @Test func `The list comes from another session than the node`() {
-        var script = Script()
-        _ = script.contender.begin()
-        #expect(script.answer(Script.made(), Script.children([Script.node], session: 2)) == Self.beginning)
+        var script = Script.creating()
+        #expect(script.answer(.made(), .children([Script.node], session: 2)) == Self.beginning)
         #expect(script.contender.own == nil)
     }
 
     @Test func `Nothing was sent`() {
-        var script = Script()
-        _ = script.contender.begin()
-        let outcome = ContenderScript.Outcome.failure(.notSent("no connection"))
-        #expect(script.answer(outcome, outcome) == Self.beginning)
+        let outcome = Script.Outcome.failure(.notSent("no connection"))
+        #expect(Script.creating().step(after: outcome, outcome) == Self.beginning)
     }
 
     @Test(arguments: [RequestFailure.refused("too many"), .cancelled, .closed])
     func `Failures that a repetition does not help`(_ failure: RequestFailure) {
-        var script = Script()
-        _ = script.contender.begin()
-        #expect(script.answer(.failure(failure), .failure(failure)) == .failed(.request(failure)))
+        #expect(Script.creating().step(after: .failure(failure), .failure(failure)) == .failed(.request(failure)))
     }
 
     @Test(arguments: [
         ServerError.noAuth, .invalidACL, .throttled, .noChildrenForEphemerals, .unimplemented, .quotaExceeded,
     ])
     func `The server refuses`(_ error: ServerError) {
-        var script = Script()
-        _ = script.contender.begin()
-        #expect(script.answer(Script.error(error), Script.children([])) == .failed(.server(error)))
+        var script = Script.creating()
+        #expect(script.answer(.error(error), .children([])) == .failed(.server(error)))
         // What may work a moment later may have been done as well.
         #expect(script.contender.isTurnedDown == (error != .throttled))
         _ = script.contender.begin()
         #expect(!script.contender.isTurnedDown)
-        script = Script()
-        _ = script.contender.begin()
-        #expect(script.answer(Script.made(), Script.error(error)) == .failed(.server(error)))
+        script = Script.creating()
+        #expect(script.answer(.made(), .error(error)) == .failed(.server(error)))
         #expect(!script.contender.isTurnedDown, "the node was made, and is to be removed")
     }
 
@@ -90,91 +82,65 @@ import Testing
         var step = script.contender.begin()
         var count = 0
         while case .send = step, count < 1_000 {
-            step = script.answer(Script.made(), Script.children([]))
+            step = script.answer(.made(), .children([]))
             count += 1
         }
         #expect(step.isUnexpected && count == 100)
     }
 
     @Test func `Answers that make no sense`() {
-        for outcomes in [[Script.data(), Script.children([])], [Script.children([]), Script.children([])]] {
-            var script = Script()
-            _ = script.contender.begin()
-            #expect(script.contender.answered(outcomes).isUnexpected)
-        }
-        var script = Script()
-        _ = script.contender.begin()
-        #expect(script.answer(Script.made(), Script.data()).isUnexpected)
+        #expect(Script.creating().step(after: .data(), .children([])).isUnexpected)
+        #expect(Script.creating().step(after: .children([]), .children([])).isUnexpected)
+        #expect(Script.creating().step(after: .made(), .data()).isUnexpected)
     }
 
     // MARK: The nodes above
 
     @Test func `The directory is made, and the node in the same go`() {
-        var script = Script()
-        _ = script.contender.begin()
-        #expect(script.answer(Script.error(.noNode), Script.error(.noNode)) == Self.ancestors())
-        let step = script.answer(Script.made("app"), Script.made(), Script.children([Script.node]))
+        var script = Script.creating()
+        #expect(script.answer(.error(.noNode), .error(.noNode)) == Self.ancestors())
+        let step = script.answer(.made("app"), .made(), .children([Script.node]))
         #expect(step == Contender.holding)
     }
 
     @Test func `A directory that another client has just made is no error`() {
-        var script = Script()
-        _ = script.contender.begin()
-        _ = script.answer(Script.error(.noNode), Script.error(.noNode))
-        let step = script.answer(
-            Script.error(.nodeExists),
-            Script.made(),
-            Script.children([Script.before, Script.node])
-        )
+        var script = Script.makingDirectory
+        let step = script.answer(.error(.nodeExists), .made(), .children([Script.before, Script.node]))
         #expect(step.operations.first == .watch(paths: ["/app/" + Script.node, "/app/" + Script.before]))
     }
 
     @Test func `All nodes above are made from the top`() {
         var script = Script(directory: "/a/b/app")
         _ = script.contender.begin()
-        let operations = script.answer(Script.error(.noNode), Script.error(.noNode)).operations
+        let operations = script.answer(.error(.noNode), .error(.noNode)).operations
         let paths = operations.compactMap { if case .create(let path, _, _, .container) = $0 { path } else { nil } }
         #expect(paths == ["/a", "/a/b", "/a/b/app"] && operations.count == 5)
     }
 
     @Test func `The chroot is not there either`() {
-        var script = Script()
-        _ = script.contender.begin()
-        _ = script.answer(Script.error(.noNode), Script.error(.noNode))
-        #expect(script.answer(Script.error(.noNode), Script.error(.noNode), Script.error(.noNode)) == .makeRoot)
+        var script = Script.makingDirectory
+        #expect(script.answer(.error(.noNode), .error(.noNode), .error(.noNode)) == .makeRoot)
         #expect(script.contender.rootMade() == Self.ancestors())
     }
 
     @Test func `A server that does not know containers`() {
-        var script = Script()
-        _ = script.contender.begin()
-        _ = script.answer(Script.error(.noNode), Script.error(.noNode))
-        let step = script.answer(Script.error(.unimplemented), Script.error(.noNode), Script.error(.noNode))
+        var script = Script.makingDirectory
+        let step = script.answer(.error(.unimplemented), .error(.noNode), .error(.noNode))
         #expect(step == Self.ancestors(.persistent))
-        let next = script.answer(Script.error(.unimplemented), Script.error(.noNode), Script.error(.noNode))
+        let next = script.answer(.error(.unimplemented), .error(.noNode), .error(.noNode))
         #expect(next == .failed(.server(.unimplemented)))
     }
 
     @Test func `A client without the right to make the directory does not need it, if the directory exists`() {
-        var script = Script()
-        _ = script.contender.begin()
-        _ = script.answer(Script.error(.noNode), Script.error(.noNode))
-        #expect(
-            script.answer(Script.error(.noAuth), Script.made(), Script.children([Script.node])) == Contender.holding
-        )
-        script = Script()
-        _ = script.contender.begin()
-        _ = script.answer(Script.error(.noNode), Script.error(.noNode))
-        let step = script.answer(Script.error(.noAuth), Script.error(.noNode), Script.error(.noNode))
-        #expect(step == .failed(.server(.noAuth)))
+        let script = Script.makingDirectory
+        #expect(script.step(after: .error(.noAuth), .made(), .children([Script.node])) == Contender.holding)
+        #expect(script.step(after: .error(.noAuth), .error(.noNode), .error(.noNode)) == .failed(.server(.noAuth)))
     }
 
     @Test func `The node is looked for if the answer to the making of the directory is lost`() {
-        var script = Script()
-        _ = script.contender.begin()
-        _ = script.answer(Script.error(.noNode), Script.error(.noNode))
-        #expect(script.answer(Script.lost, Script.lost, Script.lost) == Self.search)
-        #expect(script.answer(Script.results(.failed(.noNode)), Script.error(.noNode)) == Self.ancestors())
+        var script = Script.makingDirectory
+        #expect(script.answer(.lost, .lost, .lost) == Self.search)
+        #expect(script.answer(.results(.failed(.noNode)), .error(.noNode)) == Self.ancestors())
     }
 
     @Test func `A directory that vanishes again and again is not made for ever`() {
@@ -182,10 +148,8 @@ import Testing
         var step = script.contender.begin()
         var count = 0
         while case .send(let operations) = step, count < 1_000 {
-            let missing = ContenderScript.Outcome.success(
-                Answer(result: .failure(.noNode), sessionID: 1, sent: .at(0))
-            )
-            let answers = operations.count == 2 ? [missing, missing] : [Script.made("app"), missing, missing]
+            let missing = Script.Outcome.error(.noNode)
+            let answers = operations.count == 2 ? [missing, missing] : [.made("app"), missing, missing]
             step = script.contender.answered(answers)
             count += 1
         }
@@ -196,92 +160,67 @@ import Testing
 
     @Test(arguments: [RequestFailure.unanswered("gone"), .overdue])
     func `The answer is lost, the node was made`(_ failure: RequestFailure) {
-        var script = Script()
-        _ = script.contender.begin()
+        var script = Script.creating()
         #expect(script.answer(.failure(failure), .failure(failure)) == Self.search)
-        let found = script.answer(Script.results(.done), Script.children([Script.before, Script.node]))
+        let found = script.answer(.results(.done), .children([Script.before, Script.node]))
         #expect(found == .send([.exists(path: Script.path), Script.listing]))
-        #expect(script.answer(Script.stat(), Script.children([Script.node])) == Contender.holding)
+        #expect(script.answer(.stat(), .children([Script.node])) == Contender.holding)
     }
 
     @Test func `The answer is lost, the node was not made`() {
-        var script = Script()
-        _ = script.contender.begin()
-        _ = script.answer(Script.lost, Script.lost)
-        #expect(script.answer(Script.results(.done), Script.children([Script.before])) == Self.beginning)
+        #expect(Script.searching().step(after: .results(.done), .children([Script.before])) == Self.beginning)
     }
 
     @Test func `A list that may be old is not believed`() {
         for failure in [RequestFailure.unanswered("gone"), .overdue, .notSent("no")] {
-            var script = Script()
-            _ = script.contender.begin()
-            _ = script.answer(Script.lost, Script.lost)
-            #expect(script.answer(.failure(failure), Script.children([])) == Self.search)
-            #expect(script.answer(Script.results(.done), .failure(failure)) == Self.search)
+            var script = Script.searching()
+            #expect(script.answer(.failure(failure), .children([])) == Self.search)
+            #expect(script.answer(.results(.done), .failure(failure)) == Self.search)
         }
         for error in [ServerError.throttled, .requestTimeout, .noAuth, .systemError] {
-            var script = Script()
-            _ = script.contender.begin()
-            _ = script.answer(Script.lost, Script.lost)
-            #expect(script.answer(Script.error(error), Script.children([])) == .failed(.server(error)))
+            #expect(Script.searching().step(after: .error(error), .children([])) == .failed(.server(error)))
         }
     }
 
     @Test func `The search cannot go on`() {
-        var script = Script()
-        _ = script.contender.search()
-        #expect(script.answer(.failure(.cancelled), .failure(.cancelled)) == .failed(.request(.cancelled)))
-        _ = script.contender.search()
-        #expect(script.answer(Script.results(.done), Script.error(.noAuth)) == .failed(.server(.noAuth)))
-        _ = script.contender.search()
-        #expect(script.answer(Script.results(.done), Script.data()).isUnexpected)
+        let script = Script.searching()
+        #expect(script.step(after: .failure(.cancelled), .failure(.cancelled)) == .failed(.request(.cancelled)))
+        #expect(script.step(after: .results(.done), .error(.noAuth)) == .failed(.server(.noAuth)))
+        #expect(script.step(after: .results(.done), .data()).isUnexpected)
     }
 
     @Test func `A node of an expired session does not belong to the claim, and is deleted`() {
-        var script = Script()
-        _ = script.contender.search()
-        _ = script.answer(Script.results(.done, session: 2), Script.children([Script.node], session: 2))
-        let step = script.answer(Script.stat(owner: 1, session: 2), Script.children([Script.node], session: 2))
+        var script = Script.searching()
+        _ = script.answer(.results(.done, session: 2), .children([Script.node], session: 2))
+        let step = script.answer(.stat(owner: 1, session: 2), .children([Script.node], session: 2))
         #expect(step == .send([.delete(path: Script.path), Script.listing]))
         #expect(script.contender.own == nil)
-        #expect(script.answer(Script.done(session: 2), Script.children([], session: 2)) == Self.beginning)
+        #expect(script.answer(.done(session: 2), .children([], session: 2)) == Self.beginning)
     }
 
-    @Test func `A node that vanishes while it is looked at`() {
-        var script = Script()
-        _ = script.contender.search()
-        _ = script.answer(Script.results(.done), Script.children([Script.node]))
-        #expect(script.answer(Script.error(.noNode), Script.children([])) == Self.beginning)
-    }
-
-    @Test func `A look at the node that is lost is repeated with the search`() {
-        var script = Script()
-        _ = script.contender.search()
-        _ = script.answer(Script.results(.done), Script.children([Script.node]))
-        #expect(script.answer(Script.lost, Script.lost) == Self.search)
+    @Test func `A found node that vanishes is made anew, and a lost look at it is repeated with the search`() {
+        let found = Script.searching().after(.results(.done), .children([Script.node]))
+        #expect(found.step(after: .error(.noNode), .children([])) == Self.beginning)
+        #expect(found.step(after: .lost, .lost) == Self.search)
     }
 
     @Test func `Of two nodes of the same claim one has to go`() {
         let second = Script.prefix + "0000000008"
-        var script = Script()
-        _ = script.contender.search()
-        let looked = script.answer(Script.results(.done), Script.children([Script.node, second]))
+        var script = Script.searching()
+        let looked = script.answer(.results(.done), .children([Script.node, second]))
         #expect(looked.operations == [.exists(path: Script.path), .exists(path: "/app/" + second), Script.listing])
-        let step = script.answer(Script.stat(), Script.stat(czxid: 80), Script.children([]))
+        let step = script.answer(.stat(), .stat(czxid: 80), .children([]))
         #expect(step == .send([.delete(path: "/app/" + second), Script.listing]))
-        #expect(
-            script.answer(Script.done(), Script.children([Script.node])).operations.first == .exists(path: Script.path)
-        )
-        #expect(script.answer(Script.stat(), Script.children([Script.node])) == Contender.holding)
+        #expect(script.answer(.done(), .children([Script.node])).operations.first == .exists(path: Script.path))
+        #expect(script.answer(.stat(), .children([Script.node])) == Contender.holding)
     }
 
     @Test func `A server whose answer lacks the Stat of the new node is asked for it`() {
-        var script = Script()
-        _ = script.contender.begin()
+        var script = Script.creating()
         #expect(
-            script.answer(Script.made(czxid: 0), Script.children([Script.node]))
+            script.answer(.made(czxid: 0), .children([Script.node]))
                 == .send([.exists(path: Script.path), Script.listing])
         )
-        #expect(script.answer(Script.stat(), Script.children([Script.node])) == Contender.holding)
+        #expect(script.answer(.stat(), .children([Script.node])) == Contender.holding)
     }
 }

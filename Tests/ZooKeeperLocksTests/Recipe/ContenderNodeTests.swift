@@ -15,23 +15,16 @@ import Testing
             ("d3345f9894234e0ca7b59f819e3ec2e1__lock__0000000000", 0),
             ("d3345f9894234e0ca7b59f819e3ec2e1__rlock__2147483647", Int32.max),
             ("x-93645123456-0000000003", 3), ("x-0000000003", 3), ("lock-0000000005", 5),
-        ]
-    )
-    func `The number of a contender`(_ node: String, _ number: Int32) throws {
-        let name = try #require(ContenderNode(node))
-        #expect(name.node == node && name.sequence == number)
-    }
-
-    @Test(
-        arguments: [
+            // Numbers that have become negative.
             ("_c_53345f98-9423-4e0c-a7b5-9f819e3ec2e1-lock--2147483648", Int32.min),
             ("_c_53345f98-9423-4e0c-a7b5-9f819e3ec2e1-lock--000000001", -1),
             ("d3345f9894234e0ca7b59f819e3ec2e1__lock__-2147483647", -2_147_483_647),
             ("_c_53345f98-9423-4e0c-a7b5-9f819e3ec2e1-__WRIT__-000000012", -12), ("x-7--000000012", -12),
         ]
     )
-    func `A number that has become negative`(_ node: String, _ number: Int32) throws {
-        #expect(try #require(ContenderNode(node)).sequence == number)
+    func `The number of a contender`(_ node: String, _ number: Int32) throws {
+        let name = try #require(ContenderNode(node))
+        #expect(name.node == node && name.sequence == number)
     }
 
     @Test(arguments: [
@@ -75,20 +68,6 @@ import Testing
             "_c_lock-0000000006", "_c_53345f98-9423-4e0c-a7b5-lock-0000000007", "a__lock__0000000008",
         ]
         #expect(Set(nodes.compactMap { ContenderNode($0)?.claim }).count == nodes.count)
-    }
-
-    @Test func `Names that no program writes are no danger`() {
-        var random = SeededGenerator(seed: 2)
-        let pieces = [
-            "lock-", "__lock__", "x-", "-", "--", "_", "0", "9", "2147483648", "_c_", "é", "🙂", "\u{301}", "/", "\0",
-        ]
-        for _ in 0..<20_000 {
-            let node = (0..<Int.random(in: 0...8, using: &random)).map { _ in pieces.randomElement(using: &random) ?? ""
-            }.joined()
-            guard let name = ContenderNode(node) else { continue }
-            #expect(name.node.utf8.elementsEqual(node.utf8) && !name.claim.isEmpty)
-            #expect(node.hasSuffix(String(name.sequence.magnitude)))
-        }
     }
 
     /// As a server writes it: ten places, the sign included.

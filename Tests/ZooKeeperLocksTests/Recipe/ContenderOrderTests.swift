@@ -12,28 +12,28 @@ import Testing
         if case .present(let queue) = view { queue.predecessors } else { nil }
     }
 
+    private static func ahead(of own: String..., among nodes: [String]) -> [String]? {
+        predecessors(ContenderOrder.view(of: nodes, own: own))
+    }
+
     @Test func `Contenders with smaller numbers are ahead, in their order`() {
         let nodes = [Self.node("c", 9), Self.node("a", 12), Self.node("b", 7), Self.node("d", 11), Self.node("e", 110)]
-        #expect(Self.predecessors(ContenderOrder.view(of: nodes, own: [nodes[0]])) == [nodes[2]])
-        #expect(Self.predecessors(ContenderOrder.view(of: nodes, own: [nodes[2]])) == [])
-        #expect(
-            Self.predecessors(ContenderOrder.view(of: nodes, own: [nodes[4]])) == [
-                nodes[2], nodes[0], nodes[3], nodes[1],
-            ]
-        )
+        #expect(Self.ahead(of: nodes[0], among: nodes) == [nodes[2]])
+        #expect(Self.ahead(of: nodes[2], among: nodes) == [])
+        #expect(Self.ahead(of: nodes[4], among: nodes) == [nodes[2], nodes[0], nodes[3], nodes[1]])
     }
 
     @Test func `Numbers are compared as such, however they are written`() {
         let nodes = ["z__lock__0000000002", "_c_-lock-10", "x-77-0000000001", "a__rlock__9", "q-__WRIT__0000000003"]
         let expected = [nodes[2], nodes[0], nodes[4], nodes[3]]
-        #expect(Self.predecessors(ContenderOrder.view(of: nodes, own: [nodes[1]])) == expected)
+        #expect(Self.ahead(of: nodes[1], among: nodes) == expected)
         #expect(ContenderOrder.order(of: nodes) == expected + [nodes[1]])
     }
 
     @Test func `Whatever is no contender is passed over`() {
         let own = Self.node("a", 5)
         let nodes = ["leases", "0000000001", "_c_-lease-0000000001", "", own, "lock-9999999999"]
-        #expect(Self.predecessors(ContenderOrder.view(of: nodes, own: [own])) == [])
+        #expect(Self.ahead(of: own, among: nodes) == [])
         #expect(ContenderOrder.order(of: nodes) == [own])
     }
 
@@ -50,8 +50,8 @@ import Testing
 
     @Test func `Of the two nodes of a claim the first counts`() {
         let nodes = (1...5).map { Self.node("n", $0) }
-        #expect(Self.predecessors(ContenderOrder.view(of: nodes, own: [nodes[2], nodes[3]])) == [nodes[0], nodes[1]])
-        #expect(Self.predecessors(ContenderOrder.view(of: nodes, own: [nodes[1], nodes[0]])) == [])
+        #expect(Self.ahead(of: nodes[2], nodes[3], among: nodes) == [nodes[0], nodes[1]])
+        #expect(Self.ahead(of: nodes[1], nodes[0], among: nodes) == [])
     }
 
     @Test(arguments: [Int32.max, .max - 999_999, -1, .min])
@@ -66,7 +66,7 @@ import Testing
 
     @Test func `A million before the end of the counter the numbers still tell`() {
         let nodes = [Self.node("b", .max - 1_000_000), Self.node("a", 5)]
-        #expect(Self.predecessors(ContenderOrder.view(of: nodes, own: [nodes[0]])) == [nodes[1]])
+        #expect(Self.ahead(of: nodes[0], among: nodes) == [nodes[1]])
     }
 
     @Test func `A number that repeats itself at the end of the counter`() {
@@ -90,12 +90,8 @@ import Testing
     /// Curator's writer makes the node of a reader with its own number before it gives up the writer's.
     @Test func `A writer that becomes a reader stays ahead of the waiters`() {
         let (writer, own, reader) = ("w-__WRIT__0000000005", Self.node("a", 6), "w-__READ__0000000005")
-        #expect(
-            Set(Self.predecessors(ContenderOrder.view(of: [reader, own, writer], own: [own])) ?? []) == [
-                writer, reader,
-            ]
-        )
-        #expect(Self.predecessors(ContenderOrder.view(of: [reader, own], own: [own])) == [reader])
+        #expect(Set(Self.ahead(of: own, among: [reader, own, writer]) ?? []) == [writer, reader])
+        #expect(Self.ahead(of: own, among: [reader, own]) == [reader])
         let made = [(node: own, czxid: Int64(60)), (node: reader, czxid: 70)]
         #expect(Self.predecessors(ContenderOrder.view(of: made, own: [own])) == [reader])
     }

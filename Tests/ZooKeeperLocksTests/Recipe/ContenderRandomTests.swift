@@ -103,6 +103,6 @@ import Testing
             ]
             return .failure(failures.randomElement(using: &random) ?? .overdue)
         }
-        return .success(Answer(result: result, sessionID: session, sent: .at(0)))
+        return .success(Answer(result: result, sessionID: session))
     }
 }

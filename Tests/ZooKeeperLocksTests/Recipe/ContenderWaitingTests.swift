@@ -16,10 +16,12 @@ import Testing
 
     private static let listing = ClaimStep.send([Script.listing])
 
-    /// Whether it begins anew, with nothing of its own.
-    private static func isAnew(_ step: ClaimStep, _ script: Script) -> Bool {
-        guard case .create(_, _, _, .ephemeralSequential) = step.operations.first else { return false }
-        return step.operations.last == Script.listing && script.contender.own == nil
+    /// Whether a claim begins anew after these outcomes, with nothing of its own.
+    private static func beginsAnew(_ script: Script, after outcomes: Script.Outcome...) -> Bool {
+        var contender = script.contender
+        let operations = contender.answered(outcomes).operations
+        guard case .create(_, _, _, .ephemeralSequential) = operations.first else { return false }
+        return operations.last == Script.listing && contender.own == nil
     }
 
     // MARK: Waiting
@@ -36,14 +38,14 @@ import Testing
             holders: [Holder(label: "another program's lock (me)", waitingSince: UnixTime(microseconds: 1_000_000))],
             ahead: 0
         )
-        #expect(script.answer(Script.done(), Script.data()) == .queued(contention))
+        #expect(script.answer(.done(), .data()) == .queued(contention))
         #expect(script.contender.wait() == .wait)
     }
 
     @Test func `A waiter does not look for the holder if the caller does not ask`() {
         var script = Script(describesHolder: false)
         #expect(script.begin([Script.node, Script.before, "x-9-0000000001"]) == .send([Self.watch(Script.before)]))
-        #expect(script.answer(Script.done()) == .queued(Contention(ahead: 1)))
+        #expect(script.answer(.done()) == .queued(Contention(ahead: 1)))
     }
 
     @Test func `A waiter looks for the holder once`() {
@@ -51,22 +53,18 @@ import Testing
         let holder = "x-9-0000000001"
         let step = script.begin([Script.node, Script.before, holder])
         #expect(step == .send([Self.watch(Script.before), Self.read(holder)]))
-        guard case .queued(let contention) = script.answer(Script.done(), Script.data("dlock host=web-3")) else {
-            Issue.record("not queued")
-            return
-        }
-        #expect(contention.ahead == 1 && contention.holders.first?.host == "web-3")
+        let contention = script.answer(.done(), .data("dlock host=web-3")).queuedContention
+        #expect(contention?.ahead == 1 && contention?.holders.first?.host == "web-3")
         #expect(script.contender.woken(by: nil) == Self.listing)
-        let next = script.answer(Script.children([Script.node, Script.before, holder]))
+        let next = script.answer(.children([Script.node, Script.before, holder]))
         #expect(next == .send([Self.watch(Script.before)]))
-        #expect(script.answer(Script.done()) == .wait)
+        #expect(script.answer(.done()) == .wait)
     }
 
     @Test func `A holder that cannot be looked at is not named`() {
-        for outcome in [Script.lost, Script.error(.noNode), Script.error(.noAuth), Script.done()] {
-            var script = Script()
-            _ = script.begin([Script.node, Script.before, "x-9-0000000001"])
-            #expect(script.answer(Script.done(), outcome) == .queued(Contention(ahead: 1)))
+        for outcome in [Script.Outcome.lost, .error(.noNode), .error(.noAuth), .done()] {
+            var script = Script.listed(Script.node, Script.before, "x-9-0000000001")
+            #expect(script.answer(.done(), outcome) == .queued(Contention(ahead: 1)))
         }
     }
 
@@ -76,7 +74,7 @@ import Testing
     private static func next(verifiesNode: Bool = false) -> Script {
         var script = Script(describesHolder: false, verifiesNode: verifiesNode)
         #expect(script.begin([holder, Script.node, Script.behind]) == .send([watch(holder)]))
-        _ = script.answer(Script.done())
+        _ = script.answer(.done())
         return script
     }
 
@@ -89,18 +87,13 @@ import Testing
         let looking = ClaimStep.send([.exists(path: Script.path)])
         var script = Self.next(verifiesNode: true)
         #expect(script.contender.woken(by: Self.deleted(Self.holder)) == looking)
-        #expect(script.answer(Script.stat()) == Contender.holding)
+        #expect(script.answer(.stat()) == Contender.holding)
+        let verifying = Self.next(verifiesNode: true).after { $0.woken(by: Self.deleted(Self.holder)) }
         // Both nodes were deleted together.
-        script = Self.next(verifiesNode: true)
-        _ = script.contender.woken(by: Self.deleted(Self.holder))
-        #expect(script.answer(Script.error(.noNode)) == Self.listing)
-        let step = script.answer(Script.children([]))
-        #expect(Self.isAnew(step, script))
+        #expect(verifying.step(after: .error(.noNode)) == Self.listing)
+        #expect(Self.beginsAnew(verifying.after(.error(.noNode)), after: .children([])))
         // In another session there is no such node either, whatever a server says.
-        script = Self.next(verifiesNode: true)
-        _ = script.contender.woken(by: Self.deleted(Self.holder))
-        let other = script.answer(Script.stat(session: 2))
-        #expect(Self.isAnew(other, script))
+        #expect(Self.beginsAnew(verifying, after: .stat(session: 2)))
     }
 
     @Test func `The next in the queue looks again if anything else has happened`() {
@@ -122,7 +115,7 @@ import Testing
     func `A waiter that may have another predecessor looks again`(_ nodes: [String]) {
         var script = Script(describesHolder: false)
         #expect(script.begin(nodes + [Script.node]).operations.count == 1)
-        _ = script.answer(Script.done())
+        _ = script.answer(.done())
         #expect(script.contender.woken(by: Self.deleted(nodes[0])) == Self.listing)
     }
 
@@ -132,7 +125,7 @@ import Testing
     private static func behindThree() -> Script {
         var script = Script(describesHolder: false)
         #expect(script.begin(waiting + [Script.node]) == .send([watch(waiting[1], waiting[2])]))
-        _ = script.answer(Script.done())
+        _ = script.answer(.done())
         return script
     }
 
@@ -145,31 +138,29 @@ import Testing
 
     @Test func `A waiter learns that it is the next while the holder has the lock, and needs no other watch`() {
         var script = Self.behindOne()
-        #expect(script.answer(Script.children([Self.waiting[2], Script.node])) == .wait)
+        #expect(script.answer(.children([Self.waiting[2], Script.node])) == .wait)
         #expect(script.contender.woken(by: Self.deleted(Self.waiting[2])) == Contender.holding)
     }
 
     @Test func `A waiter whose own node is deleted while it is the next begins anew`() {
         var script = Self.behindOne()
-        #expect(script.answer(Script.children([Self.waiting[2], Script.node])) == .wait)
+        #expect(script.answer(.children([Self.waiting[2], Script.node])) == .wait)
         #expect(script.contender.woken(by: Self.deleted(Script.node)) == Self.listing)
-        let step = script.answer(Script.children([Self.waiting[2]]))
-        #expect(Self.isAnew(step, script))
+        #expect(Self.beginsAnew(script, after: .children([Self.waiting[2]])))
     }
 
     @Test func `A waiter that learns that the last predecessor is gone as well holds the lock`() {
-        var script = Self.behindOne()
-        #expect(script.answer(Script.children([Script.node, Script.behind])) == Contender.holding)
+        #expect(Self.behindOne().step(after: .children([Script.node, Script.behind])) == Contender.holding)
     }
 
     @Test func `A waiter that learns of other predecessors watches the last two of them`() {
         var script = Self.behindOne()
-        let step = script.answer(Script.children([Self.waiting[0], Self.waiting[2], Script.node]))
+        let step = script.answer(.children([Self.waiting[0], Self.waiting[2], Script.node]))
         #expect(step == .send([Self.watch(Self.waiting[0], Self.waiting[2])]))
-        #expect(script.answer(Script.done()) == .wait)
+        #expect(script.answer(.done()) == .wait)
         script = Self.behindThree()
         #expect(script.contender.woken(by: Self.deleted(Self.waiting[2])) == Self.listing)
-        let next = script.answer(Script.children([Self.waiting[0], Self.waiting[1], Script.node]))
+        let next = script.answer(.children([Self.waiting[0], Self.waiting[1], Script.node]))
         #expect(next == .send([Self.watch(Self.waiting[0], Self.waiting[1])]))
     }
 
@@ -177,145 +168,85 @@ import Testing
         let changed = WatchEvent(kind: .dataChanged, path: "/app/" + Self.waiting[2])
         for event in [changed, nil] {
             var script = Self.behindOne()
-            #expect(script.answer(Script.children([Self.waiting[2], Script.node])) == .wait)
+            #expect(script.answer(.children([Self.waiting[2], Script.node])) == .wait)
             #expect(script.contender.woken(by: event) == Self.listing)
-            let step = script.answer(Script.children([Self.waiting[2], Script.node]))
+            let step = script.answer(.children([Self.waiting[2], Script.node]))
             #expect(step == .send([Self.watch(Self.waiting[2])]))
         }
     }
 
     @Test func `A waiter that cannot look is not the next`() {
-        var script = Self.behindOne()
-        #expect(script.answer(Script.lost) == Self.listing)
+        #expect(Self.behindOne().step(after: .lost) == Self.listing)
     }
 
     // MARK: Waiting for long
 
     @Test func `A waiter without an event for a while reads the node that it waits for`() {
-        let cases: [(Script.Outcome, ClaimStep)] = [
-            (Script.data(), .wait), (Script.error(.noNode), Self.listing), (Script.lost, Self.listing),
-            // A later server would keep back the event that this node is gone.
-            (Script.error(.noAuth), .failed(.server(.noAuth))),
-        ]
-        for (outcome, next) in cases {
-            var script = Self.next()
-            #expect(script.contender.unsure(on: 1) == .send([Self.read(Self.holder)]))
-            #expect(script.answer(outcome) == next)
-        }
         var script = Self.next()
-        _ = script.contender.unsure(on: 1)
-        _ = script.answer(Script.data())
+        #expect(script.contender.unsure(on: 1) == .send([Self.read(Self.holder)]))
+        #expect(script.step(after: .error(.noNode)) == Self.listing && script.step(after: .lost) == Self.listing)
+        // A later server would keep back the event that this node is gone.
+        #expect(script.step(after: .error(.noAuth)) == .failed(.server(.noAuth)))
+        #expect(Self.beginsAnew(script, after: .data(session: 2)))
+        #expect(script.answer(.data()) == .wait)
         #expect(script.contender.unsure(on: 1) == .wait)
         // The client may have other rights there.
         #expect(script.contender.unsure(on: 2) == .send([Self.read(Self.holder)]))
-        _ = script.answer(Script.data())
+        _ = script.answer(.data())
         #expect(script.contender.woken(by: Self.deleted(Self.holder)) == Contender.holding)
-        script = Self.next()
-        _ = script.contender.unsure(on: 1)
-        let step = script.answer(Script.data(session: 2))
-        #expect(Self.isAnew(step, script))
     }
 
     // MARK: Being woken
 
     @Test func `A woken waiter without a predecessor holds the lock`() {
-        var script = Script()
-        script.queue()
+        var script = Script.queued
         #expect(script.contender.woken(by: nil) == Self.listing)
-        #expect(script.answer(Script.children([Script.node, Script.behind])) == Contender.holding)
+        #expect(script.answer(.children([Script.node, Script.behind])) == Contender.holding)
     }
 
     @Test func `A woken waiter whose predecessor was not the holder watches the next one`() {
-        var script = Script()
-        script.queue()
-        _ = script.contender.woken(by: nil)
-        #expect(
-            script.answer(Script.children(["x-9-0000000001", Script.node]))
-                == .send([Self.watch("x-9-0000000001")])
-        )
-        #expect(script.answer(Script.done()) == .wait)
+        var script = Script.woken
+        #expect(script.answer(.children(["x-9-0000000001", Script.node])) == .send([Self.watch("x-9-0000000001")]))
+        #expect(script.answer(.done()) == .wait)
     }
 
     @Test func `A watch whose answer is lost is not relied on`() {
-        var script = Script()
-        _ = script.begin([Script.before, Script.node])
-        #expect(script.answer(Script.lost) == Self.listing)
-        #expect(
-            script.answer(Script.children([Script.before, Script.node])).operations.first == Self.watch(Script.before)
-        )
+        var script = Script.listed(Script.before, Script.node)
+        #expect(script.answer(.lost) == Self.listing)
+        #expect(script.answer(.children([Script.before, Script.node])).operations.first == Self.watch(Script.before))
     }
 
     @Test func `A watch in another session is not relied on`() {
-        var script = Script()
-        _ = script.begin([Script.before, Script.node])
-        let step = script.answer(Script.done(session: 2), Script.data(session: 2))
-        #expect(Self.isAnew(step, script))
+        #expect(Self.beginsAnew(.listed(Script.before, Script.node), after: .done(session: 2), .data(session: 2)))
     }
 
     @Test(arguments: [ServerError.noAuth, .throttled])
     func `A watch that is refused`(_ error: ServerError) {
-        var script = Script()
-        _ = script.begin([Script.before, Script.node])
-        #expect(script.answer(Script.error(error)) == .failed(.server(error)))
+        #expect(Script.listed(Script.before, Script.node).step(after: .error(error)) == .failed(.server(error)))
     }
 
-    @Test func `Woken by the end of the session, which shows with the next answer`() {
-        var script = Script()
-        script.queue()
-        _ = script.contender.woken(by: nil)
-        let step = script.answer(Script.children([Script.node], session: 2))
-        #expect(Self.isAnew(step, script))
-    }
-
-    @Test func `A waiter whose node was deleted begins anew`() {
-        var script = Script()
-        script.queue()
-        _ = script.contender.woken(by: nil)
-        let step = script.answer(Script.children([Script.behind]))
-        #expect(Self.isAnew(step, script))
-    }
-
-    @Test func `A waiter whose directory was deleted begins anew`() {
-        var script = Script()
-        script.queue()
-        _ = script.contender.woken(by: nil)
-        let step = script.answer(Script.error(.noNode))
-        #expect(Self.isAnew(step, script))
+    @Test func `A woken waiter begins anew if its session has ended, or its node or its directory was deleted`() {
+        #expect(Self.beginsAnew(.woken, after: .children([Script.node], session: 2)))
+        #expect(Self.beginsAnew(.woken, after: .children([Script.behind])))
+        #expect(Self.beginsAnew(.woken, after: .error(.noNode)))
     }
 
     @Test func `A list that is lost is asked for again`() {
         for failure in [RequestFailure.unanswered("gone"), .overdue, .notSent("no")] {
-            var script = Script()
-            script.queue()
-            _ = script.contender.woken(by: nil)
-            #expect(script.answer(.failure(failure)) == Self.listing)
+            #expect(Script.woken.step(after: .failure(failure)) == Self.listing)
         }
     }
 
-    @Test func `A list that cannot be had`() {
-        let cases: [(ContenderScript.Outcome, ClaimFailure)] = [
-            (Script.error(.noAuth), .server(.noAuth)), (.failure(.cancelled), .request(.cancelled)),
-            (.failure(.closed), .request(.closed)), (.failure(.refused("no")), .request(.refused("no"))),
-        ]
-        for (outcome, failure) in cases {
-            var script = Script()
-            script.queue()
-            _ = script.contender.woken(by: nil)
-            #expect(script.answer(outcome) == .failed(failure))
+    @Test func `A waiter fails if its list is refused, cannot be sent, or makes no sense`() {
+        #expect(Script.woken.step(after: .error(.noAuth)) == .failed(.server(.noAuth)))
+        for failure in [RequestFailure.cancelled, .closed, .refused("no")] {
+            #expect(Script.woken.step(after: .failure(failure)) == .failed(.request(failure)))
         }
-    }
-
-    @Test func `Answers that make no sense`() {
-        var script = Script()
-        script.queue()
-        _ = script.contender.woken(by: nil)
-        #expect(script.answer(Script.data()).isUnexpected)
+        #expect(Script.woken.step(after: .data()).isUnexpected)
     }
 
     @Test func `An answer without a request changes nothing`() {
-        var script = Script()
-        script.queue()
-        #expect(script.answer(Script.children([Script.node])) == .wait)
+        #expect(Script.queued.step(after: .children([Script.node])) == .wait)
     }
 
     // MARK: Permits of the same name
@@ -325,30 +256,25 @@ import Testing
     ])
 
     @Test func `Where there are permits, none may be held`() {
-        for leases in [Script.error(.noNode), Script.children([]), Script.children(["stray"])] {
+        for leases in [Script.Outcome.error(.noNode), .children([]), .children(["stray"])] {
             var script = Script()
             #expect(script.begin([Script.node, "leases"]) == Self.counting)
-            #expect(script.answer(leases, Script.stat()) == Contender.holding)
+            #expect(script.answer(leases, .stat()) == Contender.holding)
         }
     }
 
     @Test func `A claim waits for a permit that is held, and looks again when it is gone`() {
-        var script = Script()
-        _ = script.begin([Script.node, "leases"])
+        var script = Script.listed(Script.node, "leases")
         let permit = "leases/_c_1-lease-0000000004"
-        let step = script.answer(Script.children(["_c_1-lease-0000000004"]), Script.stat())
+        let step = script.answer(.children(["_c_1-lease-0000000004"]), .stat())
         #expect(step == .send([Self.watch(permit), Self.read(permit)]))
-        guard case .queued(let contention) = script.answer(Script.done(), Script.data()) else {
-            Issue.record("not queued"); return
-        }
-        #expect(contention.holders.count == 1 && contention.ahead == 0)
+        let contention = script.answer(.done(), .data()).queuedContention
+        #expect(contention?.holders.count == 1 && contention?.ahead == 0)
         #expect(script.contender.woken(by: Self.deleted(permit)) == Self.listing)
     }
 
     @Test func `A claim that has lost its place meanwhile looks again`() {
-        var script = Script()
-        _ = script.begin([Script.node, "leases"])
-        #expect(script.answer(Script.children([]), Script.error(.noNode)) == Self.listing)
+        #expect(Script.listed(Script.node, "leases").step(after: .children([]), .error(.noNode)) == Self.listing)
     }
 
     // MARK: Numbers that do not tell
@@ -357,45 +283,34 @@ import Testing
     private static let ours = ContenderScript.prefix + "2147483647"
 
     private static func atEnd() -> Script {
-        var script = Script()
-        _ = script.contender.begin()
+        var script = Script.creating()
         #expect(
-            script.answer(Script.made(ours), Script.children([late, ours]))
+            script.answer(.made(ours), .children([late, ours]))
                 == .send([.exists(path: "/app/" + late), .exists(path: "/app/" + ours)])
         )
         return script
     }
 
     @Test func `The transactions tell the order of the claims`() {
-        var script = Self.atEnd()
-        #expect(
-            script.answer(Script.stat(czxid: 69), Script.stat())
-                == .send([.watch(paths: ["/app/" + Self.ours, "/app/" + Self.late]), Self.read(Self.late)])
-        )
-        script = Self.atEnd()
+        let script = Self.atEnd()
+        let watch = Operation.watch(paths: ["/app/" + Self.ours, "/app/" + Self.late])
+        #expect(script.step(after: .stat(czxid: 69), .stat()) == .send([watch, Self.read(Self.late)]))
         let holding = ClaimStep.holding(ClaimNodes(sessionID: 1, czxid: 70, paths: ["/app/" + Self.ours]))
-        #expect(script.answer(Script.stat(czxid: 71), Script.stat()) == holding)
-        script = Self.atEnd()
-        #expect(script.answer(Script.error(.noNode), Script.stat()) == holding)
+        #expect(script.step(after: .stat(czxid: 71), .stat()) == holding)
+        #expect(script.step(after: .error(.noNode), .stat()) == holding)
     }
 
     @Test(arguments: [ServerError.throttled, .requestTimeout, .noAuth, .marshallingError])
     func `A node that cannot be asked for is not taken for gone`(_ error: ServerError) {
-        var script = Self.atEnd()
-        #expect(script.answer(Script.error(error), Script.stat()) == .failed(.server(error)))
+        #expect(Self.atEnd().step(after: .error(error), .stat()) == .failed(.server(error)))
     }
 
-    @Test func `Answers to the question when that are of no use`() {
-        var script = Self.atEnd()
-        #expect(script.answer(Script.lost, Script.lost) == Self.listing)
-        script = Self.atEnd()
-        #expect(script.answer(Script.data(), Script.stat()).isUnexpected)
-        script = Self.atEnd()
-        var step = script.answer(Script.stat(czxid: 69), Script.error(.noNode))
-        #expect(Self.isAnew(step, script))
-        script = Self.atEnd()
-        step = script.answer(Script.stat(czxid: 71), Script.stat(session: 2))
-        #expect(Self.isAnew(step, script))
+    @Test func `No order is taken from answers that are lost, make no sense, or lack the own node`() {
+        let script = Self.atEnd()
+        #expect(script.step(after: .lost, .lost) == Self.listing)
+        #expect(script.step(after: .data(), .stat()).isUnexpected)
+        #expect(Self.beginsAnew(script, after: .stat(czxid: 69), .error(.noNode)))
+        #expect(Self.beginsAnew(script, after: .stat(czxid: 71), .stat(session: 2)))
     }
 
     // MARK: Confirming
@@ -407,37 +322,27 @@ import Testing
         _ = script.begin()
         #expect(!script.contender.isConfirmed)
         #expect(script.contender.confirm() == Self.confirmation)
-        #expect(script.answer(Script.results(.done)) == Contender.holding)
+        #expect(script.answer(.results(.done)) == Contender.holding)
         #expect(script.contender.isConfirmed)
     }
 
     @Test func `A transaction says that the node is gone`() {
-        for outcome in [Script.results(.failed(.noNode)), Script.error(.noNode), Script.results(.done, session: 2)] {
-            var script = Script()
-            _ = script.begin()
-            _ = script.contender.confirm()
-            let step = script.answer(outcome)
-            #expect(Self.isAnew(step, script))
+        for outcome in [Script.Outcome.results(.failed(.noNode)), .error(.noNode), .results(.done, session: 2)] {
+            #expect(Self.beginsAnew(.confirming, after: outcome))
         }
     }
 
     @Test func `The transaction is lost, refused, or answered without sense`() {
-        var script = Script()
-        _ = script.begin()
-        _ = script.contender.confirm()
-        #expect(script.answer(Script.lost) == Self.listing)
-        #expect(script.answer(Script.children([Script.node])) == Contender.holding)
-        _ = script.contender.confirm()
-        #expect(script.answer(Script.error(.noAuth)) == .failed(.server(.noAuth)))
-        _ = script.contender.confirm()
-        #expect(script.answer(.failure(.closed)) == .failed(.request(.closed)))
-        _ = script.contender.confirm()
-        #expect(script.answer(Script.data()).isUnexpected)
+        let script = Script.confirming
+        #expect(script.step(after: .lost) == Self.listing)
+        #expect(script.after(.lost).step(after: .children([Script.node])) == Contender.holding)
+        #expect(script.step(after: .error(.noAuth)) == .failed(.server(.noAuth)))
+        #expect(script.step(after: .failure(.closed)) == .failed(.request(.closed)))
+        #expect(script.step(after: .data()).isUnexpected)
     }
 
-    @Test func `A claim without a node cannot confirm it`() {
-        var script = Script()
-        let step = script.contender.confirm()
-        #expect(Self.isAnew(step, script))
+    @Test func `A claim without a node cannot confirm it, and begins`() {
+        var (script, fresh) = (Script(), Script())
+        #expect(script.contender.confirm() == fresh.contender.begin() && script.contender.own == nil)
     }
 }

@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
@@ -100,10 +101,7 @@ import Testing
     @Test func `A name that is not UTF-8 cannot be a path`() throws {
         let name = try LockName(bytes: [0x61, 0xFF])
         let error = #expect(throws: LockError.self) { try Self.paths.path(of: name) }
-        guard case .invalid(let reason) = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
+        let reason = try #require(error?.invalidReason)
         #expect(reason.contains("UTF-8") && reason.contains("path-mapping=escaped"))
     }
 

@@ -1,5 +1,4 @@
 import DistributedLocks
-import DistributedLocksTesting
 import Testing
 
 @testable import ZooKeeperLocks
@@ -150,28 +149,5 @@ import Testing
             #expect(since?.microseconds == time && since.map { !$0.description.isEmpty } == true)
         }
         #expect(Self.read("x", Stat(ctime: .max)).holder.waitingSince.map { !$0.description.isEmpty } == true)
-    }
-
-    @Test func `Whatever is in a node, reading it is no danger`() {
-        for seed in 0..<1_000 as Range<UInt64> {
-            var random = SeededGenerator(seed: seed)
-            let pieces = [
-                "dlock", " ", "revoked", "host=", "label=", "pid=", "time=", "owner=", "%", "=", "F0", "9", "é",
-                "\u{301}", "\0",
-            ]
-            var bytes: [UInt8] = Bool.random(using: &random) ? Array("dlock ".utf8) : []
-            for _ in 0..<Int.random(in: 0...20, using: &random) {
-                if Int.random(in: 0...4, using: &random) == 0 {
-                    bytes.append(UInt8.random(in: 0...255, using: &random))
-                } else {
-                    bytes += Array((pieces.randomElement(using: &random) ?? "").utf8)
-                }
-            }
-            let read = NodeText(bytes, Stat(ctime: Int64(bitPattern: random.next())))
-            #expect(
-                !read.holder.description.isEmpty && (read.holder.label?.utf8.count ?? 0) <= Holder.maximumLabelLength
-            )
-            #expect(NodeText(NodeText.revoked(bytes), Self.stat).isRevoked, "seed \(seed)")
-        }
     }
 }

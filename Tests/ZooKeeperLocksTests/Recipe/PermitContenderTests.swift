@@ -21,11 +21,9 @@ import Testing
     ])
     private static let others = ["_c_1-lease-0000000001", "_c_2-lease-0000000002"]
 
-    private var machine: PermitContender
+    private static let madeGuard = Script.Outcome.made("locks/" + guarding, czxid: 71)
 
-    init() {
-        machine = Self.machine()
-    }
+    private var machine = Self.machine()
 
     private static func machine(isImpatient: Bool = false) -> PermitContender {
         let plan = PermitPlan(
@@ -43,25 +41,15 @@ import Testing
     }
 
     /// What the node of the name says.
-    private static func limit(_ text: String) -> Script.Outcome { Script.data(text) }
+    private static func limit(_ text: String) -> Script.Outcome { .data(text) }
 
     /// The first in the queue, with the mutex. It has looked for permits at the same time, and looks again if that
     /// comes to nothing.
-    private mutating func comeFirst(_ looks: [Script.Outcome] = [Script.lost, Script.lost]) -> ClaimStep {
+    private mutating func comeFirst(_ looks: [Script.Outcome] = [.lost, .lost]) -> ClaimStep {
         _ = machine.begin()
-        let guarding = answer(Script.made(Self.place), Script.children([Self.place]))
+        let guarding = answer(.made(Self.place), .children([Self.place]))
         #expect(guarding.operations.suffix(2) == Self.looking.operations[...])
-        let outcomes = [
-            .success(
-                Answer(
-                    result: .success(.created(path: Self.nodes[1], Stat(czxid: 71, ephemeralOwner: 1))),
-                    sessionID: 1,
-                    sent: .at(0)
-                )
-            ),
-            Script.children([Self.guarding]),
-        ]
-        return machine.answered(outcomes + looks)
+        return machine.answered([Self.madeGuard, .children([Self.guarding])] + looks)
     }
 
     private static func taking(writesLimit: Bool = false) -> ClaimStep {
@@ -74,23 +62,23 @@ import Testing
         ])
     }
 
-    private static let taken = Script.results(.created(path: lease), .done, .done)
+    private static let taken = Script.Outcome.results(.created(path: lease), .done, .done)
 
     @Test mutating func `The first in the queue takes the mutex, counts, and exchanges its place for a permit`() {
-        #expect(comeFirst([Self.limit("2"), Script.children([Self.others[0]])]) == Self.taking())
-        #expect(answer(Self.taken, Script.children([Self.others[0], Self.permit])) == Self.holding)
+        #expect(comeFirst([Self.limit("2"), .children([Self.others[0]])]) == Self.taking())
+        #expect(answer(Self.taken, .children([Self.others[0], Self.permit])) == Self.holding)
         #expect(machine.nodes == [Self.lease])
     }
 
     @Test mutating func `A claim that waits for a permit for long looks again once on each connection`() {
         _ = comeFirst()
-        _ = answer(Self.limit("2"), Script.children(Self.others))
-        _ = answer(Self.limit("2"), Script.children(Self.others))
-        _ = answer(Self.limit("2"), Script.children(Self.others))
-        _ = answer(Script.data(), Script.data())
+        _ = answer(Self.limit("2"), .children(Self.others))
+        _ = answer(Self.limit("2"), .children(Self.others))
+        _ = answer(Self.limit("2"), .children(Self.others))
+        _ = answer(.data(), .data())
         for connection in 1...2 {
             #expect(machine.unsure(on: connection) == Self.watching)
-            #expect(answer(Self.limit("2"), Script.children(Self.others)) == .wait)
+            #expect(answer(Self.limit("2"), .children(Self.others)) == .wait)
             #expect(machine.unsure(on: connection) == .wait)
         }
     }
@@ -98,27 +86,17 @@ import Testing
     @Test mutating func `A look whose answer is lost is repeated with the mutex`() {
         #expect(comeFirst() == Self.looking)
         #expect(machine.nodes == Self.nodes)
-        #expect(answer(Self.limit("2"), Script.children([Self.others[0]])) == Self.taking())
+        #expect(answer(Self.limit("2"), .children([Self.others[0]])) == Self.taking())
     }
 
     @Test mutating func `A look before the mutex was free does not count`() {
         _ = machine.begin()
-        _ = answer(Script.made(Self.place), Script.children([Self.place]))
-        let made = Answer(
-            result: .success(.created(path: Self.nodes[1], Stat(czxid: 71, ephemeralOwner: 1))),
-            sessionID: 1,
-            sent: .at(0)
-        )
+        _ = answer(.made(Self.place), .children([Self.place]))
         let other = "_c_1-lock-0000000001"
-        let step = answer(
-            .success(made),
-            Script.children([other, Self.guarding]),
-            Self.limit("2"),
-            Script.children([])
-        )
+        let step = answer(Self.madeGuard, .children([other, Self.guarding]), Self.limit("2"), .children([]))
         #expect(step.operations.first == .watch(paths: [Self.nodes[1], "/app/locks/" + other]))
-        _ = answer(Script.done())
-        _ = answer(Self.limit("2"), Script.children([]))
+        _ = answer(.done())
+        _ = answer(Self.limit("2"), .children([]))
         let gone = WatchEvent(kind: .deleted, path: "/app/locks/" + other)
         #expect(machine.woken(by: gone) == Self.looking)
     }
@@ -126,48 +104,43 @@ import Testing
     @Test(arguments: ["", "3"])
     mutating func `The first of a semaphore that is not in use says how many permits there are`(_ data: String) {
         _ = comeFirst()
-        #expect(answer(Self.limit(data), Script.error(.noNode)) == Self.taking(writesLimit: true))
+        #expect(answer(Self.limit(data), .error(.noNode)) == Self.taking(writesLimit: true))
     }
 
     @Test mutating func `What others have written into the node of the name stays`() {
         _ = comeFirst()
-        #expect(answer(Self.limit("10.0.0.7"), Script.children([])) == Self.taking())
+        #expect(answer(Self.limit("10.0.0.7"), .children([])) == Self.taking())
     }
 
     @Test mutating func `Another number of permits is refused, and nothing is left`() {
         _ = comeFirst()
-        let leaving = answer(Self.limit("3"), Script.children([Self.others[0]]))
+        let leaving = answer(Self.limit("3"), .children([Self.others[0]]))
         #expect(leaving.operations.dropFirst() == ArraySlice(Self.nodes.map { .delete(path: $0) }))
-        #expect(answer(Script.children([]), Script.done(), Script.done()) == .failed(.otherLimit(3, wanted: 2)))
+        #expect(answer(.children([]), .done(), .done()) == .failed(.otherLimit(3, wanted: 2)))
         #expect(machine.isTurnedDown && machine.nodes == nil)
     }
 
     @Test mutating func `If all permits are held, the first in the queue watches them, and no other waiter does`() {
         _ = comeFirst()
-        #expect(answer(Self.limit("2"), Script.children(Self.others)) == Self.watching)
+        #expect(answer(Self.limit("2"), .children(Self.others)) == Self.watching)
         // Who holds them is asked for once.
-        #expect(answer(Self.limit("2"), Script.children(Self.others)) == Self.looking)
-        let reading = answer(Self.limit("2"), Script.children(Self.others))
+        #expect(answer(Self.limit("2"), .children(Self.others)) == Self.looking)
+        let reading = answer(Self.limit("2"), .children(Self.others))
         #expect(reading == .send(Self.others.map { .getData(path: "/app/leases/" + $0) }))
-        guard case .queued(let contention) = answer(Script.data(), Script.data()) else {
-            Issue.record("not queued"); return
-        }
-        #expect(contention.holders.count == 2 && contention.ahead == 0)
+        let contention = answer(.data(), .data()).queuedContention
+        #expect(contention?.holders.count == 2 && contention?.ahead == 0)
         #expect(machine.wait() == .wait)
         #expect(machine.woken(by: nil) == Self.looking)
-        #expect(answer(Self.limit("2"), Script.children([Self.others[1]])) == Self.taking())
+        #expect(answer(Self.limit("2"), .children([Self.others[1]])) == Self.taking())
     }
 
     @Test mutating func `A claim that does not wait leaves if all permits are held, and names the holders`() {
         machine = Self.machine(isImpatient: true)
         _ = comeFirst()
-        let leaving = answer(Self.limit("2"), Script.children(Self.others))
+        let leaving = answer(Self.limit("2"), .children(Self.others))
         #expect(leaving.operations.count == 3)
-        #expect(answer(Script.children(Self.others), Script.done(), Script.done()).operations.count == 2)
-        guard case .left(let contention) = answer(Script.data(), Script.data()) else {
-            Issue.record("not left"); return
-        }
-        #expect(contention.holders.count == 2)
+        #expect(answer(.children(Self.others), .done(), .done()).operations.count == 2)
+        #expect(answer(.data(), .data()).leftContention?.holders.count == 2)
     }
 
     @Test(arguments: [true, false])
@@ -177,43 +150,42 @@ import Testing
         machine = Self.machine(isImpatient: true)
         let ahead = "_c_9-permit-lock-0000000006"
         _ = machine.begin()
-        _ = answer(Script.made(Self.place), Script.children([ahead, Self.place]))
-        #expect(answer(Script.data()) == Self.looking)
-        let step = answer(Self.limit("2"), Script.children(isFree ? [] : [Self.others[0]]))
+        _ = answer(.made(Self.place), .children([ahead, Self.place]))
+        #expect(answer(.data()) == Self.looking)
+        let step = answer(Self.limit("2"), .children(isFree ? [] : [Self.others[0]]))
         #expect(isFree ? step == .wait : step.operations.last == .delete(path: Self.nodes[0]))
     }
 
     @Test mutating func `A claim behind a writer leaves if it does not wait`() {
         machine = Self.machine(isImpatient: true)
         _ = machine.begin()
-        _ = answer(Script.made(Self.place), Script.children([Script.before, Self.place]))
-        _ = answer(Script.data())
-        #expect(answer(Self.limit(""), Script.error(.noNode)).operations.last == .delete(path: Self.nodes[0]))
+        _ = answer(.made(Self.place), .children([Script.before, Self.place]))
+        _ = answer(.data())
+        #expect(answer(Self.limit(""), .error(.noNode)).operations.last == .delete(path: Self.nodes[0]))
     }
 
     @Test mutating func `The node of the permits is made when it is missing`() {
-        _ = comeFirst()
-        _ = answer(Self.limit("2"), Script.error(.noNode))
-        let missing = Script.results(.failed(.noNode), .failed(.runtimeInconsistency), .failed(.runtimeInconsistency))
+        _ = comeFirst([Self.limit("2"), .error(.noNode)])
+        let missing = Script.Outcome.results(
+            .failed(.noNode),
+            .failed(.runtimeInconsistency),
+            .failed(.runtimeInconsistency)
+        )
         #expect(
-            answer(missing, Script.error(.noNode))
+            answer(missing, .error(.noNode))
                 == .send([.create(path: "/app/leases", data: [], access: [.open], mode: .container)])
         )
-        #expect(answer(Script.error(.nodeExists)) == Self.taking())
+        #expect(answer(.error(.nodeExists)) == Self.taking())
     }
 
     @Test mutating func `Without its place or the mutex a claim gets no permit, and gives the mutex back`() {
-        _ = comeFirst()
-        _ = answer(Self.limit("2"), Script.children([]))
-        let gone = Script.results(.failed(.ok), .failed(.noNode), .failed(.runtimeInconsistency))
-        #expect(answer(gone, Script.children([])) == Self.searching)
-        let step = answer(Script.results(.done), Script.children([]), Script.children([Self.guarding]))
+        _ = comeFirst([Self.limit("2"), .children([])])
+        let gone = Script.Outcome.results(.failed(.ok), .failed(.noNode), .failed(.runtimeInconsistency))
+        #expect(answer(gone, .children([])) == Self.searching)
+        let step = answer(.results(.done), .children([]), .children([Self.guarding]))
         #expect(step == .send([.delete(path: Self.nodes[1])]))
-        #expect(answer(Script.done()) == Self.searching)
-        #expect(
-            answer(Script.results(.done), Script.children([]), Script.children([]))
-                == .send([Script.barrier, Script.listing])
-        )
+        #expect(answer(.done()) == Self.searching)
+        #expect(answer(.results(.done), .children([]), .children([])) == .send([Script.barrier, Script.listing]))
     }
 
     private static let searching = ClaimStep.send([
@@ -221,57 +193,47 @@ import Testing
     ])
 
     @Test mutating func `A permit is found again when the answer is lost, and keeps its token`() {
-        _ = comeFirst()
-        _ = answer(Self.limit("2"), Script.children([]))
-        #expect(answer(Script.lost, Script.lost) == Self.searching)
+        _ = comeFirst([Self.limit("2"), .children([])])
+        #expect(answer(.lost, .lost) == Self.searching)
         #expect(
-            answer(Script.results(.done), Script.children([Self.permit]), Script.children([]))
+            answer(.results(.done), .children([Self.permit]), .children([]))
                 == .send([.getData(path: Self.lease), .getChildren(path: "/app/leases")])
         )
-        let text = String(decoding: NodeText.bytes(Script.owner, Holder(), permits: 2, token: 70), as: UTF8.self)
-        let data = Script.Outcome.success(
-            Answer(
-                result: .success(.data(Array(text.utf8), Stat(czxid: 99, ephemeralOwner: 1))),
-                sessionID: 1,
-                sent: .at(0)
-            )
-        )
-        #expect(answer(data, Script.children([Self.permit])) == Self.holding)
+        let text = NodeText.bytes(Script.owner, Holder(), permits: 2, token: 70)
+        let data = Script.Outcome.reply(.data(text, Stat(czxid: 99, ephemeralOwner: 1)))
+        #expect(answer(data, .children([Self.permit])) == Self.holding)
     }
 
     @Test mutating func `While it is not known whether a permit was made, no nodes are known for certain`() {
-        _ = comeFirst()
-        _ = answer(Self.limit("2"), Script.children([]))
+        _ = comeFirst([Self.limit("2"), .children([])])
         #expect(machine.nodes == nil)
         var cancelled = machine
         _ = cancelled.answered([.failure(.cancelled), .failure(.cancelled)])
         #expect(cancelled.nodes == nil)
-        _ = answer(Script.lost, Script.lost)
+        _ = answer(.lost, .lost)
         #expect(machine.nodes == nil)
-        _ = answer(Script.results(.done), Script.children([Self.permit]), Script.children([]))
+        _ = answer(.results(.done), .children([Self.permit]), .children([]))
         #expect(machine.nodes == nil)
     }
 
     @Test mutating func `A permit of an earlier session is deleted`() {
         _ = machine.search()
-        _ = answer(Script.results(.done), Script.children([Self.permit]), Script.children([]))
-        #expect(answer(Script.data(), Script.children([Self.permit])) == .send([.delete(path: Self.lease)]))
+        _ = answer(.results(.done), .children([Self.permit]), .children([]))
+        #expect(answer(.data(), .children([Self.permit])) == .send([.delete(path: Self.lease)]))
     }
 
     @Test mutating func `A permit too many, which another program has added, is given back`() {
-        _ = comeFirst()
-        _ = answer(Self.limit("2"), Script.children([Self.others[0]]))
-        #expect(answer(Self.taken, Script.children(Self.others + [Self.permit])) == .send([.delete(path: Self.lease)]))
-        #expect(answer(Script.done()) == Self.searching)
+        _ = comeFirst([Self.limit("2"), .children([Self.others[0]])])
+        #expect(answer(Self.taken, .children(Self.others + [Self.permit])) == .send([.delete(path: Self.lease)]))
+        #expect(answer(.done()) == Self.searching)
     }
 
     @Test mutating func `A holder whose node is gone is none`() {
-        _ = comeFirst()
-        _ = answer(Self.limit("2"), Script.children([]))
-        _ = answer(Self.taken, Script.children([Self.permit]))
+        _ = comeFirst([Self.limit("2"), .children([])])
+        _ = answer(Self.taken, .children([Self.permit]))
         #expect(machine.confirm() == .send([.multi([.check(path: Self.lease)])]))
-        #expect(answer(Script.results(.done)) == Self.holding && machine.isConfirmed)
+        #expect(answer(.results(.done)) == Self.holding && machine.isConfirmed)
         _ = machine.confirm()
-        #expect(answer(Script.results(.failed(.noNode))) == Self.searching)
+        #expect(answer(.results(.failed(.noNode))) == Self.searching)
     }
 }

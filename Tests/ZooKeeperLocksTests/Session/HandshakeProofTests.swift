@@ -8,12 +8,7 @@ import Testing
     private static let sure = 9_898
 
     private static func proof(_ sent: Int, after earlier: SessionProof? = nil, timeout: Int = 10) -> SessionProof {
-        SessionProof(
-            timeout: .seconds(timeout),
-            handshakeSent: .at(sent),
-            answered: .at(sent + 50),
-            after: earlier
-        )
+        SessionProof(timeout: .seconds(timeout), handshakeSent: .at(sent), answered: .at(sent + 50), after: earlier)
     }
 
     @Test func `A handshake alone proves nothing: the leader may have been replaced`() {

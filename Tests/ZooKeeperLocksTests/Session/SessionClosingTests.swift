@@ -27,26 +27,18 @@ import Testing
         #expect(Self.isClosed(script))
     }
 
-    @Test func `Without a session, closing sends no request`() {
+    @Test(arguments: [(0, false), (0, true), (3, false)])
+    func `Without a session, closing sends no request`(_ failures: Int, _ isOpen: Bool) {
         var script = Script()
         _ = script.start()
-        #expect(script.close() == [.disconnect(1), .closed])
-        #expect(Self.isClosed(script))
-        script = Script()
-        _ = script.start()
-        _ = script.open()
-        #expect(script.close() == [.disconnect(1), .closed])
-        #expect(Self.isClosed(script))
-        script = Script()
-        _ = script.start()
-        for _ in 0..<3 { _ = script.open() + script.end() }
-        #expect(script.close() == [.disconnect(4), .closed])
+        for _ in 0..<failures { _ = script.open() + script.end() }
+        if isOpen { _ = script.open() }
+        #expect(script.close() == [.disconnect(failures + 1), .closed])
         #expect(Self.isClosed(script))
     }
 
     @Test func `Closing ends the session, and fails the requests that have no answer`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read), (2, Self.read))
         #expect(script.close() == [.failed(1, .closed), .failed(2, .closed), .sent(3, .closeSession)])
         #expect(script.close().isEmpty)
@@ -58,63 +50,37 @@ import Testing
     }
 
     @Test func `Closing tells all watchers`() {
-        var script = Script()
-        script.attach()
-        _ = script.submit(1, .getData(path: "/a", watch: true), "me")
-        _ = script.reply(1) {
-            $0.writeJute([UInt8]()); $0.writeStat()
-        }
+        var script = Script.watching()
         _ = script.close()
         #expect(script.reply(2) == [.disconnect(1), .notify("me", nil), .closed])
     }
 
-    @Test func `Without a connection, one more is opened to end the session`() {
-        var script = Script()
-        script.attach()
+    @Test(arguments: [false, true])
+    func `Without a connection, the next one ends the session`(_ isOpenBefore: Bool) {
+        var script = Script.attached()
         _ = script.end()
+        if isOpenBefore { _ = script.open() }
         #expect(script.close().isEmpty)
         #expect(script.submit((1, Self.read)) == [.failed(1, .closed)])
-        _ = script.open()
+        if !isOpenBefore { _ = script.open() }
         #expect(script.greet() == [.sent(1, .closeSession)])
         #expect(script.reply(1) == [.disconnect(2), .closed])
         #expect(Self.isClosed(script))
     }
 
-    @Test func `Also while that one is being made`() {
-        for isOpen in [false, true] {
-            var script = Script()
-            script.attach()
-            _ = script.end()
-            if isOpen { _ = script.open() }
-            #expect(script.close().isEmpty)
-            if !isOpen { _ = script.open() }
-            #expect(script.greet() == [.sent(1, .closeSession)])
-        }
-    }
-
     @Test func `The session turns out to be over`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.reconnect()
         _ = script.close()
         #expect(script.deny() == [.disconnect(2), .expired(77), .closed])
         #expect(Self.isClosed(script))
     }
 
-    @Test func `A session that was given up is ended as well`() {
-        var script = Script()
-        script.attach()
+    @Test(arguments: [false, true])
+    func `A session that was given up is ended as well, also if that is under way`(_ isUnderWay: Bool) {
+        var script = Script.attached()
         _ = script.lapse()
-        #expect(script.close().isEmpty)
-        _ = script.open()
-        #expect(script.greet() == [.sent(1, .closeSession)])
-        #expect(script.reply(1) == [.disconnect(script.machine.connection), .closed])
-    }
-
-    @Test func `Also if that is under way already`() {
-        var script = Script()
-        script.attach()
-        _ = script.lapse()
+        if !isUnderWay { #expect(script.close().isEmpty) }
         _ = script.open()
         #expect(script.greet() == [.sent(1, .closeSession)])
         #expect(script.close().isEmpty)
@@ -127,8 +93,7 @@ import Testing
             { $0.end() }, { $0.garbage() }, { $0.receive { $0.writeJute(Int32(1)) } },
         ]
         for ending in endings {
-            var script = Script()
-            script.attach()
+            var script = Script.attached()
             _ = script.close()
             #expect(ending(&script).last == .connect(2))
             _ = script.open()
@@ -138,23 +103,14 @@ import Testing
         }
     }
 
-    @Test func `Closing takes a second at most, and less without a connection`() {
-        var script = Script()
-        script.attach()
+    @Test(arguments: [(true, 1_000), (false, 250)])
+    func `Closing takes a second at most, and less without a connection`(_ isConnected: Bool, _ limit: Int) {
+        var script = Script.attached()
+        if !isConnected { _ = script.end() }
         _ = script.close()
         var lines: [SessionLine] = []
         while let wake = script.nextWake, wake <= 10_000 { lines += script.wake() }
-        #expect(script.now == 1_000 && lines.suffix(1) == [.closed])
-        #expect(Self.isClosed(script))
-        script = Script()
-        script.attach()
-        _ = script.end()
-        _ = script.close()
-        lines = []
-        while let wake = script.nextWake, wake <= 10_000 {
-            lines += script.wake()
-        }
-        #expect(script.now == 250 && lines.last == .closed && lines.filter { $0 == .closed }.count == 1)
+        #expect(script.now == limit && lines.last == .closed && lines.filter { $0 == .closed }.count == 1)
         #expect(Self.isClosed(script))
     }
 }

@@ -8,12 +8,8 @@ import Testing
 
     private static let nobody = [UInt8](repeating: 0, count: ConnectRequest.passwordLength)
 
-    private static func info(
-        _ id: Int64 = 77,
-        timeout: Duration = .seconds(10),
-        isNew: Bool = true
-    ) -> SessionLine {
-        .attached(SessionInfo(id: id, timeout: timeout, isNew: isNew))
+    private static func info(_ id: Int64 = 77, timeout: Duration = .seconds(10)) -> SessionLine {
+        .attached(SessionInfo(id: id, timeout: timeout))
     }
 
     // MARK: The first connection
@@ -34,63 +30,52 @@ import Testing
     }
 
     @Test func `All times follow from the granted session timeout`() {
-        var script = Script()
-        script.attach(timeout: 4_000)
+        let script = Script.attached(timeout: 4_000)
         #expect(script.machine.times.pingInterval == .milliseconds(400))
         #expect(script.machine.times.answerTimeout == .seconds(4) / 3)
         #expect(script.machine.proof?.deadline == .at(4_000 - 42))
     }
 
     @Test func `A timeout that does not fit into the handshake`() {
-        var options = Script.options
-        options.timeout = .seconds(10_000_000)
-        var script = Script(options)
+        var script = Script { $0.timeout = .seconds(10_000_000) }
         _ = script.start()
         #expect(script.open() == [.greeting(0, password: Self.nobody, zxid: 0, timeout: .max)])
     }
 
     @Test func `Events of connections that do not count`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         #expect(
             script.open(1) == [.disconnect(1)] && script.open(0) == [.disconnect(0)]
                 && script.open(2) == [.disconnect(2)]
         )
         #expect(script.end(0).isEmpty && script.end(2).isEmpty && script.garbage(on: 0).isEmpty)
         #expect(script.greet(78, on: 0).isEmpty && script.reply(1, on: 2).isEmpty)
-        guard case .attached = script.machine.phase else { Issue.record("not attached"); return }
+        #expect(script.isAttached)
     }
 
     // MARK: The next connection
 
     @Test func `The session goes on on another server`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, .delete(path: "/")))
         _ = script.reply(1, zxid: 0x1_0000_0005)
         #expect(script.end() == [.detached, .connect(2)])
         #expect(script.open() == [.greeting(77, password: Script.password(77), zxid: 0x1_0000_0005, timeout: 10_000)])
-        #expect(script.greet() == [Self.info(isNew: false)])
+        #expect(script.greet() == [Self.info()])
     }
 
     @Test func `The smallest timeout that was granted to a session counts`() {
-        var script = Script()
-        script.attach(timeout: 8_000)
+        var script = Script.attached(timeout: 8_000)
         _ = script.reconnect()
-        #expect(script.greet(timeout: 6_000) == [Self.info(timeout: .seconds(6), isNew: false)])
+        #expect(script.greet(timeout: 6_000) == [Self.info(timeout: .seconds(6))])
         _ = script.reconnect()
-        #expect(script.greet(timeout: 9_000) == [Self.info(timeout: .seconds(6), isNew: false)])
+        #expect(script.greet(timeout: 9_000) == [Self.info(timeout: .seconds(6))])
         _ = script.reconnect()
         #expect(script.greet(78, timeout: 9_000) == [.expired(77), Self.info(78, timeout: .seconds(9))])
     }
 
     @Test func `Another number than that of the present session ends the session`() {
-        var script = Script()
-        script.attach()
-        _ = script.submit(1, .getData(path: "/a", watch: true), "me")
-        _ = script.reply(1, zxid: 50) {
-            $0.writeJute([UInt8]()); $0.writeStat()
-        }
+        var script = Script.watching()
         _ = script.reconnect()
         #expect(script.greet(78) == [.expired(77), .notify("me", nil), Self.info(78)])
         #expect(script.machine.lastZxid == 0)
@@ -98,12 +83,7 @@ import Testing
     }
 
     @Test func `After an expired session the client asks for a new one at once`() {
-        var script = Script()
-        script.attach()
-        _ = script.submit(1, .getData(path: "/a", watch: true), "me")
-        _ = script.reply(1, zxid: 50) {
-            $0.writeJute([UInt8]()); $0.writeStat()
-        }
+        var script = Script.watching()
         _ = script.reconnect()
         #expect(script.deny() == [.disconnect(2), .expired(77), .notify("me", nil), .reconnect(3)])
         #expect(script.machine.proof == nil)
@@ -112,34 +92,22 @@ import Testing
     }
 
     @Test func `A server that grants no session is none`() {
-        var script = Script()
-        _ = script.start()
-        _ = script.open()
+        var script = Script.handshaking()
         #expect(script.deny() == [.disconnect(1), .attemptFailed, .connect(2)])
     }
 
     @Test func `A server that cannot write is none, whatever it says`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.reconnect()
-        #expect(
-            script.greet(isReadOnly: true) == [
-                .disconnect(2), .attemptFailed, .connect(3),
-            ]
-        )
+        #expect(script.greet(isReadOnly: true) == [.disconnect(2), .attemptFailed, .connect(3)])
         _ = script.open()
-        #expect(
-            script.greet(0, timeout: 0, isReadOnly: true)
-                == [.disconnect(3), .attemptFailed, .connect(4)]
-        )
+        #expect(script.greet(0, timeout: 0, isReadOnly: true) == [.disconnect(3), .attemptFailed, .connect(4)])
         _ = script.open()
-        #expect(script.greet() == [Self.info(isNew: false)])
+        #expect(script.greet() == [Self.info()])
     }
 
     @Test func `A handshake whose answer is no answer`() {
-        var script = Script()
-        _ = script.start()
-        _ = script.open()
+        var script = Script.handshaking()
         #expect(
             script.receive { $0.writeJute(Int32(0)) }
                 == [.disconnect(1), .attemptFailed, .connect(2)]
@@ -173,8 +141,7 @@ import Testing
     // MARK: The proof
 
     @Test func `A handshake that was not answered may be the one that is answered now`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         script.wait(1_000)
         _ = script.reconnect()
         let first = script.now
@@ -213,8 +180,7 @@ import Testing
     }
 
     @Test func `A session that goes on after long is not given up a moment later`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.reconnect()
         for _ in 0..<13 {
             script.wait(990)
@@ -222,14 +188,13 @@ import Testing
             _ = script.open()
         }
         #expect(script.now > 12_000)
-        #expect(script.greet() == [Self.info(isNew: false)])
+        #expect(script.greet() == [Self.info()])
         #expect(script.wake() == [.ping])
         #expect(script.now > 13_334)
     }
 
     @Test func `An answer on another connection is no base for a proof`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         script.wait(1_000)
         _ = script.submit((1, .exists(path: "/")))
         _ = script.reply(1) { $0.writeStat() }
@@ -248,39 +213,24 @@ import Testing
 
     private static let secret = Array("me:secret".utf8)
 
-    private static func withCredentials() -> Script {
-        var options = Script.options
-        options.credentials = [.init(scheme: "digest", secret: secret)]
-        return Script(options)
-    }
-
     @Test func `Credentials are sent first, on each connection`() {
-        var script = Self.withCredentials()
-        _ = script.start()
-        _ = script.open()
+        var script = Script.handshaking { $0.digest = Self.secret }
         #expect(script.greet() == [.auth("digest", Self.secret)])
         #expect(script.reply(Xid.auth, zxid: 0) == [Self.info()])
-        _ = script.submit(1, .getData(path: "/a", watch: true), "me")
-        _ = script.reply(1, zxid: 50) {
-            $0.writeJute([UInt8]()); $0.writeStat()
-        }
+        script.watch(1)
         _ = script.reconnect()
         let watches = SessionLine.setWatches(since: 50, WatchPaths(data: ["/a"]))
         #expect(script.greet() == [.auth("digest", Self.secret), watches])
-        #expect(script.reply(Xid.auth, zxid: 0) == [Self.info(isNew: false)])
+        #expect(script.reply(Xid.auth, zxid: 0) == [Self.info()])
     }
 
     @Test func `Credentials that are not accepted`() {
-        var script = Self.withCredentials()
-        script.attach()
+        var script = Script.attached { $0.digest = Self.secret }
         #expect(script.reply(Xid.auth, .authFailed) == [.disconnect(1), .denied, .connect(2)])
     }
 
     @Test func `Credentials that are never answered, though pings are`() {
-        var script = Self.withCredentials()
-        _ = script.start()
-        _ = script.open()
-        _ = script.greet()
+        var script = Script.attached { $0.digest = Self.secret }
         let start = script.now
         for _ in 0..<3 {
             #expect(script.wake() == [.ping])

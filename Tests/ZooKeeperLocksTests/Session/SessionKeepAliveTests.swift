@@ -12,8 +12,7 @@ import Testing
     // MARK: Pings
 
     @Test func `A ping goes out after a tenth of the timeout, and then after each`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         #expect(script.nextWake == 1_000)
         script.wait(999)
         #expect(script.tick().isEmpty)
@@ -24,8 +23,7 @@ import Testing
     }
 
     @Test func `None does while requests do`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         for request in 1...50 {
             script.wait(900)
             #expect(script.tick().isEmpty)
@@ -36,8 +34,7 @@ import Testing
     }
 
     @Test func `None does while one is not answered`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         #expect(script.wake() == [.ping])
         #expect(script.nextWake == 4_334)
         script.wait(1_500)
@@ -47,8 +44,7 @@ import Testing
     }
 
     @Test func `The answer to a ping is not one to a request, and the other way round`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read))
         script.wait(1_000)
         #expect(script.tick() == [.ping])
@@ -63,8 +59,7 @@ import Testing
     // MARK: The answer timeout
 
     @Test func `A server that owes the answer to a ping for a third of the timeout is left`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.wake()
         script.now = 4_333
         #expect(script.tick().isEmpty)
@@ -72,8 +67,7 @@ import Testing
     }
 
     @Test func `A server that owes the answer to a request is left, although it answers pings`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read), (2, Self.read))
         _ = script.reply(1, .noNode)
         for _ in 1...3 {
@@ -85,8 +79,7 @@ import Testing
     }
 
     @Test func `Of a request and a ping the older one counts`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read))
         #expect(script.wake() == [.ping] && script.nextWake == 3_334)
         _ = script.reply(1, .noNode)
@@ -95,8 +88,7 @@ import Testing
     }
 
     @Test func `Silence counts, and not the age of the oldest answer that is owed`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         for request in 1...100 { _ = script.submit((request, Self.read)) }
         var pings = 0
         for request in 1...99 {
@@ -113,8 +105,7 @@ import Testing
     }
 
     @Test func `A long answer of which parts arrive is no silence`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read))
         for _ in 1...10 {
             script.wait(1_000)
@@ -127,8 +118,7 @@ import Testing
     }
 
     @Test func `Each of several pings is answered in its turn`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read), (2, Self.read), (3, Self.read))
         #expect(script.wake() == [.ping])
         script.wait(1)
@@ -145,12 +135,7 @@ import Testing
     // MARK: Silence
 
     @Test func `A session of which nothing was heard for four thirds of its timeout is given up`() {
-        var script = Script()
-        script.attach()
-        _ = script.submit(1, .getData(path: "/a", watch: true), "me")
-        _ = script.reply(1, zxid: 50) {
-            $0.writeJute([UInt8]()); $0.writeStat()
-        }
+        var script = Script.watching()
         script.wait(1_000)
         _ = script.tick()
         _ = script.reply(Xid.ping)
@@ -165,11 +150,8 @@ import Testing
     }
 
     @Test func `The session is given up in time, also if no attempt ends at that time`() {
-        var options = Script.options
-        options.attemptTimeout = .seconds(60)
         for isOpen in [false, true] {
-            var script = Script(options)
-            script.attach()
+            var script = Script.attached { $0.attemptTimeout = .seconds(60) }
             _ = script.end()
             if isOpen { _ = script.open() }
             #expect(script.nextWake == 13_334)
@@ -179,8 +161,7 @@ import Testing
     }
 
     @Test func `On a connection that hangs it is given up as well`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read))
         script.wait(20_000)
         #expect(script.tick() == [.disconnect(1), .failed(1, .unanswered("")), .detached, .connect(2), .expired(77)])
@@ -189,8 +170,7 @@ import Testing
     // MARK: A session that was given up
 
     private static func lapsed() -> Script {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, read))
         _ = script.reply(1, .noNode, zxid: 50)
         _ = script.lapse()
@@ -209,13 +189,10 @@ import Testing
         #expect(script.open() == [Self.greeting])
         let connection = script.machine.connection
         let lines = script.deny()
-        #expect(lines == [.disconnect(connection), .reconnect(connection + 1)])
+        #expect(lines == [.disconnect(connection), .reconnect(connection + 1)], "its end was reported before")
+        #expect(script.end().isEmpty)
         _ = script.open()
-        #expect(
-            script.greet(78).contains(
-                .attached(SessionInfo(id: 78, timeout: .seconds(10), isNew: true))
-            )
-        )
+        #expect(script.greet(78).contains(.attached(SessionInfo(id: 78, timeout: .seconds(10)))))
     }
 
     @Test func `If the session lives, it is ended before the client asks for a new one`() {
@@ -227,9 +204,7 @@ import Testing
         // Whatever else arrives does not matter.
         #expect(script.event(1, "/a").isEmpty && script.reply(1).isEmpty)
         let connection = script.machine.connection
-        #expect(
-            script.reply(2) == [.disconnect(connection), .reconnect(connection + 1)]
-        )
+        #expect(script.reply(2) == [.disconnect(connection), .reconnect(connection + 1)])
         guard case .greeting(0, _, 0, _)? = script.open().first else { Issue.record("not a new session"); return }
     }
 
@@ -253,15 +228,8 @@ import Testing
     @Test func `A server that answers with another number does not have the session`() {
         var script = Self.lapsed()
         _ = script.open()
-        let info = SessionInfo(id: 78, timeout: .seconds(10), isNew: true)
+        let info = SessionInfo(id: 78, timeout: .seconds(10))
         #expect(script.greet(78) == [.attached(info)])
         #expect(script.machine.session?.isGivenUp == false && script.machine.proof != nil)
-    }
-
-    @Test func `The end of a session is reported to the user once`() {
-        var script = Self.lapsed()
-        _ = script.open()
-        #expect(!script.deny().contains(.expired(77)))
-        #expect(!script.end().contains(.expired(77)))
     }
 }

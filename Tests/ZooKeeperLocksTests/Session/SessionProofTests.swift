@@ -14,6 +14,13 @@ import Testing
         SessionProof(timeout: .seconds(10), handshakeSent: .at(0), answered: .at(50))
     }
 
+    /// The same, and a request that was sent at 5,000 and answered at 5,010.
+    private static func withBase() -> SessionProof {
+        var proof = proof()
+        proof.answered(sent: .at(5_000), at: .at(5_010))
+        return proof
+    }
+
     @Test func `A handshake counts from when it was sent`() {
         let proof = SessionProof(timeout: .seconds(10), handshakeSent: .at(1_000), answered: .at(4_000))
         #expect(proof.deadline == .at(1_000 + Self.sure) && proof.lastConfirmed == .at(1_000))
@@ -36,8 +43,7 @@ import Testing
     }
 
     @Test func `A single transaction is good for the timeout from an old base, less a good part`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.confirmed(sent: .at(8_343), at: .at(8_350))
         #expect(proof.deadline == .at(Self.sure))
         proof.confirmed(sent: .at(8_344), at: .at(8_351))
@@ -45,8 +51,7 @@ import Testing
     }
 
     @Test func `The answer to the base has to be old enough, and the latest such base counts`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.answered(sent: .at(5_500), at: .at(6_900))
         proof.answered(sent: .at(6_000), at: .at(6_901))
         proof.answered(sent: .at(6_500), at: .at(6_902))
@@ -57,16 +62,14 @@ import Testing
     }
 
     @Test func `A second transaction makes it certain`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.confirmed(sent: .at(8_400), at: .at(8_410))
         proof.confirmed(sent: .at(8_410), at: .at(8_420))
         #expect(proof.deadline == .at(5_000 + Self.sure))
     }
 
     @Test func `The second transaction has to be sent after the first one was answered`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.confirmed(sent: .at(8_400), at: .at(8_410))
         proof.confirmed(sent: .at(8_409), at: .at(8_420))
         proof.confirmed(sent: .at(8_405), at: .at(8_430))
@@ -80,8 +83,7 @@ import Testing
     }
 
     @Test func `A transaction that was answered slowly proves nothing by itself, but the next one does`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.confirmed(sent: .at(8_400), at: .at(9_651))
         #expect(proof.deadline == .at(Self.sure))
         proof.confirmed(sent: .at(9_651), at: .at(11_000))
@@ -102,23 +104,20 @@ import Testing
     }
 
     @Test func `An eighth of the timeout is not slow`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.confirmed(sent: .at(8_400), at: .at(9_650))
         #expect(proof.deadline == .at(5_000 + Self.uncertain))
     }
 
     @Test func `The last of the three may be answered as slowly as it likes`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.confirmed(sent: .at(8_400), at: .at(8_410))
         proof.confirmed(sent: .at(8_500), at: .at(14_000))
         #expect(proof.deadline == .at(5_000 + Self.sure))
     }
 
     @Test func `A deadline never moves back`() {
-        var proof = Self.proof()
-        proof.answered(sent: .at(5_000), at: .at(5_010))
+        var proof = Self.withBase()
         proof.confirmed(sent: .at(8_400), at: .at(8_410))
         proof.confirmed(sent: .at(8_500), at: .at(8_510))
         proof.confirmed(sent: .at(8_450), at: .at(8_520))

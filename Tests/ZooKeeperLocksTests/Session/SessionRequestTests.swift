@@ -1,4 +1,5 @@
 import DistributedLocks
+import NIOCore
 import NetworkSupport
 import Testing
 
@@ -13,15 +14,13 @@ import Testing
     /// Whether the bytes that have arrived have ended the connection.
     private static func isUnexpected(_ lines: [SessionLine], _ script: Script, failing requests: Int...) -> Bool {
         let failed = requests.map { SessionLine.failed($0, .unanswered("")) }
-        guard case .connecting = script.machine.phase else { return false }
-        return lines == [.disconnect(1)] + failed + [.detached, .connect(2)]
+        return script.isConnecting && lines == [.disconnect(1)] + failed + [.detached, .connect(2)]
     }
 
     // MARK: Numbers
 
     @Test func `Requests have numbers, and are answered in their order`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         #expect(script.submit((11, Self.read), (12, Self.write)) == [.sent(1, .exists), .sent(2, .delete)])
         #expect(script.submit((13, .delete(path: "/"))) == [.sent(3, .delete)])
         #expect(
@@ -36,8 +35,7 @@ import Testing
     }
 
     @Test func `Numbers do not begin anew with a connection or a session`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read), (2, Self.read))
         _ = script.reconnect()
         _ = script.greet()
@@ -49,8 +47,7 @@ import Testing
     }
 
     @Test func `After the largest number comes the first, and never a negative one`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         script.machine.xid = Xid(after: .max - 2)
         #expect(
             script.submit((1, Self.read), (2, Self.read), (3, Self.read)) == [
@@ -66,66 +63,58 @@ import Testing
 
     @Test(arguments: [2, 0, 7, -3, Int32.max])
     func `An answer that is not in turn ends the connection`(_ xid: Int32) {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read), (2, Self.read))
         let lines = script.reply(xid) { $0.writeStat() }
         #expect(Self.isUnexpected(lines, script, failing: 1, 2))
     }
 
     @Test func `An answer without a request ends the connection`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         let lines = script.reply(1) { $0.writeStat() }
         #expect(Self.isUnexpected(lines, script))
     }
 
     @Test func `An answer that is too short or too long ends the connection`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read), (2, Self.read))
         var lines = script.reply(1)
         #expect(Self.isUnexpected(lines, script, failing: 1, 2))
-        script = Script()
-        script.attach()
+        script = Script.attached()
         _ = script.submit((1, Self.read))
         lines = script.reply(1) {
             $0.writeStat(); $0.writeJute(true)
         }
         #expect(Self.isUnexpected(lines, script, failing: 1))
-        script = Script()
-        script.attach()
+        script = Script.attached()
         lines = script.receive { $0.writeJute(Int32(1)) }
         #expect(Self.isUnexpected(lines, script))
         #expect(script.machine.proof != nil && script.machine.session?.id == 77)
     }
 
     @Test func `Bytes that are no frames end the connection, and once`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.read))
         let lines = script.garbage()
         #expect(Self.isUnexpected(lines, script, failing: 1))
         // What else was on its way is ignored.
         #expect(script.garbage().isEmpty && script.reply(1).isEmpty && script.end().isEmpty)
-        guard case .connecting = script.machine.phase else { Issue.record("it goes on at once"); return }
+        #expect(script.isConnecting, "it goes on at once")
     }
 
     @Test func `The answer to a ping that was not sent does no harm`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         #expect(
             script.reply(Xid.ping).isEmpty && script.reply(Xid.setWatches).isEmpty && script.reply(Xid.auth).isEmpty
         )
-        guard case .attached = script.machine.phase else { Issue.record("not attached"); return }
+        #expect(script.isAttached)
     }
 
     @Test(arguments: [
         ServerError.sessionExpired, .unknownSession, .sessionMoved, .authFailed, .sessionClosedRequireSASL,
     ])
     func `Errors that say that the connection is of no use`(_ error: ServerError) {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.write), (2, Self.write))
         let lines = script.reply(1, error)
         // A client that is refused does not ask again.
@@ -151,17 +140,13 @@ import Testing
     }
 
     @Test func `The connection ends while answers are missing`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit((1, Self.write), (2, Self.read))
         #expect(script.end() == [.failed(1, .unanswered("")), .failed(2, .unanswered("")), .detached, .connect(2)])
     }
 
     @Test func `Too many requests at a time`() {
-        var options = Script.options
-        options.maximumRequests = 2
-        var script = Script(options)
-        script.attach()
+        var script = Script.attached { $0.maximumRequests = 2 }
         #expect(
             script.submit((1, Self.read), (2, Self.read), (3, Self.read))
                 == [.failed(3, .refused("")), .sent(1, .exists), .sent(2, .exists)]
@@ -172,10 +157,7 @@ import Testing
     }
 
     @Test func `A request that is too large is refused, and the other requests are sent`() {
-        var options = Script.options
-        options.maximumRequestLength = 100
-        var script = Script(options)
-        script.attach()
+        var script = Script.attached { $0.maximumRequestLength = 100 }
         // Header, length of the path, path, no watch.
         func exists(_ length: Int) -> Operation { .exists(path: "/" + String(repeating: "a", count: length - 14)) }
         let lines = script.submit((1, Self.read), (2, exists(101)), (3, exists(100)))
@@ -189,10 +171,7 @@ import Testing
     }
 
     @Test func `If nothing is sent, the time of the last request stays`() {
-        var options = Script.options
-        options.maximumRequestLength = 20
-        var script = Script(options)
-        script.attach()
+        var script = Script.attached { $0.maximumRequestLength = 20 }
         script.wait(900)
         #expect(script.submit((1, .exists(path: "/a/very/long/path"))) == [.failed(1, .refused(""))])
         #expect(script.nextWake == 1_000)
@@ -201,10 +180,7 @@ import Testing
     // MARK: Paths
 
     @Test func `Paths are below the chroot, if they are not absolute`() {
-        var options = Script.options
-        options.chroot = Chroot("/app")
-        var script = Script(options)
-        script.attach()
+        var script = Script.attached { $0.chroot = Chroot("/app") }
         let create = Operation.create(path: "/a", mode: .persistent)
         let requests = [false, true].map { Script.Machine.Submission(operation: create, request: 1, isAbsolute: $0) }
         guard case .write(let bytes)? = script.machine.submit(requests, at: .at(0)).first else {
@@ -228,20 +204,11 @@ import Testing
 
     /// What the leader says of each step while it ends the session: the answer itself is fine.
     @Test func `A transaction whose steps say that the session has expired proves nothing, and ends the connection`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         script.wait(4_000)
         _ = script.submit((1, .multi([.check(path: "/a")])), (2, Self.read))
-        let lines = script.reply(1) { bytes in
-            // A failed step: its header, its error, and the end.
-            for value in [Int32(-1)] { bytes.writeJute(value) }
-            bytes.writeJute(false)
-            for value in [ServerError.sessionExpired.rawValue, ServerError.sessionExpired.rawValue, -1] {
-                bytes.writeJute(value)
-            }
-            bytes.writeJute(true)
-            bytes.writeJute(Int32(-1))
-        }
+        // A failed step: its header, its error, and the end.
+        let lines = script.reply(1) { $0.writeBytes(wire("ffffffff 00 ffffff90 ffffff90 ffffffff 01 ffffffff")) }
         #expect(lines.first == .failed(1, .notSent("")))
         #expect(lines.contains(.disconnect(1)) && lines.last == .connect(2))
         #expect(script.machine.proof?.lastConfirmed == .at(0))
@@ -249,8 +216,7 @@ import Testing
 
     @Test func `An answer that is too long is not asked for again; a transaction may have been carried out`() {
         for (operation, failure) in [(Self.read, RequestFailure.refused("")), (Self.write, .unanswered(""))] {
-            var script = Script()
-            script.attach()
+            var script = Script.attached()
             _ = script.submit((1, operation), (2, Self.read))
             let lines = script.overlong()
             #expect(lines.contains(.failed(1, failure)) && lines.contains(.failed(2, .unanswered(""))))
@@ -266,8 +232,7 @@ import Testing
             (.create(path: "/a", mode: .persistent), .nodeExists, true), (.exists(path: "/"), .noNode, false),
         ]
         for (operation, error, isConfirmed) in cases {
-            var script = Script()
-            script.attach()
+            var script = Script.attached()
             script.wait(4_000)
             _ = script.submit((1, operation))
             script.wait(10)
@@ -277,8 +242,7 @@ import Testing
     }
 
     @Test func `Pings and reads are bases, and two transactions extend the proof`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         script.wait(1_000)
         #expect(script.tick() == [.ping])
         script.wait(10)

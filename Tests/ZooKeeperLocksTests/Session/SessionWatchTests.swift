@@ -6,27 +6,6 @@ import Testing
 @Suite struct SessionWatchTests {
     private typealias Script = SessionScript
 
-    /// Asks for a watch, which is answered with the next number.
-    private static func watch(
-        _ script: inout Script,
-        _ xid: Int32,
-        _ operation: Operation,
-        _ watcher: String,
-        _ error: ServerError = .ok
-    ) {
-        _ = script.submit(0, operation, watcher)
-        _ = script.reply(xid, error, zxid: 50) { bytes in
-            guard error == .ok else { return }
-            switch operation {
-            case .getData:
-                bytes.writeJute([UInt8]())
-                bytes.writeStat()
-            case .exists: bytes.writeStat()
-            default: bytes.writeJute(Int32(0))
-            }
-        }
-    }
-
     /// The paths that are watched again on the next connection.
     private static func rewatched(_ script: Script) -> WatchPaths? {
         var script = script
@@ -46,18 +25,15 @@ import Testing
             (.getChildren(path: "/a", watch: true), .noNode, nil),
         ]
         for (operation, error, paths) in cases {
-            var script = Script()
-            script.attach()
-            Self.watch(&script, 1, operation, "me", error)
+            var script = Script.attached()
+            script.watch(1, operation, by: "me", error)
             #expect(Self.rewatched(script) == paths, "\(operation) \(error)")
         }
     }
 
     @Test func `A watch fires once, for all its watchers`() {
-        var script = Script()
-        script.attach()
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "me")
-        Self.watch(&script, 2, .getData(path: "/a", watch: true), "you")
+        var script = Script.watching()
+        script.watch(2, by: "you")
         let event = WatchEvent(kind: .deleted, path: "/a")
         #expect(script.event(2, "/a") == [.notify("me", event), .notify("you", event)])
         #expect(script.event(2, "/a").isEmpty && Self.rewatched(script) == nil)
@@ -65,29 +41,23 @@ import Testing
     }
 
     @Test func `The transaction of an event does not count as seen, since other events of it may follow`() {
-        var script = Script()
-        script.attach()
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "me")
-        let event = script.reply(Xid.event, zxid: 90) {
-            $0.writeJute(Int32(2)); $0.writeJute(Int32(3)); $0.writeJute("/a")
-        }
+        var script = Script.watching()
+        let event = script.event(2, "/a", zxid: 90)
         #expect(event == [.notify("me", WatchEvent(kind: .deleted, path: "/a"))])
         #expect(script.machine.lastZxid == 50)
     }
 
     @Test func `No watcher is notified before the watch is known to be set, or after it was removed`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit(0, .getData(path: "/a", watch: true), "me")
         #expect(script.event(2, "/a").isEmpty)
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "me")
+        script.watch(1)
         script.machine.forget("me", at: ["/a"])
         #expect(script.event(2, "/a").isEmpty)
     }
 
     @Test func `Watches that are set together count at once, and are belated until the answer has come`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         _ = script.submit(0, .watch(paths: ["/a", "/b", "/c"]), "me")
         #expect(script.event(2, "/a") == [.notify("me", WatchEvent(kind: .deleted, path: "/a", isBelated: true))])
         _ = script.reply(1, zxid: 50)
@@ -97,9 +67,8 @@ import Testing
     }
 
     @Test func `Watches whose answer is lost are set again; those that are refused are not`() {
-        var script = Script()
-        script.attach()
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "you")
+        var script = Script.attached()
+        script.watch(1, by: "you")
         _ = script.submit(0, .watch(paths: ["/a", "/b"]), "me")
         #expect(Self.rewatched(script) == WatchPaths(data: ["/a", "/b"]))
         _ = script.reply(2, .throttled, zxid: 50)
@@ -108,28 +77,21 @@ import Testing
     }
 
     @Test func `Events without a watch, and unknown kinds of events, tell no watcher`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         for kind in [-1, 1, 2, 3, 4, 5, 6, 7, 8, Int32.min] { #expect(script.event(kind, "/a").isEmpty) }
-        guard case .attached = script.machine.phase else { Issue.record("not attached"); return }
+        #expect(script.isAttached)
         _ = script.reply(Xid.event)
-        guard case .connecting = script.machine.phase else { Issue.record("half an event"); return }
+        #expect(script.isConnecting, "half an event")
     }
 
     @Test func `Below a chroot, events have the paths of the user`() {
-        var options = Script.options
-        options.chroot = Chroot("/app")
-        var script = Script(options)
-        script.attach()
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "me")
+        var script = Script.watching { $0.chroot = Chroot("/app") }
         #expect(Self.rewatched(script) == WatchPaths(data: ["/app/a"]))
         #expect(script.event(3, "/app/a") == [.notify("me", WatchEvent(kind: .dataChanged, path: "/a"))])
     }
 
     @Test func `A watch is set again with the last transaction seen, and fires on the new connection`() {
-        var script = Script()
-        script.attach()
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "me")
+        var script = Script.watching()
         _ = script.reconnect()
         #expect(script.greet().first == .setWatches(since: 50, WatchPaths(data: ["/a"])))
         #expect(script.reply(Xid.setWatches, zxid: 0).isEmpty)
@@ -137,9 +99,7 @@ import Testing
     }
 
     @Test func `If watches cannot be set again, the connection is of no use`() {
-        var script = Script()
-        script.attach()
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "me")
+        var script = Script.watching()
         _ = script.reconnect()
         _ = script.greet()
         #expect(script.reply(Xid.setWatches, .noAuth) == [.disconnect(2), .detached, .connect(3)])
@@ -147,10 +107,9 @@ import Testing
     }
 
     @Test func `Very many watches go in portions that servers take`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         let name = String(repeating: "n", count: 1_000)
-        for xid in 1...400 { Self.watch(&script, Int32(xid), .getData(path: "/\(xid)\(name)", watch: true), "me") }
+        for xid in 1...400 { script.watch(Int32(xid), .getData(path: "/\(xid)\(name)", watch: true)) }
         _ = script.reconnect()
         let portions = script.greet().compactMap { if case .setWatches(50, let paths) = $0 { paths.data } else { nil } }
         #expect(portions.count > 1)
@@ -161,10 +120,9 @@ import Testing
     }
 
     @Test func `Transactions seen while only a part of the watches was set do not count for the other watches`() {
-        var script = Script()
-        script.attach()
+        var script = Script.attached()
         let name = String(repeating: "n", count: SessionScript.Machine.watchPortion - 10)
-        for xid in 1...2 { Self.watch(&script, Int32(xid), .getData(path: "/\(xid)\(name)", watch: true), "me") }
+        for xid in 1...2 { script.watch(Int32(xid), .getData(path: "/\(xid)\(name)", watch: true)) }
         func since(_ lines: [SessionLine]) -> [Int64] {
             lines.compactMap { if case .setWatches(let since, _) = $0 { since } else { nil } }
         }
@@ -181,9 +139,7 @@ import Testing
     }
 
     @Test func `The watches of another session are not set again`() {
-        var script = Script()
-        script.attach()
-        Self.watch(&script, 1, .getData(path: "/a", watch: true), "me")
+        var script = Script.watching()
         _ = script.reconnect()
         #expect(script.deny().contains(.notify("me", nil)))
         _ = script.open()

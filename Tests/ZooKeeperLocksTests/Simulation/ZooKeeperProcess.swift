@@ -43,7 +43,7 @@ final class ZooKeeperProcess: StoreProcess {
     }
 
     override var pendingCount: Int {
-        guard case .attached(let attachment) = machine?.phase else { return super.pendingCount }
+        guard case .attached = machine?.phase, let attachment = machine?.attachment else { return super.pendingCount }
         return attachment.pending.count + super.pendingCount
     }
 
@@ -60,5 +60,5 @@ final class ZooKeeperProcess: StoreProcess {
     /// What it knows of its session.
     var view: SessionView { store.client.view }
 
-    private var machine: SessionMachine<ZooKeeperLocks.SessionLoop.Request, Watch>? { store.client.loop.value?.machine }
+    private var machine: SessionMachine<ClientLoop.Request, Watch>? { store.client.loop.value?.machine }
 }

@@ -1,5 +1,7 @@
 import NIOCore
 
+@testable import ZooKeeperLocks
+
 /// Bytes as a person writes them down, apart from the code that is tested: hexadecimal digits stand for themselves,
 /// what is between apostrophes for its characters, and what is in parentheses for a text with its length before it.
 ///
@@ -46,14 +48,20 @@ extension ByteBuffer {
         self.init()
         body(&self)
     }
+
+    /// A node's stat, of which only the transaction that made it matters.
+    mutating func writeStat(czxid: Int64 = 5) {
+        Stat(czxid: czxid).write(into: &self)
+    }
 }
 
-extension [UInt8] {
-    /// Two reads.
-    func cut(at index: Int) -> [ArraySlice<UInt8>] { [self[..<index], self[index...]] }
-
-    /// Reads of up to `size` bytes each.
-    func pieces(of size: Int) -> [ArraySlice<UInt8>] {
-        stride(from: 0, to: count, by: size).map { self[$0..<Swift.min($0 + size, count)] }
+extension Stat {
+    /// Writes it as servers do.
+    func write(into bytes: inout ByteBuffer) {
+        for number in [czxid, mzxid, ctime, mtime] { bytes.writeJute(number) }
+        for number in [version, cversion, aversion] { bytes.writeJute(number) }
+        bytes.writeJute(ephemeralOwner)
+        for number in [dataLength, numChildren] { bytes.writeJute(number) }
+        bytes.writeJute(pzxid)
     }
 }

@@ -100,7 +100,7 @@ struct ContenderServers {
     private func lost(_ operations: [Operation]) -> [Outcome] { operations.map { _ in .failure(.unanswered("")) } }
 
     private func answer(_ result: Result<Reply, ServerError>) -> Outcome {
-        .success(Answer(result: result, sessionID: session, sent: .at(0)))
+        .success(Answer(result: result, sessionID: session))
     }
 
     /// Makes the chroot.

@@ -4,28 +4,28 @@ import DistributedLocks
 /// everything. In microseconds.
 struct ProofRules {
     /// A request that was answered.
-    struct RequestBatch {
+    struct Request {
         let sent: Int
         let arrived: Int
         var isTransaction = false
     }
 
     let timeout: Int
-    let handshake: RequestBatch
-    private(set) var exchanges: [RequestBatch] = []
+    let handshake: Request
+    private(set) var requests: [Request] = []
 
-    init(timeout: Int, handshake: RequestBatch) {
+    init(timeout: Int, handshake: Request) {
         self.timeout = timeout
         self.handshake = handshake
     }
 
-    mutating func add(_ exchange: RequestBatch) { exchanges.append(exchange) }
+    mutating func add(_ request: Request) { requests.append(request) }
 
     /// When the latest base was sent that two transactions have made certain.
     var certain: Int {
         var latest = handshake.sent
-        for last in exchanges where last.isTransaction {
-            for middle in exchanges where middle.isTransaction && middle.arrived <= last.sent {
+        for last in requests where last.isTransaction {
+            for middle in requests where middle.isTransaction && middle.arrived <= last.sent {
                 latest = max(latest, base(of: middle) ?? latest)
             }
         }
@@ -35,15 +35,15 @@ struct ProofRules {
     /// The same, also of what one quick transaction makes likely.
     var likely: Int {
         var latest = certain
-        for single in exchanges where single.isTransaction && single.arrived - single.sent <= timeout / 8 {
+        for single in requests where single.isTransaction && single.arrived - single.sent <= timeout / 8 {
             latest = max(latest, (base(of: single) ?? latest) - timeout * 35 / 100)
         }
         return latest
     }
 
     /// When the latest request was sent that had been answered long enough before a transaction.
-    private func base(of transaction: RequestBatch) -> Int? {
-        ([handshake] + exchanges).filter { $0.arrived * 3 <= transaction.sent * 3 - timeout }.map(\.sent).max()
+    private func base(of transaction: Request) -> Int? {
+        ([handshake] + requests).filter { $0.arrived * 3 <= transaction.sent * 3 - timeout }.map(\.sent).max()
     }
 
     /// Until when the session lives at the least, if it lived for its timeout from `sent` on.

@@ -36,12 +36,9 @@ struct SessionDriver {
 
     init(seed: UInt64) {
         random = SeededGenerator(seed: seed)
-        var options = SessionOptions(
-            timeout: .seconds(4),
-            attemptTimeout: .milliseconds(600)
-        )
+        var options = SessionOptions(timeout: .seconds(4), attemptTimeout: .milliseconds(600))
         options.chroot = Chroot(Bool.random(using: &random) ? "/app" : "")
-        if Bool.random(using: &random) { options.credentials = [.init(scheme: "digest", secret: [1])] }
+        if Bool.random(using: &random) { options.digest = [1] }
         options.maximumRequests = Int.random(in: 1...20, using: &random)
         machine = Machine(options: options, now: now)
     }
@@ -140,8 +137,8 @@ struct SessionDriver {
         }
         switch machine.phase {
         case .handshaking(let sent, _): greet(connection, answering: sent)
-        case .attached(let attachment): answer(attachment, connection)
-        case .endingAbandonedSession(let xid, _), .closing(let xid, _): reply(xid, .ok, connection)
+        case .attached: answer(machine.attachment, connection)
+        case .ending(let xid, _): reply(xid, .ok, connection)
         case .idle, .connecting, .closed: break
         }
     }
@@ -155,20 +152,8 @@ struct SessionDriver {
         let isOver = machine.session != nil && chance(15)
         let isReadOnly = chance(5)
         let timeout = Int32.random(in: 2_000...4_000, using: &random)
-        perform(
-            machine.received(
-                ByteBuffer { bytes in
-                    bytes.writeJute(Int32(0))
-                    bytes.writeJute(isOver ? 0 : timeout)
-                    bytes.writeJute(isOver ? 0 : id)
-                    bytes.writeJute([UInt8](repeating: 7, count: 16))
-                    bytes.writeJute(isReadOnly)
-                },
-                on: connection,
-                at: now
-            ),
-            answering: sent
-        )
+        let answer = SessionScript.greeting(isOver ? 0 : id, timeout: isOver ? 0 : timeout, isReadOnly: isReadOnly)
+        perform(machine.received(answer, on: connection, at: now), answering: sent)
     }
 
     private mutating func answer(_ attachment: Attachment<Int, String>, _ connection: Int) {

@@ -96,10 +96,3 @@ enum SessionLine: Hashable {
         }
     }
 }
-
-extension ByteBuffer {
-    /// A node's stat, of which only the transaction that made it matters.
-    mutating func writeStat(czxid: Int64 = 5) {
-        Stat(czxid: czxid).write(into: &self)
-    }
-}

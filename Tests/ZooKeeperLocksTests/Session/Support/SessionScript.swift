@@ -13,7 +13,9 @@ struct SessionScript {
 
     static let options = SessionOptions(timeout: .seconds(10), attemptTimeout: .seconds(1))
 
-    init(_ options: SessionOptions = Self.options) {
+    init(_ change: (inout SessionOptions) -> Void = { _ in }) {
+        var options = Self.options
+        change(&options)
         machine = Machine(options: options, now: .at(0))
     }
 
@@ -38,7 +40,12 @@ struct SessionScript {
         isReadOnly: Bool = false,
         on connection: Int? = nil
     ) -> [SessionLine] {
-        receive(on: connection) { bytes in
+        receive(on: connection) { $0 = Self.greeting(id, timeout: timeout, isReadOnly: isReadOnly) }
+    }
+
+    /// The answer to a handshake.
+    static func greeting(_ id: Int64, timeout: Int32, isReadOnly: Bool) -> ByteBuffer {
+        ByteBuffer { bytes in
             bytes.writeJute(Int32(0))
             bytes.writeJute(timeout)
             bytes.writeJute(id)
@@ -67,8 +74,8 @@ struct SessionScript {
     }
 
     /// A watch fires.
-    mutating func event(_ kind: Int32, _ path: String) -> [SessionLine] {
-        reply(Xid.event, zxid: -1) { bytes in
+    mutating func event(_ kind: Int32, _ path: String, zxid: Int64 = -1) -> [SessionLine] {
+        reply(Xid.event, zxid: zxid) { bytes in
             bytes.writeJute(kind)
             bytes.writeJute(Int32(3))
             bytes.writeJute(path)
@@ -119,12 +126,45 @@ struct SessionScript {
 
     // MARK: Shorter ways
 
-    /// Starts, and has a session.
-    mutating func attach(_ id: Int64 = 77, timeout: Int32 = 10_000) {
-        _ = start()
-        _ = open()
-        _ = greet(id, timeout: timeout)
+    /// Has started, and sent its first handshake.
+    static func handshaking(_ change: (inout SessionOptions) -> Void = { _ in }) -> Self {
+        var script = Self(change)
+        _ = script.start() + script.open()
+        return script
     }
+
+    /// Has the session 77.
+    static func attached(timeout: Int32 = 10_000, _ change: (inout SessionOptions) -> Void = { _ in }) -> Self {
+        var script = handshaking(change)
+        _ = script.greet(timeout: timeout)
+        return script
+    }
+
+    /// Has the session 77, in which "me" watches the data of `/a`.
+    static func watching(_ change: (inout SessionOptions) -> Void = { _ in }) -> Self {
+        var script = attached(change)
+        script.watch(1)
+        return script
+    }
+
+    /// Asks for a watch, which is answered with this number in transaction 50.
+    mutating func watch(
+        _ xid: Int32,
+        _ operation: Operation = .getData(path: "/a", watch: true),
+        by watcher: String = "me",
+        _ error: ServerError = .ok
+    ) {
+        _ = submit(0, operation, watcher)
+        _ = reply(xid, error, zxid: 50) { bytes in
+            guard error == .ok else { return }
+            // No data, or no children.
+            if operation.code != .exists { bytes.writeJute(Int32(0)) }
+            if operation.code != .getChildren { bytes.writeStat() }
+        }
+    }
+
+    var isAttached: Bool { if case .attached = machine.phase { true } else { false } }
+    var isConnecting: Bool { if case .connecting = machine.phase { true } else { false } }
 
     /// The connection ends, and there is another one that has sent its handshake.
     mutating func reconnect() -> [SessionLine] {

@@ -6,19 +6,16 @@ import Synchronization
 ///
 /// After a failover a server may know an old last token. A connection can live through two failovers, to another server
 /// and back. So the floor is a time of the server that is at most a second old.
-final class TokenFloor: Sendable {
+final class ServerTokenFloor: Sendable {
     private struct State {
-        var token = TokenFloor.none
+        var token = ServerTokenFloor.none
         var end: LeaseClock.Instant?
     }
 
-    /// No token exceeds it.
+    /// No token exceeds it: the floor until one is noted.
     static let none: Int64 = 9_000_000_000_000_000
     private static let life = Duration.seconds(1)
     private let state = Mutex(State())
-
-    /// Makes a floor that no token exceeds, until one is noted.
-    init() {}
 
     /// The floor for a request that is sent now.
     func value(at now: LeaseClock.Instant) -> Int64 {

@@ -4,7 +4,7 @@ import NetworkSupport
 
 /// Does what a ``SessionMachine`` wants: the one place where the machine meets sockets and timers. Lives on one event
 /// loop.
-final class SessionLoop {
+final class ClientLoop {
     /// One request of a ``RequestBatch``.
     struct Request: Sendable {
         let batch: RequestBatch
@@ -24,20 +24,6 @@ final class SessionLoop {
         }
     }
 
-    /// What is called, on the event loop and in the order of events.
-    struct Handlers {
-        /// There is a connection (again).
-        var onAttached: (SessionInfo) -> Void = { _ in }
-        /// The connection has ended; why.
-        var onDetached: (ConnectionFailure) -> Void = { _ in }
-        /// A session has expired.
-        var onExpired: (Int64) -> Void = { _ in }
-        /// The proven deadline of the session, or the time of its last proof, has changed.
-        var onProof: (ProofSummary) -> Void = { _ in }
-        /// The end: nothing follows.
-        var onClosed: () -> Void = {}
-    }
-
     /// The connection that is open, and what the machine calls it.
     private struct Link {
         let attempt: Int
@@ -52,40 +38,32 @@ final class SessionLoop {
     private(set) var machine: SessionMachine<Request, Watch>
     private var link: Link?
     private let reconnector: Reconnector<Void>
-    private let frameLimit: Int
-    private let credentials: () throws(LockError) -> [SessionOptions.Credential]
+    private let configuration: ZooKeeperConfiguration
     private let clock: LeaseClock
     private let timer: WakeTimer
-    private var lastProof = ProofSummary(nil)
+    private var lastProof: (deadline: LeaseClock.Instant?, confirmed: LeaseClock.Instant?) = (nil, nil)
     private var lists = SharedLists<Request>()
-    /// What is called on events; to be set before ``start()``.
-    var handlers = Handlers()
+    /// Gets the events of the session, in their order; to be set before ``start()``.
+    weak var client: ZooKeeperClient?
+    /// Called at the end, for a client that no longer exists.
+    var onClosed: () -> Void = {}
 
-    /// Makes a loop that does nothing yet.
-    ///
-    /// - Parameters:
-    ///   - machine: What decides.
-    ///   - reconnector: What brings connections.
-    ///   - frameLimit: How many bytes a frame of a server may have.
-    ///   - credentials: Reads what to prove on a connection.
-    ///   - clock: What deadlines are measured on.
-    ///   - timers: Which call what they are given, on the event loop or elsewhere.
-    ///   - eventLoop: Where everything happens.
+    /// Where requests wait for a connection.
+    var gate: ConnectionGate<Void> { reconnector.gate }
+
+    /// Makes a loop that does nothing yet; see ``ZooKeeperClient``.
     init(
-        machine: SessionMachine<Request, Watch>,
-        reconnector: Reconnector<Void>,
-        frameLimit: Int,
-        credentials: @escaping () throws(LockError) -> [SessionOptions.Credential],
-        clock: LeaseClock,
+        _ configuration: ZooKeeperConfiguration,
+        on platform: ClientPlatform,
         timers: Timers,
-        eventLoop: any EventLoop
+        onDenied: @escaping @Sendable (LockError) -> Void
     ) {
-        self.machine = machine
-        self.reconnector = reconnector
-        self.frameLimit = frameLimit
-        self.credentials = credentials
-        self.clock = clock
-        timer = WakeTimer(timers: timers, eventLoop: eventLoop)
+        self.configuration = configuration
+        clock = platform.clock
+        let names = platform.random.shuffled(configuration.serverNames)
+        reconnector = Reconnector(configuration, names: names, on: platform, timers: timers, onDenied: onDenied)
+        machine = SessionMachine(options: SessionOptions(configuration), now: clock.now)
+        timer = WakeTimer(timers: timers, eventLoop: platform.executor.eventLoop)
         reconnector.longestPause = machine.times.shortestLease
         reconnector.owner = self
     }
@@ -113,9 +91,6 @@ final class SessionLoop {
         machine.forget(watch, at: paths)
     }
 
-    /// How many nodes are watched.
-    var watchCount: Int { machine.watches.count }
-
     func close() {
         perform(machine.close(at: clock.now))
     }
@@ -129,10 +104,10 @@ final class SessionLoop {
     }
 
     private func tellProof() {
-        let proof = ProofSummary(machine.proof)
+        let proof = (deadline: machine.proof?.certainDeadline, confirmed: machine.proof?.lastConfirmed)
         guard proof != lastProof else { return }
         lastProof = proof
-        handlers.onProof(proof)
+        client?.proved(until: proof.deadline, lastConfirmed: proof.confirmed)
     }
 
     private func perform(_ effect: SessionEffect<Request, Watch>) {
@@ -147,14 +122,15 @@ final class SessionLoop {
         case .notify(let watch, let event): watch.notify(event)
         case .attached(let info): attached(info)
         case .detached(let reason): detached(reason)
-        case .expired(let id): handlers.onExpired(id)
+        case .expired(let id): client?.expired(id)
         case .attemptFailed(let failure):
             if let link = link.take() { reconnector.failed(link.attempt, failure.at("\(link.endpoint)")) }
         case .closed:
             timer.stop()
             link = nil
             reconnector.stop()
-            handlers.onClosed()
+            client?.shut()
+            onClosed()
         }
     }
 
@@ -163,13 +139,13 @@ final class SessionLoop {
         // A holder has to have several attempts within its session.
         reconnector.longestPause = machine.times.shortestLease
         reconnector.greeted(link.attempt)
-        handlers.onAttached(info)
+        client?.attached(info)
     }
 
     private func detached(_ reason: String) {
         guard let link = link.take() else { return }
         let failure = ConnectionFailure(.passing, reason).at("\(link.endpoint)")
-        handlers.onDetached(failure)
+        client?.detached(failure)
         reconnector.failed(link.attempt, failure)
     }
 
@@ -213,14 +189,14 @@ final class SessionLoop {
     }
 }
 
-extension SessionLoop.Request: Identifiable {
+extension ClientLoop.Request: Identifiable {
     /// The batch: only its last request may share an answer.
     var id: ObjectIdentifier { ObjectIdentifier(batch) }
 }
 
-extension SessionLoop: ConnectionOwner {
+extension ClientLoop: ConnectionOwner {
     func receiver(of link: Int) -> TransportReceiver {
-        let reader = FrameReader(limit: frameLimit)
+        let reader = FrameReader(limit: configuration.limits.frameLength)
         return TransportReceiver(
             onBytes: { [weak self] in self?.received($0, reader, on: link) },
             onEnd: { [weak self] in self?.ended(link, $0) }
@@ -229,7 +205,9 @@ extension SessionLoop: ConnectionOwner {
 
     func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint) {
         do {
-            machine.options.credentials = try credentials()
+            if let credentials = configuration.credentials, let user = credentials.user {
+                machine.options.digest = Array("\(user):\(try credentials.secret.current())".utf8)
+            }
         } catch {
             // The password could be read when the store was opened; its file may be being exchanged.
             return reconnector.failed(link, ConnectionFailure(.passing, "\(error)").at("\(endpoint)"))
@@ -249,13 +227,13 @@ extension SessionLoop: ConnectionOwner {
             self.link?.hasSpoken = true
             reconnector.heard(attempt)
         }
-        reader.append(bytes)
+        reader.decoder.append(bytes)
         do {
             // What comes after something that ends the connection does not count.
-            while let link, link.attempt == attempt, let frame = try reader.next() {
+            while let link, link.attempt == attempt, let frame = try reader.decoder.next() {
                 perform(machine.received(frame, on: link.number, at: clock.now))
             }
-            if let link, link.attempt == attempt, reader.isWithinFrame {
+            if let link, link.attempt == attempt, reader.decoder.pending > 0 {
                 machine.receiving(on: link.number, at: clock.now)
             }
         } catch {
@@ -276,14 +254,7 @@ extension SessionLoop: ConnectionOwner {
 
 /// Where the bytes of one connection become frames.
 private final class FrameReader {
-    private var decoder: FrameDecoder
+    var decoder: FrameDecoder
 
     init(limit: Int) { decoder = FrameDecoder(limit: limit) }
-
-    func append(_ bytes: ByteBuffer) { decoder.append(bytes) }
-
-    func next() throws(JuteError) -> ByteBuffer? { try decoder.next() }
-
-    /// Whether a frame has arrived in part.
-    var isWithinFrame: Bool { decoder.pending > 0 }
 }

@@ -1,0 +1,31 @@
+package import DistributedLocks
+package import Logging
+
+extension StoreKind {
+    /// Describes a kind of store on servers.
+    ///
+    /// - Parameters:
+    ///   - forms: How its URLs look.
+    ///   - passwordVariable: The environment variable of a password that a URL says nothing about.
+    ///   - open: Opens the store of a configuration.
+    /// - Returns: The kind, with the schemes and options of the configuration.
+    package static func server<Configuration: ServerConfiguration>(
+        forms: [Form],
+        passwordVariable: String,
+        open: @escaping @Sendable (Configuration, Logger) throws(LockError) -> any LockStore
+    ) -> StoreKind {
+        StoreKind(
+            name: Configuration.service,
+            schemes: Configuration.schemes,
+            forms: forms,
+            example: "\(Configuration.plainScheme)://host",
+            options: Configuration.options.map(\.option),
+            passwordVariable: passwordVariable
+        ) { (url, environment) throws(LockError) in
+            let read = try Configuration(url: url, fallbackPasswordVariable: passwordVariable, environment: environment)
+            return NamedStore(url: read.publicURL, hasWrittenPassword: read.hasWrittenPassword) {
+                (logger) throws(LockError) in try open(read, logger)
+            }
+        }
+    }
+}

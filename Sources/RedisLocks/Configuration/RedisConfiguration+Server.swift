@@ -1,0 +1,76 @@
+import DistributedLocks
+package import NetworkSupport
+
+extension RedisConfiguration: ServerConfiguration {
+    package static let service = "Redis"
+    package static let forms =
+        "a Redis server is written redis://host, rediss://host (with TLS) or redis+unix:///socket"
+    /// Valkey is the same to us.
+    package static let schemes = ["redis", "rediss", "valkey", "valkeys", "redis+unix", "valkey+unix", "unix"]
+    package static let usualPort = RedisAddress.defaultPort
+    package static let needsUser = false
+    package static let greetsOneByOne = false
+    package static let usual = RedisConfiguration()
+
+    package var serverNames: [ServerName] { addresses.map(\.serverName) }
+
+    package static let options: [URLOption<RedisConfiguration>] =
+        [
+            databaseOption,
+            .text(
+                "prefix",
+                \.keyPrefix,
+                takes: "a text of up to \(maximumPrefixLength) bytes",
+                example: "app:",
+                isValid: { $0.utf8.count <= maximumPrefixLength },
+                "is put before every name"
+            ),
+            .timeout,
+            .duration("connect-timeout", \.connectTimeout, "how long connecting to a server may take"),
+            .connectWait,
+            .number(
+                "replicas",
+                \.requiredReplicas,
+                0...1_000,
+                example: 1,
+                "how many replicas have to confirm each grant and each renewal"
+            ),
+            .duration("replica-timeout", \.replicaTimeout, "how long the replicas have for it; less than the timeout"),
+            .text(
+                "client-name",
+                \.clientName,
+                takes: "1 to \(maximumClientNameLength) letters, digits or signs of ASCII without spaces",
+                example: "job-1",
+                isValid: { name in
+                    (1...maximumClientNameLength).contains(name.utf8.count)
+                        && name.utf8.allSatisfy { (0x21...0x7E).contains($0) }
+                },
+                "how the connection appears in the server's list of clients"
+            ),
+        ] + URLOption.security
+
+    /// A path of a socket cannot be followed by a database, which is therefore an option.
+    private static let databaseOption = {
+        let range = 0...Int(Int32.max)
+        let option = StoreOption(
+            name: "db",
+            takes: "a number from 0 to \(range.upperBound)",
+            example: "1",
+            usual: "0",
+            meaning: "the database, for a socket (redis+unix:///socket?db=1); behind the host it is redis://host/1"
+        )
+        return URLOption<RedisConfiguration>(option) { (value, configuration) throws(LockError) in
+            guard configuration.isSocket else {
+                throw .invalid("the database goes behind a slash: redis://host/2, not ?db=2")
+            }
+            guard let number = decimal(value[...]), range.contains(number) else { throw option.invalidValue }
+            configuration.database = number
+        } check: { (configuration) throws(LockError) in
+            guard range.contains(configuration.database) else {
+                throw .invalid("the database of Redis is a number from 0 to \(range.upperBound)")
+            }
+        } written: {
+            $0.isSocket && $0.database != 0 ? "\($0.database)" : nil
+        }
+    }()
+}
