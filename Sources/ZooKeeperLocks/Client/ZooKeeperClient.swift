@@ -35,24 +35,13 @@ final class ZooKeeperClient: Sendable {
     private let state: Mutex<State>
     private let hasClosed = Latch<Void>()
 
-    /// Makes a client that is not connected; the parts are those of a `ClientPlatform`.
-    init(
-        configuration: ZooKeeperConfiguration,
-        clock: LeaseClock,
-        random: RandomSource,
-        logger: Logger,
-        executor: EventLoopExecutor,
-        dialer: any Dialer,
-        handlers: Handlers
-    ) {
+    /// Makes a client that is not connected.
+    init(_ configuration: ZooKeeperConfiguration, on platform: ClientPlatform, handlers: Handlers) {
         self.configuration = configuration
-        self.clock = clock
-        self.logger = logger
-        self.executor = executor
+        (clock, logger, executor) = (platform.clock, platform.logger, platform.executor)
         self.handlers = handlers
         timers = Timers(clock: clock, executor: executor)
         state = Mutex(State(view: SessionView(times: SessionTimes(timeout: configuration.sessionTimeout))))
-        let platform = ClientPlatform(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer)
         let loop = ClientLoop(configuration, on: platform, timers: timers, onDenied: handlers.onDenied)
         gate = loop.gate
         self.loop = NIOLoopBoundBox.makeBoxSendingValue(loop, eventLoop: executor.eventLoop)

@@ -59,15 +59,8 @@ public final class ZooKeeperStore: LockStore {
         tasks = BackgroundTasks(executor: executor)
         timers = Timers(clock: clock, executor: executor)
         claims = ZooKeeperClaims(label: label)
-        client = ZooKeeperClient(
-            configuration: configuration,
-            clock: clock,
-            random: platform.random,
-            logger: logger,
-            executor: platform.executor,
-            dialer: platform.dialer,
-            handlers: ZooKeeperClient.Handlers(onExpired: claims.sessionEnded, onDenied: claims.failWaiters)
-        )
+        let handlers = ZooKeeperClient.Handlers(onExpired: claims.sessionEnded, onDenied: claims.failWaiters)
+        client = ZooKeeperClient(configuration, on: platform, handlers: handlers)
         keeper = SessionKeeper(client: client, claims: claims, timers: timers, tasks: tasks)
         // With another password or certificate a client may read other nodes.
         let isKnown = configuration.credentials != nil || configuration.tls?.certificateChain != nil
