@@ -9,15 +9,17 @@ public struct ConformanceCheck: Sendable, Identifiable, CustomStringConvertible 
     let requirements: [Requirement]
     let body: @Sendable (Scene) async throws -> Void
 
+    /// A check for stores that have all of `modes`, and meet all of `requirements`.
     init(
         _ name: String,
         _ promise: String,
         if requirements: Requirement...,
+        modes: [LockMode.Kind] = [.exclusive],
         body: @escaping @Sendable (Scene) async throws -> Void
     ) {
         self.name = name
         self.promise = promise
-        self.requirements = requirements
+        self.requirements = requirements + modes.map(Requirement.mode)
         self.body = body
     }
 
@@ -36,20 +38,21 @@ public struct ConformanceCheck: Sendable, Identifiable, CustomStringConvertible 
     /// - Throws: ``ConformanceFailure``; any unexpected error of the store becomes one, too.
     public func run(on fixture: StoreFixture) async throws(ConformanceFailure) -> ConformanceOutcome {
         let journal = Journal(check: name)
-        let race = Race<Result<ConformanceOutcome, ConformanceFailure>>()
-        let work = Task { race.end(await examine(fixture, journal)) }
+        // Not a task group: that would wait for work that is stuck.
+        let first = Latch<Result<ConformanceOutcome, ConformanceFailure>>()
+        let work = Task { first.open(await examine(fixture, journal)) }
         let watchdog = Task {
             guard (try? await fixture.limitClock.sleep(for: fixture.limit)) != nil else { return }
-            race.end(.failure(journal.found ?? journal.stuck(after: fixture.limit)))
+            first.open(.failure(journal.found ?? journal.stuck(after: fixture.limit)))
             work.cancel()
         }
         let result = await withTaskCancellationHandler {
-            await race.winner()
+            await first.value(for: first.enter())
         } onCancel: {
             work.cancel()
         }
         watchdog.cancel()
-        return try result.get()
+        return try (result ?? .failure(journal.stuck(after: fixture.limit))).get()
     }
 
     private func examine(

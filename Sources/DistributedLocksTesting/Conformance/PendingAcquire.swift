@@ -1,12 +1,11 @@
 import DistributedLocks
-import Synchronization
 
 /// One call of `LockStore.acquire(_:)` in a task of its own.
 final class PendingAcquire: Sendable {
     let request: LockRequest
     let client: any LockStore
-    private let task: Task<Acquisition, any Error>
-    private let outbox = Outbox()
+    private let task: Task<Result<Acquisition, any Error>, Never>
+    private let answer = Latch<Result<Acquisition, any Error>>()
 
     /// Sends the request; calls `onEnd` in the task as soon as the store has answered.
     init(
@@ -14,44 +13,26 @@ final class PendingAcquire: Sendable {
         on client: any LockStore,
         onEnd: @escaping @Sendable (Result<Acquisition, any Error>) -> Void = { _ in }
     ) {
-        let outbox = outbox
         self.request = request
         self.client = client
-        task = Task {
-            do {
-                let acquisition = try await client.acquire(request)
-                outbox.put(.success(acquisition), onEnd)
-                return acquisition
-            } catch {
-                outbox.put(.failure(error), onEnd)
-                throw error
-            }
+        task = Task { [answer] in
+            let result: Result<Acquisition, any Error>
+            do { result = .success(try await client.acquire(request)) } catch { result = .failure(error) }
+            answer.open(result)
+            onEnd(result)
+            return result
         }
     }
 
     var claim: LockClaim { request.claim }
 
     /// The result; `nil` as long as the request waits.
-    var result: Result<Acquisition, any Error>? { outbox.result }
+    var result: Result<Acquisition, any Error>? { answer.current }
 
     /// Waits until the request has ended.
-    func end() async -> Result<Acquisition, any Error> { await task.result }
+    func end() async -> Result<Acquisition, any Error> { await task.value }
 
     func cancel() { task.cancel() }
-
-    private final class Outbox: Sendable {
-        private let stored = Mutex<Result<Acquisition, any Error>?>(nil)
-
-        var result: Result<Acquisition, any Error>? { stored.withLock { $0 } }
-
-        func put(
-            _ result: Result<Acquisition, any Error>,
-            _ onEnd: @Sendable (Result<Acquisition, any Error>) -> Void
-        ) {
-            stored.withLock { $0 = result }
-            onEnd(result)
-        }
-    }
 }
 
 extension Result where Success == Acquisition, Failure == any Error {
@@ -66,6 +47,10 @@ extension Result where Success == Acquisition, Failure == any Error {
 
     var isCancellation: Bool {
         if case .failure(let error) = self { error is CancellationError } else { false }
+    }
+
+    var isClosed: Bool {
+        if case .failure(LockError.closed) = self { true } else { false }
     }
 
     /// The result in words.

@@ -50,6 +50,18 @@ extension Scene {
         try await granted(begin(claim, on: client, ttl: ttl), "a claim that no holder is in the way of is granted")
     }
 
+    /// Takes the name of the check, which is free, with a new claim.
+    func hold(_ mode: LockMode = .exclusive, on client: Int = 0) async throws -> LockClaim {
+        try await take(claim(mode), on: client).claim
+    }
+
+    /// Takes the name with so many new claims, of the clients in turn.
+    func hold(_ count: Int, _ mode: LockMode) async throws -> [LockClaim] {
+        var claims: [LockClaim] = []
+        for client in 0..<count { claims.append(try await hold(mode, on: client)) }
+        return claims
+    }
+
     /// Sends a request that does not wait.
     func attempt(_ claim: LockClaim, on client: Int = 0) async -> Result<Acquisition, any Error> {
         journal.step = "a request that does not wait is answered at once"
@@ -60,7 +72,7 @@ extension Scene {
     @discardableResult
     func takeAtOnce(_ claim: LockClaim, on client: Int = 0, _ promise: String) async throws -> Grant {
         let result = await attempt(claim, on: client)
-        guard let grant = result.grant else { throw journal.failure(promised: promise, seen: result.summary) }
+        guard let grant = result.grant else { throw failure(promise, seen: result.summary) }
         return grant
     }
 
@@ -85,23 +97,27 @@ extension Scene {
         return attempt
     }
 
+    /// Queues so many new claims, of the clients in turn.
+    func queue(_ count: Int, _ mode: LockMode, from first: Int = 0) async throws -> [PendingAcquire] {
+        var waiters: [PendingAcquire] = []
+        for client in first..<first + count { waiters.append(try await queue(claim(mode), on: client)) }
+        return waiters
+    }
+
     /// Waits for the grant of an attempt.
+    @discardableResult
     func granted(_ attempt: PendingAcquire, _ promise: String) async throws -> Grant {
         journal.step = promise
         let result = await attempt.end()
-        guard let grant = result.grant else { throw journal.failure(promised: promise, seen: result.summary) }
-        try expect(
-            grant.claim == attempt.claim,
-            "a grant has the claim of the request",
-            seen: "\(grant.claim) for \(attempt.claim)"
-        )
+        guard let grant = result.grant else { throw failure(promise, seen: result.summary) }
+        try expect(grant.claim, is: attempt.claim, "a grant has the claim of the request")
         return grant
     }
 
     func release(_ claim: LockClaim, on client: Int = 0) async throws {
         journal.step = "a release is answered"
         let outcome = try await self.client(client).release(claim)
-        try expect(outcome == .removed, "the release of a held or queued claim reports that", seen: "\(outcome)")
+        try expect(outcome, is: .removed, "the release of a held or queued claim reports that")
     }
 
     /// Releases the claim of an attempt, as the core does: again, if the connection ended before the answer.
@@ -116,6 +132,17 @@ extension Scene {
         }
     }
 
+    /// Cancels a wait, and releases its claim.
+    func giveUp(_ attempt: PendingAcquire) async throws {
+        try await cancel(attempt)
+        try await withdraw(attempt)
+    }
+
+    func renew(_ claim: LockClaim, on client: Int = 0, ttl: Duration) async -> [Renewal] {
+        journal.step = "renewals are answered"
+        return await self.client(client).renew([RenewalRequest(claim: claim, ttl: ttl)])
+    }
+
     func status(_ client: Int = 0, of name: LockName? = nil) async throws -> LockStatus {
         journal.step = "the status of a name can be read"
         return try await self.client(client).status(of: name ?? self.name)
@@ -128,7 +155,7 @@ extension Scene {
         promise: String = "a request that cannot be granted yet waits"
     ) throws {
         for attempt in attempts {
-            if let result = attempt.result { throw journal.failure(promised: promise, seen: result.summary) }
+            if let result = attempt.result { throw failure(promise, seen: result.summary) }
         }
     }
 
@@ -141,18 +168,26 @@ extension Scene {
     /// The name must have neither holders nor waiters.
     func expectIdle(_ promise: String, on client: Int = 0, of name: LockName? = nil) async throws {
         let status = try await status(client, of: name)
-        try expect(
-            status.isIdle,
-            promise,
-            seen: "\(status.holders.count) holders and \(status.waiters.count) waiters"
-        )
+        try expect(status.isIdle, promise, seen: status.summary)
     }
 
-    func expectCancelled(_ attempt: PendingAcquire) async throws {
+    /// Cancels a wait, which must end at once.
+    func cancel(_ attempt: PendingAcquire) async throws {
+        attempt.cancel()
         let promise = "a wait ends at once, with CancellationError, when its task is cancelled"
         journal.step = promise
         let result = await attempt.end()
         try expect(result.isCancellation, promise, seen: result.summary)
+    }
+
+    /// The call of a store, which lacks the ability, must be refused.
+    func expectUnsupported<Value>(_ call: String, _ body: (any LockStore) async throws -> Value) async throws {
+        do {
+            _ = try await body(client(0))
+        } catch LockError.unsupported {
+            return
+        }
+        throw failure("\(call) throws LockError.unsupported", seen: "it returned")
     }
 
     /// Exactly these claims are held, eventually and for a while.
@@ -170,4 +205,9 @@ extension Scene {
             seen: "\(seen.count) holders, \(seen.subtracting(wanted).count) of them unexpected"
         )
     }
+}
+
+extension LockStatus {
+    /// The numbers of holders and waiters, in words.
+    var summary: String { "\(holders.count) holders and \(waiters.count) waiters" }
 }

@@ -79,6 +79,11 @@ final class Scene: Sendable {
         }
     }
 
+    /// Lets the store's time pass until `instant`, and then for the slack of the fixture.
+    func advance(past instant: LeaseClock.Instant) async throws {
+        try await advance(by: max(.zero, clock.now.duration(to: instant)) + fixture.slack)
+    }
+
     /// Waits for the observation time, for an event that must not happen.
     func observe() async throws {
         for _ in 0..<20 { await Task.yield() }
@@ -102,7 +107,17 @@ final class Scene: Sendable {
 
     /// Fails the check unless `condition` is true.
     func expect(_ condition: Bool, _ promise: String, seen: @autoclosure () -> String) throws {
-        guard condition else { throw journal.failure(promised: promise, seen: seen()) }
+        guard condition else { throw failure(promise, seen: seen()) }
+    }
+
+    /// Fails the check unless `value` is the wanted one.
+    func expect<Value: Equatable>(_ value: Value, is wanted: Value, _ promise: String) throws {
+        try expect(value == wanted, promise, seen: "\(value)")
+    }
+
+    /// The error for a promise that the store has broken.
+    func failure(_ promise: String, seen: String) -> ConformanceFailure {
+        journal.failure(promised: promise, seen: seen)
     }
 
     func remember(_ attempt: PendingAcquire) {

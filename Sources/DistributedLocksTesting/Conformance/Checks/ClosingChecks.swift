@@ -2,11 +2,7 @@ import DistributedLocks
 
 extension StoreConformance {
     static let closing = [
-        ConformanceCheck(
-            "closing.endsWaits",
-            "waits end with LockError.closed when the store is closed",
-            if: .mode(.exclusive)
-        ) { scene in
+        ConformanceCheck("closing.endsWaits", "waits end with LockError.closed when the store is closed") { scene in
             try await scene.take(scene.claim())
             var waiters: [PendingAcquire] = []
             for _ in 0..<3 { waiters.append(try await scene.queue(scene.claim())) }
@@ -21,8 +17,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "closing.refuses",
-            "a closed store refuses requests with LockError.closed, and can be closed again",
-            if: .mode(.exclusive)
+            "a closed store refuses requests with LockError.closed, and can be closed again"
         ) { scene in
             await scene.close(0)
             await scene.close(0)
@@ -30,36 +25,22 @@ extension StoreConformance {
             scene.journal.step = "a closed store keeps no caller waiting"
             try expectClosed(await scene.begin(scene.claim()).end(), scene)
         },
-        ConformanceCheck(
-            "closing.givesUp",
-            "the locks of a closed client go to waiters of other clients",
-            if: .mode(.exclusive),
-            body: givesUp
-        ),
+        ConformanceCheck("closing.givesUp", "the locks of a closed client go to waiters of other clients") { scene in
+            guard scene.clients.count > 1 else { throw Skip(reason: "the fixture has one client") }
+            try await scene.take(scene.claim())
+            let waiter = try await scene.queue(scene.claim(), on: 1)
+            let doomed = try await scene.queue(scene.claim())
+            await scene.close(0)
+            scene.journal.step = "waits end when the store is closed"
+            try expectClosed(await doomed.end(), scene)
+            scene.journal.step = "the lock of a closed client goes to the next waiter"
+            let result = await waiter.end()
+            if result.isClosed { throw Skip(reason: "all clients of this store are one object") }
+            try await scene.granted(waiter, "the lock of a closed client goes to the next waiter")
+        },
     ]
 
-    private static func givesUp(_ scene: Scene) async throws {
-        guard scene.clients.count > 1 else { throw Skip(reason: "the fixture has one client") }
-        try await scene.take(scene.claim())
-        let waiter = try await scene.queue(scene.claim(), on: 1)
-        let doomed = try await scene.queue(scene.claim())
-        await scene.close(0)
-        scene.journal.step = "waits end when the store is closed"
-        try expectClosed(await doomed.end(), scene)
-        scene.journal.step = "the lock of a closed client goes to the next waiter"
-        let result = await waiter.end()
-        if case .failure(let error) = result, case LockError.closed = error {
-            throw Skip(reason: "all clients of this store are one object")
-        }
-        try scene.expect(
-            result.grant != nil,
-            "the lock of a closed client goes to the next waiter",
-            seen: result.summary
-        )
-    }
-
     private static func expectClosed(_ result: Result<Acquisition, any Error>, _ scene: Scene) throws {
-        if case .failure(let error) = result, case LockError.closed = error { return }
-        throw scene.journal.failure(promised: "a closed store answers LockError.closed", seen: result.summary)
+        try scene.expect(result.isClosed, "a closed store answers LockError.closed", seen: result.summary)
     }
 }

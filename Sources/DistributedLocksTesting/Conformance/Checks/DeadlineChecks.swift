@@ -4,23 +4,16 @@ extension StoreConformance {
     static let deadlines = [
         ConformanceCheck(
             "deadlines.none",
-            "a request that does not wait is answered at once, with the holders, and leaves nothing",
-            if: .mode(.exclusive)
+            "a request that does not wait is answered at once, with the holders, and leaves nothing"
         ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
+            let held = try await scene.hold()
             let result = await scene.attempt(scene.claim(), on: 1)
             try expectContention(result, held: held, ahead: 0, scene)
             let waiters = try await scene.status(1).waiters.count
             try scene.expect(waiters == 0, "a request that does not wait does not queue", seen: "\(waiters) waiters")
         },
-        ConformanceCheck(
-            "deadlines.past",
-            "a request whose deadline is past does not wait",
-            if: .mode(.exclusive)
-        ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
+        ConformanceCheck("deadlines.past", "a request whose deadline is past does not wait") { scene in
+            let held = try await scene.hold()
             for age in [Duration.zero, .milliseconds(1), .seconds(1)] {
                 let deadline = scene.clock.now.advanced(by: .zero - age)
                 let attempt = scene.begin(scene.claim(), on: 1, waitLimit: .until(deadline))
@@ -32,19 +25,51 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "deadlines.passes",
-            "a wait ends at its deadline, not before and not much later, and leaves nothing",
-            if: .mode(.exclusive),
-            body: passes
-        ),
+            "a wait ends at its deadline, not before and not much later, and leaves nothing"
+        ) { scene in
+            let held = try await scene.hold()
+            let clock = scene.clock
+            let wait = Duration.milliseconds(200)
+            let deadline = clock.now.advanced(by: wait)
+            let ends = Recorder<LeaseClock.Instant>()
+            let pacer = Task {
+                try await clock.sleep(until: deadline)
+                _ = try await scene.client(2).status(of: scene.name)
+                return deadline.duration(to: clock.now)
+            }
+            let limit = WaitLimit.until(deadline)
+            let waiter = scene.begin(scene.claim(), on: 1, waitLimit: limit, onEnd: { _ in ends.add(clock.now) })
+            try await scene.advance(by: wait * 0.9)
+            try await scene.observe()
+            let rest = clock.now.duration(to: deadline)
+            if rest > .zero { try await scene.advance(by: rest) }
+            scene.journal.step = "a wait ends at its deadline"
+            try expectContention(await waiter.end(), held: held, ahead: 0, scene)
+            // A delay that affects every process on this machine does not count against the store.
+            let allowance = try await pacer.value * 2 + scene.fixture.slack
+            for late in ends.all.map({ deadline.duration(to: $0) }) {
+                try scene.expect(
+                    late >= .zero && late <= allowance,
+                    "a wait ends at its deadline",
+                    seen: late < .zero ? "\(.zero - late) too early" : "\(late) too late"
+                )
+            }
+            let waiters = try await scene.status(1).waiters.count
+            try scene.expect(
+                waiters == 0,
+                "nothing is left of a request that ran out of time",
+                seen: "\(waiters) waiters"
+            )
+            try await scene.release(held)
+            try await scene.expectIdle("a name goes to no waiter that has given up")
+        },
         ConformanceCheck(
             "deadlines.ahead",
             "a request that ran out of time says how many were ahead of it",
-            if: .mode(.exclusive),
-            .fifo
+            if: .fifo
         ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
-            for number in 0..<3 { _ = try await scene.queue(scene.claim(), on: number) }
+            let held = try await scene.hold()
+            _ = try await scene.queue(3, .exclusive)
             let deadline = scene.clock.now.advanced(by: .milliseconds(200))
             let last = try await scene.before(deadline) {
                 try await scene.queue(scene.claim(), on: 3, waitLimit: .until(deadline))
@@ -55,17 +80,15 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "deadlines.granted",
-            "a claim that was granted in time stays held after the deadline of its wait",
-            if: .mode(.exclusive)
+            "a claim that was granted in time stays held after the deadline of its wait"
         ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
+            let held = try await scene.hold()
             let wait = scene.fixture.slack
             let deadline = scene.clock.now.advanced(by: wait)
             let waiter = try await scene.before(deadline) {
                 let waiter = try await scene.queue(scene.claim(), on: 1, waitLimit: .until(deadline))
                 try await scene.release(held)
-                _ = try await scene.granted(waiter, "a released lock goes to the next waiter")
+                try await scene.granted(waiter, "a released lock goes to the next waiter")
                 return waiter
             }
             try await scene.advance(by: wait * 2)
@@ -74,9 +97,8 @@ extension StoreConformance {
         ConformanceCheck(
             "deadlines.passesTurn",
             "when a waiter runs out of time, the waiters that it blocked have their turn",
-            if: .mode(.exclusive),
-            .mode(.shared),
-            .fifo
+            if: .fifo,
+            modes: [.exclusive, .shared]
         ) { scene in
             try await scene.take(scene.claim(.shared))
             let deadline = scene.clock.now.advanced(by: .milliseconds(200))
@@ -88,48 +110,9 @@ extension StoreConformance {
             scene.journal.step = "a wait ends at its deadline"
             let result = await writer.end()
             try scene.expect(result.contention != nil, "a wait ends at its deadline", seen: result.summary)
-            _ = try await scene.granted(reader, "a reader does not wait for a writer that has given up")
+            try await scene.granted(reader, "a reader does not wait for a writer that has given up")
         },
     ]
-
-    private static func passes(_ scene: Scene) async throws {
-        let held = scene.claim()
-        try await scene.take(held)
-        let clock = scene.clock
-        let wait = Duration.milliseconds(200)
-        let deadline = clock.now.advanced(by: wait)
-        let ends = Recorder<LeaseClock.Instant>()
-        let pacer = Task {
-            try await clock.sleep(until: deadline)
-            _ = try await scene.client(2).status(of: scene.name)
-            return deadline.duration(to: clock.now)
-        }
-        let waiter = scene.begin(
-            scene.claim(),
-            on: 1,
-            waitLimit: .until(deadline),
-            onEnd: { _ in ends.add(clock.now) }
-        )
-        try await scene.advance(by: wait * 0.9)
-        try await scene.observe()
-        let rest = clock.now.duration(to: deadline)
-        if rest > .zero { try await scene.advance(by: rest) }
-        scene.journal.step = "a wait ends at its deadline"
-        try expectContention(await waiter.end(), held: held, ahead: 0, scene)
-        // A delay that affects every process on this machine does not count against the store.
-        let allowance = try await pacer.value * 2 + scene.fixture.slack
-        for late in ends.all.map({ deadline.duration(to: $0) }) {
-            try scene.expect(
-                late >= .zero && late <= allowance,
-                "a wait ends at its deadline",
-                seen: late < .zero ? "\(.zero - late) too early" : "\(late) too late"
-            )
-        }
-        let waiters = try await scene.status(1).waiters.count
-        try scene.expect(waiters == 0, "nothing is left of a request that ran out of time", seen: "\(waiters) waiters")
-        try await scene.release(held)
-        try await scene.expectIdle("a name goes to no waiter that has given up")
-    }
 
     /// The answer must be "unavailable", and its holders and number of waiters must be right.
     private static func expectContention(
@@ -139,7 +122,7 @@ extension StoreConformance {
         _ scene: Scene
     ) throws {
         guard let contention = result.contention else {
-            throw scene.journal.failure(promised: "the answer is \"unavailable\"", seen: result.summary)
+            throw scene.failure("the answer is \"unavailable\"", seen: result.summary)
         }
         let labels = contention.holders.map(\.label)
         try scene.expect(

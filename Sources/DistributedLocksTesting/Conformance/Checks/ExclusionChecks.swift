@@ -5,11 +5,9 @@ extension StoreConformance {
     static let exclusion = [
         ConformanceCheck(
             "exclusion.refusesOthers",
-            "a held exclusive lock is refused to every other request",
-            if: .mode(.exclusive)
+            "a held exclusive lock is refused to every other request"
         ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
+            let held = try await scene.hold()
             for client in scene.clients.indices {
                 try await scene.expectRefused(scene.claim(), on: client, "a held exclusive lock is refused")
             }
@@ -17,59 +15,55 @@ extension StoreConformance {
             try await scene.observe()
             try scene.expectWaiting(waiter, promise: "a held exclusive lock is not granted again")
             try await scene.release(held)
-            _ = try await scene.granted(waiter, "a released lock goes to the next waiter")
+            try await scene.granted(waiter, "a released lock goes to the next waiter")
         },
         ConformanceCheck(
             "exclusion.manyTasks",
-            "of many tasks of several clients, one holds an exclusive lock at a time",
-            if: .mode(.exclusive)
+            "of many tasks of several clients, one holds an exclusive lock at a time"
         ) { scene in
-            let highest = try await crowd(scene, mode: .exclusive)
+            let highest = try await crowd(scene, mode: .exclusive).highest
             try scene.expect(highest == 1, "one holder at a time", seen: "\(highest) at the same time")
             try await scene.expectIdle("nothing is left when all have released")
         },
     ]
 
-    /// Several tasks for each client take and release a name in turn.
-    ///
-    /// - Returns: The highest number of tasks that held the name at the same time.
-    static func crowd(_ scene: Scene, mode: LockMode) async throws -> Int {
+    /// Several tasks for each client take and release a name in turn, so many times each.
+    static func crowd(_ scene: Scene, mode: LockMode, turns: Int? = nil) async throws -> Gauge {
         let gauge = Gauge()
         scene.journal.step = "every waiter is granted the name"
         try await withThrowingTaskGroup(of: Void.self) { group in
             for number in 0..<(2 * scene.clients.count) {
                 group.addTask {
-                    for _ in 0..<max(1, scene.fixture.rounds / 5) {
+                    for _ in 0..<(turns ?? max(1, scene.fixture.rounds / 5)) {
                         let attempt = scene.begin(scene.claim(mode), on: number)
-                        _ = try await scene.granted(attempt, "every waiter is granted the name")
-                        gauge.enter()
-                        for _ in 0..<3 { await Task.yield() }
-                        gauge.leave()
+                        let grant = try await scene.granted(attempt, "every waiter is granted the name")
+                        await gauge.visit(with: grant.token)
                         try await scene.release(attempt.claim, on: number)
                     }
                 }
             }
             try await group.waitForAll()
         }
-        return gauge.highest
+        return gauge
     }
 }
 
-/// Counts the tasks that hold the name.
+/// Counts the tasks that hold the name, and records their tokens.
 final class Gauge: Sendable {
     private let counts = Mutex((now: 0, highest: 0))
+    let tokens = Recorder<FencingToken>()
 
     /// The highest number of tasks that held the name at the same time.
     var highest: Int { counts.withLock { $0.highest } }
 
-    func enter() {
+    /// Enters, and leaves after a moment.
+    func visit(with token: FencingToken) async {
         counts.withLock { counts in
             counts.now += 1
             counts.highest = max(counts.highest, counts.now)
         }
-    }
-
-    func leave() {
+        tokens.add(token)
+        for _ in 0..<3 { await Task.yield() }
         counts.withLock { $0.now -= 1 }
     }
 }

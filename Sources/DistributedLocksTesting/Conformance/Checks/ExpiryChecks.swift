@@ -5,8 +5,7 @@ extension StoreConformance {
         ConformanceCheck(
             "expiry.handsOver",
             "a claim that is not renewed goes to the next waiter when its lease has expired, and not before",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             let before = scene.clock.now
             let waiter = try await scene.withinLease {
@@ -18,7 +17,7 @@ extension StoreConformance {
                 return waiter
             }
             try await scene.advance(by: scene.shortTTL * 0.3 + scene.fixture.slack)
-            _ = try await scene.granted(waiter, "an expired claim goes to the next waiter without another request")
+            try await scene.granted(waiter, "an expired claim goes to the next waiter without another request")
             let lasted = before.duration(to: scene.clock.now)
             try scene.expect(
                 lasted >= scene.shortTTL - LeaseTerm(ttl: scene.shortTTL).driftAllowance,
@@ -29,8 +28,7 @@ extension StoreConformance {
         ConformanceCheck(
             "expiry.freesTheName",
             "a claim that is not renewed keeps others out until its lease has expired, and leaves nothing",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             try await scene.withinLease {
                 try await scene.take(scene.claim(), ttl: scene.shortTTL)
@@ -39,15 +37,13 @@ extension StoreConformance {
             }
             try await scene.advance(by: scene.shortTTL * 0.3 + scene.fixture.slack)
             try await scene.expectIdle("an expired claim leaves nothing", on: 1)
-            let late = await scene.attempt(scene.claim(), on: 1)
-            try scene.expect(late.grant != nil, "an expired claim is in no request's way", seen: late.summary)
+            try await scene.takeAtOnce(scene.claim(), on: 1, "an expired claim is in no request's way")
         },
         ConformanceCheck(
             "expiry.readers",
             "of several holders, only those without a renewal expire",
             if: .expiring,
-            .mode(.shared),
-            .mode(.exclusive)
+            modes: [.shared, .exclusive]
         ) { scene in
             let silent = scene.claim(.shared)
             let steady = scene.claim(.shared)
@@ -60,8 +56,7 @@ extension StoreConformance {
         ConformanceCheck(
             "expiry.validity",
             "a grant counts until a little before the store may give the name to another",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             let term = LeaseTerm(ttl: scene.shortTTL)
             let held = scene.claim()
@@ -79,17 +74,16 @@ extension StoreConformance {
         ConformanceCheck(
             "expiry.never",
             "grants of a store whose claims do not expire count until they are released",
-            if: .lastsWithProcess,
-            .mode(.exclusive)
+            if: .lastsWithProcess
         ) { scene in
             let claim = scene.claim()
             let grant = try await scene.take(claim, ttl: .milliseconds(1))
-            try scene.expect(grant.validity == .unlimited, "a grant counts without end", seen: "\(grant.validity)")
+            try scene.expect(grant.validity, is: .unlimited, "a grant counts without end")
             try await scene.advance(by: scene.fixture.slack)
             try await scene.expectHolders([claim], "a claim does not expire")
-            let answers = await scene.client(0).renew([RenewalRequest(claim: claim, ttl: .milliseconds(1))])
+            let answers = await scene.renew(claim, ttl: .milliseconds(1))
             guard answers.count == 1, case .confirmed(.unlimited) = answers[0] else {
-                throw scene.journal.failure(promised: "a renewal is confirmed, without end", seen: "\(answers)")
+                throw scene.failure("a renewal is confirmed, without end", seen: "\(answers)")
             }
         },
     ]
@@ -104,7 +98,7 @@ extension StoreConformance {
         let now = scene.clock.now
         let promise = "a grant counts until ttl and drift allowance after the request was sent, at the latest"
         guard case .until(let deadline) = validity else {
-            throw scene.journal.failure(promised: promise, seen: "\(validity)")
+            throw scene.failure(promise, seen: "\(validity)")
         }
         let latest = term.deadline(confirmedBySending: now)
         try scene.expect(deadline <= latest, promise, seen: "\(latest.duration(to: deadline)) more")

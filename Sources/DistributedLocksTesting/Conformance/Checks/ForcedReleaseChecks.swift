@@ -1,13 +1,11 @@
 import DistributedLocks
-import Synchronization
 
 extension StoreConformance {
     static let forcedRelease = [
         ConformanceCheck(
             "forcedRelease.handsOn",
             "a forced release names the holders, and hands the name to the next waiter",
-            if: .forcesRelease,
-            .mode(.exclusive)
+            if: .forcesRelease
         ) { scene in
             let held = scene.claim()
             let grant = try await scene.take(held)
@@ -29,40 +27,31 @@ extension StoreConformance {
             "forcedRelease.allHolders",
             "a forced release ends the claims of all holders",
             if: .forcesRelease,
-            .mode(.shared)
+            modes: [.shared]
         ) { scene in
-            let readers = (0..<3).map { _ in scene.claim(.shared) }
-            for (number, reader) in readers.enumerated() { try await scene.take(reader, on: number) }
+            let readers = try await scene.hold(3, .shared)
             try await force(scene, on: 0, cutsOff: readers)
             try await scene.expectIdle("no claim holds a name after its forced release")
         },
         ConformanceCheck(
             "forcedRelease.old",
             "a claim that was ended by force cannot disturb the next holder",
-            if: .forcesRelease,
-            .mode(.exclusive)
+            if: .forcesRelease
         ) { scene in
-            let old = scene.claim()
-            try await scene.take(old)
+            let old = try await scene.hold()
             try await force(scene, on: 1, cutsOff: [old])
-            let next = scene.claim()
-            try await scene.take(next, on: 1)
+            let next = try await scene.hold(on: 1)
             if scene.capabilities.expires { try await expectRefusal(of: old, scene) }
             let outcome = try await scene.client(0).release(old)
-            try scene.expect(
-                outcome == .notFound,
-                "a claim that was ended by force cannot be released",
-                seen: "\(outcome)"
-            )
-            try await scene.expectHolders(
-                [next],
-                "the owner of a claim that was ended by force cannot release the next claim"
-            )
+            try scene.expect(outcome, is: .notFound, "a claim that was ended by force cannot be released")
+            let promise = "the owner of a claim that was ended by force cannot release the next claim"
+            try await scene.expectHolders([next], promise)
         },
         ConformanceCheck(
             "forcedRelease.idle",
             "a forced release of a free name does nothing",
-            if: .forcesRelease
+            if: .forcesRelease,
+            modes: []
         ) { scene in
             let conditions: [HolderCondition] = [
                 .any, .owner(scene.claim().owner), .token(FencingToken(rawValue: 1)),
@@ -73,15 +62,31 @@ extension StoreConformance {
         ConformanceCheck(
             "forcedRelease.condition",
             "a forced release from an owner or a token cuts off that holder, and no other one",
-            if: .forcesRelease,
-            .mode(.exclusive),
-            body: heedsCondition
-        ),
+            if: .forcesRelease
+        ) { scene in
+            let held = scene.claim()
+            let grant = try await scene.take(held)
+            let waiter = try await scene.queue(scene.claim(), on: 1)
+            let others: [HolderCondition] = [
+                .owner(waiter.claim.owner), .owner(scene.claim().owner),
+                .token(FencingToken(rawValue: grant.token.rawValue + 1)), .token(FencingToken(rawValue: 0)),
+            ]
+            for condition in others {
+                try await expectBusy(scene, from: condition, heldBy: held)
+                try scene.expectWaiting(waiter)
+            }
+            try await scene.expectHolders([held], "a forced release from another holder changes nothing")
+            try await force(scene, on: 2, from: .owner(held.owner), cutsOff: [held])
+            let next = try await scene.granted(waiter, "a forced release hands the name to the next waiter")
+            try await expectBusy(scene, from: .token(grant.token), heldBy: waiter.claim)
+            try await force(scene, on: 0, from: .token(next.token), cutsOff: [waiter.claim])
+            try await scene.expectIdle("no claim holds a name after its forced release")
+        },
         ConformanceCheck(
             "forcedRelease.oneOfMany",
             "a forced release from an owner or a token leaves the other holders alone",
             if: .forcesRelease,
-            .mode(.shared)
+            modes: [.shared]
         ) { scene in
             let readers = (0..<4).map { _ in scene.claim(.shared) }
             var grants: [Grant] = []
@@ -94,43 +99,34 @@ extension StoreConformance {
             "forcedRelease.signal",
             "a forced release signals the loss to its holder, with the reason \"revoked\", and to no other holder",
             if: .forcesRelease,
-            .signalsLoss,
-            .mode(.exclusive),
-            body: signals
-        ),
+            .signalsLoss
+        ) { scene in
+            let held = scene.claim()
+            let grant = try await scene.take(held)
+            let heard = losses(of: grant)
+            let bystander = losses(of: try await scene.take(scene.claim(of: scene.name("/other"))))
+            let waiter = try await scene.queue(scene.claim(), on: 1)
+            try scene.expect(
+                grant.lossSignal != nil,
+                "a store that signals losses gives each grant a signal",
+                seen: "none"
+            )
+            try await force(scene, on: 1, cutsOff: [held])
+            try await scene.eventually("the holder gets the signal") { heard.count > 0 }
+            let next = losses(of: try await scene.granted(waiter, "a forced release hands the name to the next waiter"))
+            try await scene.observe()
+            try scene.expect(heard.all, is: [.revoked], "the loss is signalled once, as revoked")
+            try scene.expect(bystander.all + next.all, is: [], "no other holder gets a signal")
+        },
         ConformanceCheck(
             "forcedRelease.refused",
             "a store that has no forced release says so",
-            if: .cannotForceRelease
+            if: .cannotForceRelease,
+            modes: []
         ) { scene in
-            do {
-                _ = try await scene.client(0).forceRelease(scene.name, from: .any)
-            } catch LockError.unsupported {
-                return
-            }
-            throw scene.journal.failure(promised: "forceRelease(_:) throws LockError.unsupported", seen: "it returned")
+            try await scene.expectUnsupported("forceRelease(_:)") { try await $0.forceRelease(scene.name, from: .any) }
         },
     ]
-
-    private static func heedsCondition(_ scene: Scene) async throws {
-        let held = scene.claim()
-        let grant = try await scene.take(held)
-        let waiter = try await scene.queue(scene.claim(), on: 1)
-        let others: [HolderCondition] = [
-            .owner(waiter.claim.owner), .owner(scene.claim().owner),
-            .token(FencingToken(rawValue: grant.token.rawValue + 1)), .token(FencingToken(rawValue: 0)),
-        ]
-        for condition in others {
-            try await expectBusy(scene, from: condition, heldBy: held)
-            try scene.expectWaiting(waiter)
-        }
-        try await scene.expectHolders([held], "a forced release from another holder changes nothing")
-        try await force(scene, on: 2, from: .owner(held.owner), cutsOff: [held])
-        let next = try await scene.granted(waiter, "a forced release hands the name to the next waiter")
-        try await expectBusy(scene, from: .token(grant.token), heldBy: waiter.claim)
-        try await force(scene, on: 0, from: .token(next.token), cutsOff: [waiter.claim])
-        try await scene.expectIdle("no claim holds a name after its forced release")
-    }
 
     private static func expectBusy(_ scene: Scene, from condition: HolderCondition, heldBy claim: LockClaim)
         async throws
@@ -140,7 +136,7 @@ extension StoreConformance {
         scene.journal.step = promise
         do {
             let holders = try await scene.client(1).forceRelease(scene.name, from: condition)
-            throw scene.journal.failure(promised: promise, seen: "\(holders.count) holders cut off")
+            throw scene.failure(promise, seen: "\(holders.count) holders cut off")
         } catch LockError.busy(_, let contention) {
             let labels = contention.holders.map(\.label)
             try scene.expect(labels == [scene.holder(of: claim).label], promise, seen: "\(contention.holders)")
@@ -163,38 +159,10 @@ extension StoreConformance {
         )
     }
 
-    private static func signals(_ scene: Scene) async throws {
-        let held = scene.claim()
-        let heard = LossRecord(try await scene.take(held))
-        let bystander = LossRecord(try await scene.take(scene.claim(of: scene.name("/other"))))
-        let waiter = try await scene.queue(scene.claim(), on: 1)
-        try scene.expect(heard.hasSignal, "a store that signals losses gives each grant a signal", seen: "none")
-        try await force(scene, on: 1, cutsOff: [held])
-        try await scene.eventually("the holder gets the signal") { heard.reasons.isEmpty == false }
-        let next = LossRecord(try await scene.granted(waiter, "a forced release hands the name to the next waiter"))
-        try await scene.observe()
-        try scene.expect(
-            heard.reasons == [.revoked],
-            "the loss is signalled once, as revoked",
-            seen: "\(heard.reasons)"
-        )
-        try scene.expect(
-            bystander.reasons.isEmpty && next.reasons.isEmpty,
-            "no other holder gets a signal",
-            seen: "\(bystander.reasons + next.reasons)"
-        )
+    /// Records the losses that a grant's signal reports.
+    private static func losses(of grant: Grant) -> Recorder<LossReason> {
+        let heard = Recorder<LossReason>()
+        grant.lossSignal?.listen { heard.add($0) }
+        return heard
     }
-}
-
-/// Records the losses that a grant's signal reports.
-final class LossRecord: Sendable {
-    let hasSignal: Bool
-    private let heard = Mutex<[LossReason]>([])
-
-    init(_ grant: Grant) {
-        hasSignal = grant.lossSignal != nil
-        grant.lossSignal?.listen { [weak self] reason in self?.heard.withLock { $0.append(reason) } }
-    }
-
-    var reasons: [LossReason] { heard.withLock { $0 } }
 }

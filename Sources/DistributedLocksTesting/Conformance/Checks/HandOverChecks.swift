@@ -2,29 +2,20 @@ import DistributedLocks
 
 extension StoreConformance {
     static let handOver = [
-        ConformanceCheck(
-            "handOver.one",
-            "a release wakes one waiter, and the others go on waiting",
-            if: .mode(.exclusive)
-        ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
-            var waiters: [PendingAcquire] = []
-            for number in 0..<5 { waiters.append(try await scene.queue(scene.claim(), on: number)) }
+        ConformanceCheck("handOver.one", "a release wakes one waiter, and the others go on waiting") { scene in
+            let held = try await scene.hold()
+            let waiters = try await scene.queue(5, .exclusive)
             try await scene.release(held)
             try await expectGrants(1, of: waiters, scene)
         },
         ConformanceCheck(
             "handOver.readers",
             "a release wakes all readers that can run together, and no other waiter",
-            if: .mode(.exclusive),
-            .mode(.shared),
-            .fifo
+            if: .fifo,
+            modes: [.exclusive, .shared]
         ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
-            var readers: [PendingAcquire] = []
-            for number in 0..<3 { readers.append(try await scene.queue(scene.claim(.shared), on: number)) }
+            let held = try await scene.hold()
+            let readers = try await scene.queue(3, .shared)
             let writer = try await scene.queue(scene.claim(), on: 1)
             let later = try await scene.queue(scene.claim(.shared), on: 2)
             try await scene.release(held)
@@ -34,12 +25,10 @@ extension StoreConformance {
         ConformanceCheck(
             "handOver.permits",
             "each permit that comes back wakes one waiter",
-            if: .mode(.permit)
+            modes: [.permit]
         ) { scene in
-            let held = (0..<2).map { _ in scene.claim(.permit(of: 2)) }
-            for (number, claim) in held.enumerated() { try await scene.take(claim, on: number) }
-            var waiters: [PendingAcquire] = []
-            for number in 0..<4 { waiters.append(try await scene.queue(scene.claim(.permit(of: 2)), on: number)) }
+            let held = try await scene.hold(2, .permit(of: 2))
+            let waiters = try await scene.queue(4, .permit(of: 2))
             try await scene.release(held[0], on: 0)
             try await expectGrants(1, of: waiters, scene)
             try await scene.release(held[1], on: 1)

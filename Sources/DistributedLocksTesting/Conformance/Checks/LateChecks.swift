@@ -10,8 +10,7 @@ extension StoreConformance {
         ConformanceCheck(
             "late.copy.\(kind.rawValue)",
             "a request that arrives after its release has returned neither takes nor awaits the lock",
-            if: .mode(kind),
-            .mode(.exclusive)
+            modes: [kind, .exclusive]
         ) { scene in
             let network = try slowNetwork(scene)
             for isHeld in [false, true] {
@@ -31,14 +30,11 @@ extension StoreConformance {
                 try scene.expect(
                     !(status.holders + status.waiters).contains { $0.owner == attempt.claim.owner },
                     "a late copy of a request that was released is refused",
-                    seen: "\(status.holders.count) holders and \(status.waiters.count) waiters"
+                    seen: status.summary
                 )
                 if isHeld { try await scene.release(held, on: 1) }
-                try await scene.takeAtOnce(
-                    scene.claim(of: held.name),
-                    on: 1,
-                    "a late copy of a request that was released is in no request's way"
-                )
+                let promise = "a late copy of a request that was released is in no request's way"
+                try await scene.takeAtOnce(scene.claim(of: held.name), on: 1, promise)
             }
         }
     }
@@ -47,8 +43,8 @@ extension StoreConformance {
         ConformanceCheck(
             "late.grant.\(kind.rawValue)",
             "a grant counts from the moment before its request was sent, however late the reply arrives",
-            if: .mode(kind),
-            .expiring
+            if: .expiring,
+            modes: [kind]
         ) { scene in
             let network = try slowNetwork(scene)
             let term = LeaseTerm(ttl: scene.shortTTL)
@@ -68,8 +64,8 @@ extension StoreConformance {
         ConformanceCheck(
             "late.renewal.\(kind.rawValue)",
             "a renewal counts from the moment before it was sent, however late the reply arrives",
-            if: .mode(kind),
-            .expiring
+            if: .expiring,
+            modes: [kind]
         ) { scene in
             let network = try slowNetwork(scene)
             let term = LeaseTerm(ttl: scene.shortTTL)
@@ -77,8 +73,7 @@ extension StoreConformance {
                 let held = scene.claim(mode(kind))
                 try await scene.take(held, ttl: term.ttl)
                 try await network.holdReplies()
-                scene.journal.step = "renewals are answered"
-                async let answers = scene.client(0).renew([RenewalRequest(claim: held, ttl: term.ttl)])
+                async let answers = scene.renew(held, ttl: term.ttl)
                 try await scene.observe()
                 try await scene.advance(by: term.ttl / 2)
                 try await network.deliver()
@@ -92,8 +87,7 @@ extension StoreConformance {
         ConformanceCheck(
             "late.clock.\(kind.rawValue)",
             "tokens grow although the clock of the backend is set back",
-            if: .mode(kind),
-            .mode(.exclusive)
+            modes: [kind, .exclusive]
         ) { scene in
             guard let setClockBack = scene.fixture.setClockBack else {
                 throw Skip(reason: "the fixture cannot set the backend's clock back")
@@ -119,7 +113,8 @@ extension StoreConformance {
         return network
     }
 
-    private static func mode(_ kind: LockMode.Kind) -> LockMode {
+    /// A mode of a kind.
+    static func mode(_ kind: LockMode.Kind) -> LockMode {
         switch kind {
         case .exclusive: .exclusive
         case .shared: .shared

@@ -8,43 +8,85 @@ extension StoreConformance {
             "a writer that becomes a reader keeps its token, and lets in the readers before the next writer",
             if: .changesModes,
             .fifo,
-            body: downgrades
-        ),
+            modes: []
+        ) { scene in
+            let writer = scene.claim()
+            let token = try await scene.take(writer).token
+            let readers = try await scene.queue(2, .shared, from: 1)
+            let next = try await scene.queue(scene.claim(), on: 1)
+            let last = try await scene.queue(scene.claim(.shared), on: 2)
+            // The second request is a repetition: the answer to the first one may have been lost.
+            for _ in 0..<2 {
+                let promise = "a writer becomes a reader with its token"
+                try await expect(.changed(token), of: writer, to: .shared, promise, scene)
+            }
+            for reader in readers { try await scene.granted(reader, "the readers that wait are let in") }
+            try await scene.observe()
+            try scene.expectWaiting(next, last, promise: "the next writer, and the readers behind it, wait")
+            let renewals = await scene.renew(writer, ttl: scene.longTTL)
+            guard case .confirmed? = renewals.first else {
+                throw scene.failure("the lease can be renewed", seen: "\(renewals)")
+            }
+            for (number, reader) in readers.enumerated() { try await scene.release(reader.claim, on: number + 1) }
+            try await scene.observe()
+            try scene.expectWaiting(next, promise: "the next writer waits for the one that has become a reader")
+            try await scene.release(writer)
+            try await scene.granted(next, "the next writer follows the last reader")
+            try await scene.release(next.claim, on: 1)
+            try await scene.granted(last, "readers follow the writer")
+        },
         ConformanceCheck(
             "modeChanges.upgrade",
             "a reader becomes the writer if it is the only holder, with a new token",
             if: .changesModes,
-            body: upgrades
-        ),
+            modes: []
+        ) { scene in
+            let (reader, other) = (scene.claim(.shared), scene.claim(.shared))
+            try await scene.take(reader)
+            let latest = try await scene.take(other, on: 1).token
+            try await expect(.refused, of: reader, to: .exclusive, "one of two readers cannot become the writer", scene)
+            try await scene.expectHolders([reader, other], "both are readers as before")
+            try await scene.release(other, on: 1)
+            guard case .changed(let token) = try await change(reader, to: .exclusive, scene) else {
+                throw scene.failure("the only reader becomes the writer", seen: "it does not")
+            }
+            let promise = "the token is larger than those of all earlier holders, and stays"
+            try scene.expect(token > latest, promise, seen: "\(token) after \(latest)")
+            try await expect(.changed(token), of: reader, to: .exclusive, promise, scene)
+            for mode in [LockMode.shared, .exclusive] {
+                try await scene.expectRefused(scene.claim(mode), on: 1, "no other claim gets in beside the writer")
+            }
+            try await expect(.changed(token), of: reader, to: .shared, "the writer can become a reader again", scene)
+            let third = scene.claim(.shared)
+            let later = try await scene.take(third, on: 2).token
+            try scene.expect(later > token, "tokens go on growing", seen: "\(later) after \(token)")
+            try await scene.release(third, on: 2)
+            try await scene.release(reader)
+            try await scene.expectIdle("nothing is left")
+        },
         ConformanceCheck(
             "modeChanges.waiters",
             "no reader becomes the writer while another claim waits",
             if: .changesModes,
-            .fifo
+            .fifo,
+            modes: []
         ) { scene in
-            let reader = scene.claim(.shared)
-            try await scene.take(reader)
+            let reader = try await scene.hold(.shared)
             let writer = try await scene.queue(scene.claim(), on: 1)
-            try await expect(
-                .refused,
-                of: reader,
-                to: .exclusive,
-                "a reader that others wait for stays a reader",
-                scene
-            )
+            let promise = "a reader that others wait for stays a reader"
+            try await expect(.refused, of: reader, to: .exclusive, promise, scene)
             try scene.expectWaiting(writer)
             try await scene.release(reader)
-            _ = try await scene.granted(writer, "the waiter has its turn after the reader")
+            try await scene.granted(writer, "the waiter has its turn after the reader")
         },
         ConformanceCheck(
             "modeChanges.wrongOwner",
             "only a claim that is held gets another mode",
-            if: .changesModes
+            if: .changesModes,
+            modes: []
         ) { scene in
-            let held = scene.claim(.shared)
-            try await scene.take(held)
-            let former = scene.claim(.shared)
-            try await scene.take(former, on: 1)
+            let held = try await scene.hold(.shared)
+            let former = try await scene.hold(.shared, on: 1)
             try await scene.release(former, on: 1)
             for mode in [LockMode.exclusive, .shared] {
                 for (number, claim) in [scene.claim(.shared), scene.claim(), former].enumerated() {
@@ -58,20 +100,38 @@ extension StoreConformance {
             "modeChanges.crowd",
             "readers of several services become the writer one at a time, and see no other holder then",
             if: .changesModes,
-            body: changeInACrowd
-        ),
+            modes: []
+        ) { scene in
+            scene.journal.step = "all readers and writers have their turns"
+            let occupants = Occupants()
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for (number, service) in scene.services.enumerated() {
+                    let lock = service.readWriteLock(scene.name)
+                    group.addTask {
+                        for round in 0..<6 {
+                            let isReader = (number + round) % 3 > 0
+                            let lease = try await (isReader ? lock.read : lock.write).acquire()
+                            await occupants.visit(as: lease.mode)
+                            if isReader { _ = try await lease.tryUpgrade() } else { try await lease.downgrade() }
+                            await occupants.visit(as: lease.mode)
+                            await lease.release()
+                        }
+                    }
+                }
+                try await group.waitForAll()
+            }
+            try scene.expect(!occupants.wasShared, "a writer is alone", seen: "another holder beside it")
+            try await scene.expectIdle("nothing is left when all have released")
+        },
         ConformanceCheck(
             "modeChanges.refused",
             "a store that cannot turn a reader into the writer says so",
-            if: .cannotChangeModes
+            if: .cannotChangeModes,
+            modes: []
         ) { scene in
-            do {
-                _ = try await scene.client(0).changeMode(of: scene.claim(), to: .shared)
-            } catch LockError.unsupported {
-                return
+            try await scene.expectUnsupported("changeMode(of:to:)") {
+                try await $0.changeMode(of: scene.claim(), to: .shared)
             }
-            let promise = "changeMode(of:to:) throws LockError.unsupported"
-            throw scene.journal.failure(promised: promise, seen: "it returned")
         },
     ]
 
@@ -94,67 +154,7 @@ extension StoreConformance {
         _ promise: String,
         _ scene: Scene
     ) async throws {
-        let seen = try await change(claim, on: client, to: mode, scene)
-        try scene.expect(seen == answer, promise, seen: "\(seen)")
-    }
-
-    private static func downgrades(_ scene: Scene) async throws {
-        let writer = scene.claim()
-        let token = try await scene.take(writer).token
-        let readers = [
-            try await scene.queue(scene.claim(.shared), on: 1), try await scene.queue(scene.claim(.shared), on: 2),
-        ]
-        let next = try await scene.queue(scene.claim(), on: 1)
-        let last = try await scene.queue(scene.claim(.shared), on: 2)
-        // The second request is a repetition: the answer to the first one may have been lost.
-        for _ in 0..<2 {
-            try await expect(
-                .changed(token),
-                of: writer,
-                to: .shared,
-                "a writer becomes a reader with its token",
-                scene
-            )
-        }
-        for reader in readers { _ = try await scene.granted(reader, "the readers that wait are let in") }
-        try await scene.observe()
-        try scene.expectWaiting(next, last, promise: "the next writer, and the readers behind it, wait")
-        let renewals = await scene.client(0).renew([RenewalRequest(claim: writer, ttl: scene.longTTL)])
-        guard case .confirmed? = renewals.first else {
-            throw scene.journal.failure(promised: "the lease can be renewed", seen: "\(renewals)")
-        }
-        for (number, reader) in readers.enumerated() { try await scene.release(reader.claim, on: number + 1) }
-        try await scene.observe()
-        try scene.expectWaiting(next, promise: "the next writer waits for the one that has become a reader")
-        try await scene.release(writer)
-        _ = try await scene.granted(next, "the next writer follows the last reader")
-        try await scene.release(next.claim, on: 1)
-        _ = try await scene.granted(last, "readers follow the writer")
-    }
-
-    private static func upgrades(_ scene: Scene) async throws {
-        let (reader, other) = (scene.claim(.shared), scene.claim(.shared))
-        try await scene.take(reader)
-        let latest = try await scene.take(other, on: 1).token
-        try await expect(.refused, of: reader, to: .exclusive, "one of two readers cannot become the writer", scene)
-        try await scene.expectHolders([reader, other], "both are readers as before")
-        try await scene.release(other, on: 1)
-        guard case .changed(let token) = try await change(reader, to: .exclusive, scene) else {
-            throw scene.journal.failure(promised: "the only reader becomes the writer", seen: "it does not")
-        }
-        let promise = "the token is larger than those of all earlier holders, and stays"
-        try scene.expect(token > latest, promise, seen: "\(token) after \(latest)")
-        try await expect(.changed(token), of: reader, to: .exclusive, promise, scene)
-        for mode in [LockMode.shared, .exclusive] {
-            try await scene.expectRefused(scene.claim(mode), on: 1, "no other claim gets in beside the writer")
-        }
-        try await expect(.changed(token), of: reader, to: .shared, "the writer can become a reader again", scene)
-        let third = scene.claim(.shared)
-        let later = try await scene.take(third, on: 2).token
-        try scene.expect(later > token, "tokens go on growing", seen: "\(later) after \(token)")
-        try await scene.release(third, on: 2)
-        try await scene.release(reader)
-        try await scene.expectIdle("nothing is left")
+        try scene.expect(await change(claim, on: client, to: mode, scene), is: answer, promise)
     }
 
     /// Counts the holders of a read/write lock.
@@ -181,28 +181,5 @@ extension StoreConformance {
                 if mode == .exclusive { state.writers -= 1 } else { state.readers -= 1 }
             }
         }
-    }
-
-    private static func changeInACrowd(_ scene: Scene) async throws {
-        scene.journal.step = "all readers and writers have their turns"
-        let occupants = Occupants()
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for (number, service) in scene.services.enumerated() {
-                let lock = service.readWriteLock(scene.name)
-                group.addTask {
-                    for round in 0..<6 {
-                        let isReader = (number + round) % 3 > 0
-                        let lease = try await (isReader ? lock.read : lock.write).acquire()
-                        await occupants.visit(as: lease.mode)
-                        if isReader { _ = try await lease.tryUpgrade() } else { try await lease.downgrade() }
-                        await occupants.visit(as: lease.mode)
-                        await lease.release()
-                    }
-                }
-            }
-            try await group.waitForAll()
-        }
-        try scene.expect(!occupants.wasShared, "a writer is alone", seen: "another holder beside it")
-        try await scene.expectIdle("nothing is left when all have released")
     }
 }

@@ -5,11 +5,9 @@ extension StoreConformance {
         ConformanceCheck(
             "modes.shared",
             "any number hold together in shared mode, and keep an exclusive claim out until the last has released",
-            if: .mode(.shared),
-            .mode(.exclusive)
+            modes: [.shared, .exclusive]
         ) { scene in
-            let readers = (0..<4).map { _ in scene.claim(.shared) }
-            for (number, reader) in readers.enumerated() { try await scene.take(reader, on: number) }
+            let readers = try await scene.hold(4, .shared)
             try await scene.expectHolders(readers, "shared claims hold together")
             let writer = try await scene.queue(scene.claim(), on: 1)
             for (number, reader) in readers.enumerated() {
@@ -17,45 +15,54 @@ extension StoreConformance {
                 try scene.expectWaiting(writer, promise: "an exclusive claim waits for all shared ones")
                 try await scene.release(reader, on: number)
             }
-            _ = try await scene.granted(writer, "an exclusive claim follows the last shared one")
+            try await scene.granted(writer, "an exclusive claim follows the last shared one")
         },
         ConformanceCheck(
             "modes.excludeEachOther",
             "a name that is held in one mode is refused in the others",
-            body: excludeEachOther
-        ),
+            modes: []
+        ) { scene in
+            let all: [LockMode] = [.exclusive, .shared, .permit(of: 2)]
+            let modes = all.filter { scene.capabilities.modes.contains($0.kind) }
+            for (number, mode) in modes.enumerated() {
+                let held = scene.claim(mode)
+                try await scene.take(held, on: number)
+                for other in modes where other.kind != mode.kind {
+                    try await scene.expectRefused(
+                        scene.claim(other),
+                        on: number + 1,
+                        "a name that is held as \(mode) is refused as \(other)"
+                    )
+                }
+                try await scene.release(held, on: number)
+            }
+        },
         ConformanceCheck(
             "modes.writerIsNotStarved",
             "a stream of readers does not keep a writer from its turn",
-            if: .mode(.shared),
-            .mode(.exclusive),
-            .fifo
+            if: .fifo,
+            modes: [.shared, .exclusive]
         ) { scene in
-            var reader = scene.claim(.shared)
-            try await scene.take(reader)
+            let reader = try await scene.hold(.shared)
             let writer = try await scene.queue(scene.claim(), on: 1)
-            var later: [PendingAcquire] = []
-            for number in 0..<4 { later.append(try await scene.queue(scene.claim(.shared), on: number)) }
+            let later = try await scene.queue(4, .shared)
             try await scene.release(reader)
-            _ = try await scene.granted(writer, "a writer gets its turn before the readers that came after it")
+            try await scene.granted(writer, "a writer gets its turn before the readers that came after it")
             for attempt in later {
                 try scene.expectWaiting(attempt, promise: "readers wait for the writer before them")
             }
             try await scene.release(writer.claim, on: 1)
-            reader = later[0].claim
-            for attempt in later { _ = try await scene.granted(attempt, "readers follow the writer") }
+            for attempt in later { try await scene.granted(attempt, "readers follow the writer") }
         },
         ConformanceCheck(
             "modes.permits",
             "a semaphore grants its permits, all of them and not one more",
-            if: .mode(.permit)
+            modes: [.permit]
         ) { scene in
-            let holders = (0..<3).map { _ in scene.claim(.permit(of: 3)) }
-            for (number, claim) in holders.enumerated() { try await scene.take(claim, on: number) }
+            let holders = try await scene.hold(3, .permit(of: 3))
             try await scene.expectRefused(scene.claim(.permit(of: 3)), "there are no more permits than the limit")
             try await scene.release(holders[1], on: 1)
-            let another = scene.claim(.permit(of: 3))
-            try await scene.take(another, on: 2)
+            let another = try await scene.hold(.permit(of: 3), on: 2)
             try await scene.expectHolders(
                 [holders[0], holders[2], another],
                 "a permit that came back is granted again"
@@ -65,25 +72,24 @@ extension StoreConformance {
         ConformanceCheck(
             "modes.permitsInACrowd",
             "of many tasks of several clients, as many hold a permit at a time as there are, and all have their turn",
-            if: .mode(.permit)
+            modes: [.permit]
         ) { scene in
-            let highest = try await crowd(scene, mode: .permit(of: 2))
+            let highest = try await crowd(scene, mode: .permit(of: 2)).highest
             try scene.expect(highest <= 2, "two holders of two permits at the most", seen: "\(highest) at a time")
             try await scene.expectIdle("nothing is left when all have released")
         },
         ConformanceCheck(
             "modes.permitLimit",
             "a claim with another number of permits than the present holders is refused as invalid",
-            if: .mode(.permit)
+            modes: [.permit]
         ) { scene in
-            let held = scene.claim(.permit(of: 2))
-            try await scene.take(held)
+            let held = try await scene.hold(.permit(of: 2))
             for limit in [1, 3] {
                 for client in scene.clients.indices {
                     let result = await scene.attempt(scene.claim(.permit(of: limit)), on: client)
-                    guard case .failure(let error) = result, case LockError.invalid = error else {
+                    guard case .failure(LockError.invalid) = result else {
                         let promise = "a request with another number of permits ends with LockError.invalid"
-                        throw scene.journal.failure(promised: promise, seen: result.summary)
+                        throw scene.failure(promise, seen: result.summary)
                     }
                 }
             }
@@ -91,21 +97,4 @@ extension StoreConformance {
             try await scene.take(scene.claim(.permit(of: 2)), on: 1)
         },
     ]
-
-    private static func excludeEachOther(_ scene: Scene) async throws {
-        let all: [LockMode] = [.exclusive, .shared, .permit(of: 2)]
-        let modes = all.filter { scene.capabilities.modes.contains($0.kind) }
-        for (number, mode) in modes.enumerated() {
-            let held = scene.claim(mode)
-            try await scene.take(held, on: number)
-            for other in modes where other.kind != mode.kind {
-                try await scene.expectRefused(
-                    scene.claim(other),
-                    on: number + 1,
-                    "a name that is held as \(mode) is refused as \(other)"
-                )
-            }
-            try await scene.release(held, on: number)
-        }
-    }
 }

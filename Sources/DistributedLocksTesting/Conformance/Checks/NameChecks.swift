@@ -4,8 +4,7 @@ extension StoreConformance {
     static let names = [
         ConformanceCheck(
             "names.independent",
-            "names are compared byte by byte, and do not get in each other's way",
-            if: .mode(.exclusive)
+            "names are compared byte by byte, and do not get in each other's way"
         ) { scene in
             let names = try similarNames(scene)
             for (number, name) in names.enumerated() {
@@ -23,8 +22,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "names.longest",
-            "names of the greatest length can be held, and differ by the last byte",
-            if: .mode(.exclusive)
+            "names of the greatest length can be held, and differ by the last byte"
         ) { scene in
             let room = LockName.maximumLength - scene.prefix.utf8.count - 1
             let body = String(repeating: "x", count: room)
@@ -38,15 +36,37 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "names.bytes",
-            "names that are not UTF-8 are compared by their bytes, and come back as they were",
-            if: .mode(.exclusive),
-            body: comparesBytes
-        ),
-        ConformanceCheck(
-            "names.reuse",
-            "many names, one after the other, leave nothing behind",
-            if: .mode(.exclusive)
+            "names that are not UTF-8 are compared by their bytes, and come back as they were"
         ) { scene in
+            let endings: [[UInt8]] = [
+                [0xFF], [0xFE], [0xEF, 0xBF, 0xBD], [0xC3], [0xC3, 0x28], [0xED, 0xA0, 0x80], [0xC0, 0xAF],
+                [0x80, 0x00],
+                [0x80],
+            ]
+            let names = try endings.map { try LockName(bytes: Array(scene.prefix.utf8) + $0) }
+            for (number, name) in names.enumerated() {
+                let promise = "names that differ only in bytes that are not UTF-8 are different"
+                try await scene.takeAtOnce(scene.claim(of: name), on: number, promise)
+            }
+            for name in names {
+                let status = try await scene.status(1, of: name)
+                try scene.expect(
+                    status.name == name && status.holders.count == 1,
+                    "a name that is not UTF-8 has the one holder that took it",
+                    seen: "\(status.holders.count) holders of \(status.name.bytes) for \(name.bytes)"
+                )
+            }
+            guard scene.capabilities.listsNames else { return }
+            let listed = try await scene.client(0).list().map(\.name).filter {
+                $0.bytes.starts(with: scene.prefix.utf8)
+            }
+            try scene.expect(
+                listed == names.sorted(),
+                "the list shows names that are not UTF-8 as they are",
+                seen: "\(listed.count) names for \(names.count)"
+            )
+        },
+        ConformanceCheck("names.reuse", "many names, one after the other, leave nothing behind") { scene in
             for number in 0..<scene.fixture.rounds {
                 let claim = scene.claim(of: try scene.name("/\(number)"))
                 try await scene.take(claim, on: number)
@@ -55,36 +75,6 @@ extension StoreConformance {
             }
         },
     ]
-
-    private static func comparesBytes(_ scene: Scene) async throws {
-        let endings: [[UInt8]] = [
-            [0xFF], [0xFE], [0xEF, 0xBF, 0xBD], [0xC3], [0xC3, 0x28], [0xED, 0xA0, 0x80], [0xC0, 0xAF], [0x80, 0x00],
-            [0x80],
-        ]
-        let names = try endings.map { try LockName(bytes: Array(scene.prefix.utf8) + $0) }
-        for (number, name) in names.enumerated() {
-            try await scene.takeAtOnce(
-                scene.claim(of: name),
-                on: number,
-                "names that differ only in bytes that are not UTF-8 are different"
-            )
-        }
-        for name in names {
-            let status = try await scene.status(1, of: name)
-            try scene.expect(
-                status.name == name && status.holders.count == 1,
-                "a name that is not UTF-8 has the one holder that took it",
-                seen: "\(status.holders.count) holders of \(status.name.bytes) for \(name.bytes)"
-            )
-        }
-        guard scene.capabilities.listsNames else { return }
-        let listed = try await scene.client(0).list().map(\.name).filter { $0.bytes.starts(with: scene.prefix.utf8) }
-        try scene.expect(
-            listed == names.sorted(),
-            "the list shows names that are not UTF-8 as they are",
-            seen: "\(listed.count) names for \(names.count)"
-        )
-    }
 
     /// Names that a store is likely to confuse.
     static func similarNames(_ scene: Scene) throws -> [LockName] {

@@ -5,8 +5,7 @@ extension StoreConformance {
         ConformanceCheck(
             "renewal.extends",
             "a renewed claim is held for another lease from then on, and no longer",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             let term = LeaseTerm(ttl: scene.shortTTL)
             let held = scene.claim()
@@ -27,24 +26,21 @@ extension StoreConformance {
         ConformanceCheck(
             "renewal.neverResurrects",
             "a claim whose lease has expired cannot be renewed, whether or not another owner has the name",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             let old = scene.claim()
             try await scene.take(old, ttl: scene.shortTTL)
             try await scene.advance(by: scene.shortTTL + scene.fixture.slack)
             try await expectRefusal(of: old, scene)
             try await scene.expectIdle("a renewal does not bring a lost claim back")
-            let next = scene.claim()
-            try await scene.take(next, on: 1)
+            let next = try await scene.hold(on: 1)
             try await expectRefusal(of: old, scene)
             try await scene.expectHolders([next], "a renewal that is refused leaves the holder alone")
         },
         ConformanceCheck(
             "renewal.afterRelease",
             "a claim that was released, or never held, cannot be renewed",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             let old = scene.claim()
             try await expectRefusal(of: old, scene)
@@ -56,8 +52,7 @@ extension StoreConformance {
         ConformanceCheck(
             "renewal.wrongOwner",
             "no owner can renew the claim of another owner, or a claim that only waits",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             let held = scene.claim()
             let waiter = try await scene.withinLease {
@@ -69,13 +64,12 @@ extension StoreConformance {
                 return waiter
             }
             try await scene.advance(by: scene.shortTTL * 0.4 + scene.fixture.slack)
-            _ = try await scene.granted(waiter, "a refused renewal does not extend another's lease")
+            try await scene.granted(waiter, "a refused renewal does not extend another's lease")
         },
         ConformanceCheck(
             "renewal.batch",
             "renewals in one batch are answered each by itself, in their order",
-            if: .expiring,
-            .mode(.exclusive)
+            if: .expiring
         ) { scene in
             var requests: [RenewalRequest] = []
             for number in 0..<9 {
@@ -94,21 +88,16 @@ extension StoreConformance {
     ]
 
     static func expectRefusal(of claim: LockClaim, on client: Int = 0, _ scene: Scene) async throws {
-        scene.journal.step = "renewals are answered"
-        let answers = await scene.client(client).renew([RenewalRequest(claim: claim, ttl: scene.longTTL)])
+        let answers = await scene.renew(claim, on: client, ttl: scene.longTTL)
         guard answers.count == 1, case .refused = answers[0] else {
-            throw scene.journal.failure(
-                promised: "the renewal of a claim that is not held is refused",
-                seen: "\(answers)"
-            )
+            throw scene.failure("the renewal of a claim that is not held is refused", seen: "\(answers)")
         }
     }
 
     private static func confirm(_ claim: LockClaim, ttl: Duration, _ scene: Scene) async throws -> Grant.Validity {
-        scene.journal.step = "renewals are answered"
-        let answers = await scene.client(0).renew([RenewalRequest(claim: claim, ttl: ttl)])
+        let answers = await scene.renew(claim, ttl: ttl)
         guard answers.count == 1, case .confirmed(let validity) = answers[0] else {
-            throw scene.journal.failure(promised: "the renewal of a held claim is confirmed", seen: "\(answers)")
+            throw scene.failure("the renewal of a held claim is confirmed", seen: "\(answers)")
         }
         return validity
     }

@@ -4,17 +4,12 @@ extension StoreConformance {
     static let repetition = [
         ConformanceCheck(
             "repetition.held",
-            "a request that is repeated by its owner while it holds is granted again, with the same token, and counts once",
-            if: .mode(.exclusive)
+            "a request that is repeated by its owner while it holds is granted again, with the same token, and counts once"
         ) { scene in
             let claim = scene.claim()
             let first = try await scene.take(claim)
             let again = try await scene.takeAtOnce(claim, "a repeated request is granted again")
-            try scene.expect(
-                again.token == first.token,
-                "a repeated request is the same acquisition",
-                seen: "token \(again.token) after \(first.token)"
-            )
+            try scene.expect(again.token, is: first.token, "a repeated request has the token of the first")
             let holders = try await scene.status().holders
             try scene.expect(holders.count == 1, "a repeated request holds once", seen: "\(holders.count) holders")
             try await scene.release(claim)
@@ -24,7 +19,7 @@ extension StoreConformance {
         ConformanceCheck(
             "repetition.permit",
             "a repeated request takes one permit, not two",
-            if: .mode(.permit)
+            modes: [.permit]
         ) { scene in
             let claim = scene.claim(.permit(of: 2))
             for _ in 0..<3 { try await scene.take(claim) }
@@ -36,20 +31,17 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "repetition.queued",
-            "a request that is repeated after its wait was cancelled is served, and counts once",
-            if: .mode(.exclusive)
+            "a request that is repeated after its wait was cancelled is served, and counts once"
         ) { scene in
-            let held = scene.claim()
-            try await scene.take(held)
+            let held = try await scene.hold()
             let waiter = try await scene.queue(scene.claim())
-            waiter.cancel()
-            try await scene.expectCancelled(waiter)
+            try await scene.cancel(waiter)
             let again = try await scene.queue(waiter.claim)
             try await scene.observe()
             let waiters = try await scene.status().waiters
             try scene.expect(waiters.count <= 1, "a repeated request waits once", seen: "\(waiters.count) waiters")
             try await scene.release(held)
-            _ = try await scene.granted(again, "a repeated request is served")
+            try await scene.granted(again, "a repeated request is served")
             try await scene.release(again.claim)
             try await scene.expectIdle("one release is enough for a repeated request")
         },

@@ -5,8 +5,7 @@ extension StoreConformance {
         ConformanceCheck(
             "session.validity",
             "a grant counts until a deadline within the session timeout, which moves on while the store lives",
-            if: .lastsWithSession,
-            .mode(.exclusive)
+            if: .lastsWithSession
         ) { scene in
             let claim = scene.claim()
             var deadline = deadline(try await scene.take(claim, ttl: .milliseconds(1)).validity)
@@ -22,7 +21,8 @@ extension StoreConformance {
                 let last = deadline
                 try await scene.eventually("a renewal moves the deadline on") {
                     try await scene.advance(by: .milliseconds(20))
-                    guard case .confirmed(.until(let later)) = await renewal(of: claim, scene) else { return false }
+                    let answers = await scene.renew(claim, ttl: .milliseconds(1))
+                    guard case .confirmed(.until(let later)) = answers.first else { return false }
                     deadline = later
                     return later > last
                 }
@@ -32,26 +32,14 @@ extension StoreConformance {
         ConformanceCheck(
             "session.neverResurrects",
             "a claim that was given back cannot be renewed",
-            if: .lastsWithSession,
-            .mode(.exclusive)
+            if: .lastsWithSession
         ) { scene in
-            let claim = scene.claim()
-            _ = try await scene.take(claim)
+            let claim = try await scene.hold()
             try await scene.release(claim)
-            let answer = await renewal(of: claim, scene)
-            guard case .refused = answer else {
-                throw scene.journal.failure(
-                    promised: "a renewal is refused",
-                    seen: "\(answer.map { "\($0)" } ?? "nothing")"
-                )
-            }
+            try await expectRefusal(of: claim, scene)
             try await scene.expectIdle("a renewal takes nothing")
         },
     ]
-
-    private static func renewal(of claim: LockClaim, _ scene: Scene) async -> Renewal? {
-        await scene.client(0).renew([RenewalRequest(claim: claim, ttl: .milliseconds(1))]).first
-    }
 
     private static func timeout(_ scene: Scene) throws -> Duration {
         guard case .session(let timeout) = scene.capabilities.lifetime else {

@@ -4,8 +4,7 @@ extension StoreConformance {
     static let tokens = [
         ConformanceCheck(
             "tokens.again",
-            "each acquisition of a name has a larger token than the one before, whichever client asks",
-            if: .mode(.exclusive)
+            "each acquisition of a name has a larger token than the one before, whichever client asks"
         ) { scene in
             var ledger = TokenLedger(scene)
             for number in 0..<10 {
@@ -15,33 +14,14 @@ extension StoreConformance {
                 try await scene.expectIdle("a released name without waiters is idle", on: number)
             }
         },
-        ConformanceCheck(
-            "tokens.handOver",
-            "tokens grow in the order in which waiters are granted",
-            if: .mode(.exclusive)
-        ) { scene in
-            let grants = Recorder<Grant>()
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                for number in 0..<(2 * scene.clients.count) {
-                    group.addTask {
-                        for _ in 0..<5 {
-                            let attempt = scene.begin(scene.claim(), on: number)
-                            grants.add(try await scene.granted(attempt, "every waiter is granted the name"))
-                            try await scene.release(attempt.claim, on: number)
-                        }
-                    }
-                }
-                try await group.waitForAll()
-            }
+        ConformanceCheck("tokens.handOver", "tokens grow in the order in which waiters are granted") { scene in
             var ledger = TokenLedger(scene)
-            for grant in grants.all { try ledger.enter(grant) }
+            for token in try await crowd(scene, mode: .exclusive, turns: 5).tokens.all { try ledger.enter(token) }
         },
         ConformanceCheck(
             "tokens.modes",
             "tokens grow across changes of mode, and differ among holders that hold together",
-            if: .mode(.exclusive),
-            .mode(.shared),
-            .mode(.permit)
+            modes: [.exclusive, .shared, .permit]
         ) { scene in
             var ledger = TokenLedger(scene)
             let rounds: [[LockMode]] = [
@@ -58,15 +38,13 @@ extension StoreConformance {
         ConformanceCheck(
             "tokens.together",
             "waiters that are granted in one step have different tokens, in their order",
-            if: .mode(.exclusive),
-            .mode(.shared),
-            .fifo
+            if: .fifo,
+            modes: [.exclusive, .shared]
         ) { scene in
             var ledger = TokenLedger(scene)
             let held = scene.claim()
             try ledger.enter(try await scene.take(held))
-            var readers: [PendingAcquire] = []
-            for number in 0..<6 { readers.append(try await scene.queue(scene.claim(.shared), on: number)) }
+            let readers = try await scene.queue(6, .shared)
             try await scene.release(held)
             for reader in readers {
                 try ledger.enter(try await scene.granted(reader, "readers hold a released name together"))
@@ -75,8 +53,7 @@ extension StoreConformance {
         ConformanceCheck(
             "tokens.forcedRelease",
             "the holder after a forced release has a larger token",
-            if: .mode(.exclusive),
-            .forcesRelease
+            if: .forcesRelease
         ) { scene in
             var ledger = TokenLedger(scene)
             for number in 0..<3 {
@@ -87,8 +64,7 @@ extension StoreConformance {
         ConformanceCheck(
             "tokens.expiry",
             "the holder after an expired one has a larger token",
-            if: .mode(.exclusive),
-            .expiring
+            if: .expiring
         ) { scene in
             var ledger = TokenLedger(scene)
             for number in 0..<3 {
@@ -108,9 +84,11 @@ struct TokenLedger {
         self.scene = scene
     }
 
-    mutating func enter(_ grant: Grant) throws {
+    mutating func enter(_ grant: Grant) throws { try enter(grant.token) }
+
+    mutating func enter(_ token: FencingToken) throws {
         let promise = "a fencing token is larger than that of every earlier grant of the name"
-        if let last { try scene.expect(grant.token > last, promise, seen: "\(grant.token) after \(last)") }
-        last = grant.token
+        if let last { try scene.expect(token > last, promise, seen: "\(token) after \(last)") }
+        last = token
     }
 }
