@@ -60,7 +60,7 @@ public struct DLock: AsyncParsableCommand {
         Task {
             do {
                 try await run(ProcessArguments())
-                finish(0)
+                Console.exit(0)
             } catch {
                 finish(with: error)
             }
@@ -70,11 +70,13 @@ public struct DLock: AsyncParsableCommand {
 
     /// Runs a command line.
     @concurrent private static func run(_ arguments: some Collection<ByteString> & Sendable) async throws {
-        if let verb = arguments.first.flatMap({ RunLine.Verb(rawValue: $0.text) }) {
+        if let verb = arguments.first.flatMap({ OptionReader.Verb(rawValue: $0.text) }) {
             do {
-                let request = try RunLine.read(arguments.dropFirst(), verb)
-                return try await verb == .run ? request.run() : request.lead()
-            } catch let option as RunLine.ParserOption {
+                let request = try OptionReader.read(arguments.dropFirst(), verb)
+                dlock_process_share_heap()
+                let runner = try CommandRunner(request, signals: .started())
+                (verb == .run ? await runner.run() : await runner.lead()).endThisProcess()
+            } catch let option as OptionReader.ParserOption {
                 return try await run([verb.rawValue, option.text])
             } catch let error as ValidationError {
                 throw UsageError(message: error.message, command: verb == .run ? RunCommand.self : LeadCommand.self)
@@ -98,10 +100,14 @@ public struct DLock: AsyncParsableCommand {
     private static func finish(with error: any Error) -> Never {
         if let error = error as? UsageError {
             error.report()
-            finish(DLockExit.usage)
+            Console.exit(DLockExit.usage)
         }
         // It has no message, and the parser would write the whole help to find that out.
-        if let code = error as? ExitCode { finish(code.rawValue) }
+        if let code = error as? ExitCode { Console.exit(code.rawValue) }
+        if let error = error as? any ExitingError {
+            Console.error(error.description)
+            Console.exit(error.exitCode)
+        }
         let code = exitCode(for: error)
         let text = fullMessage(for: error, columns: TextWidth.columns(code.isSuccess ? 1 : 2))
         if !text.isEmpty {
@@ -111,11 +117,7 @@ public struct DLock: AsyncParsableCommand {
                 Console.write(lowercased(text) + "\n", to: 2)
             }
         }
-        finish(code.rawValue)
-    }
-
-    private static func finish(_ code: Int32) -> Never {
-        Console.exit(code)
+        Console.exit(code.rawValue)
     }
 
     /// More arguments than any command but `run` takes.

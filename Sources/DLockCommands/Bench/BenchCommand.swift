@@ -25,11 +25,7 @@ struct BenchCommand: AsyncParsableCommand {
     )
 
     @OptionGroup var store: StoreOptions
-    @Option(
-        help: ArgumentHelp(
-            "Measure only this scenario (default: the first three)."
-        )
-    )
+    @Option(help: "Measure only this scenario (default: the first three).")
     var scenario: BenchScenario?
     @Option(
         help: ArgumentHelp(
@@ -42,44 +38,39 @@ struct BenchCommand: AsyncParsableCommand {
         help: ArgumentHelp("Measure each scenario for this long (default: 5s).", valueName: "duration"),
         transform: DurationArgument.read
     )
-    var duration = DurationArgument(.seconds(5))
-    @Flag(
-        help: ArgumentHelp(
-            "Run the tasks on the threads of the store's connection. Programs can do so to save thread switches."
-        )
-    )
+    var duration = Duration.seconds(5)
+    @Flag(help: "Run the tasks on the threads of the store's connection. Programs can do so to save thread switches.")
     var besideConnection = false
     @Flag(help: "Print a JSON object for each scenario.")
     var json = false
 
     func validate() throws {
         if let clients { try check(clients) }
-        guard duration.duration > .zero else { throw ValidationError("--duration must be longer than 0") }
+        guard duration > .zero else { throw ValidationError("--duration must be longer than 0") }
     }
 
     func run() async throws {
-        try await DLockExit.translating {
-            let choice = try store.choice
-            store.warn(about: choice)
-            var violations = 0
-            for scenario in scenarios {
-                let run = BenchRun(
-                    store: choice,
-                    scenario: scenario,
-                    clients: clients.map(scenario.nearest(to:)) ?? scenario.standardClients,
-                    duration: duration.duration,
-                    isBesideConnection: besideConnection
-                )
-                let outcome = try await run.run()
-                violations += outcome.result.violations
-                report(outcome)
-            }
-            if violations > 0 {
-                Console.error(
-                    "the store failed: \(violations) times a lock had two holders, or a fencing token did not grow"
-                )
-                throw ExitCode(1)
-            }
+        try SignalSource.obeyDefaults()
+        let choice = try store.choice
+        store.warn(about: choice)
+        var violations = 0
+        for scenario in scenarios {
+            let result = try await Benchmark(
+                store: choice,
+                scenario: scenario,
+                clients: clients.map(scenario.nearest(to:)) ?? scenario.standardClients,
+                duration: duration,
+                isBesideConnection: besideConnection
+            ).run()
+            violations += result.violations
+            let report = BenchReport(result: result, style: Style(forTerminal: Console.outputIsTerminal))
+            (json ? [result.json.line] : report.lines).forEach(Console.line)
+        }
+        if violations > 0 {
+            Console.error(
+                "the store failed: \(violations) times a lock had two holders, or a fencing token did not grow"
+            )
+            throw ExitCode(1)
         }
     }
 
@@ -96,12 +87,4 @@ struct BenchCommand: AsyncParsableCommand {
     }
 
     private var scenarios: [BenchScenario] { scenario.map { [$0] } ?? BenchScenario.standard }
-
-    private func report(_ outcome: BenchRun.Outcome) {
-        if json {
-            Console.line(outcome.result.json.line)
-        } else {
-            BenchReport(style: Style(forTerminal: Console.outputIsTerminal)).lines(outcome).forEach(Console.line)
-        }
-    }
 }

@@ -1,29 +1,30 @@
 /// The outcome of a scenario for people: the figures and a histogram.
 struct BenchReport {
+    let result: BenchResult
     let style: Style
 
-    func lines(_ outcome: BenchRun.Outcome) -> [String] {
-        let result = outcome.result
+    var lines: [String] {
+        let latencies = result.latencies
+        let percentiles = [50, 90, 99].map { "p\($0) \(number(latencies.microseconds(atPercentile: Double($0)))) µs, " }
         let count = "\(result.operations) operations in \(number(result.seconds)) s"
         return [
             style.bold(
                 "\(result.scenario.rawValue), \(result.clients) \(result.clients == 1 ? "client" : "clients"), \(result.store)"
             ),
-            "  \(count), \(number(result.opsPerSecond)) per second" + idle(result),
-            "  processor time \(number(result.clientCPUSeconds)) s, \(perOperation(result)) µs per operation",
+            "  \(count), \(number(result.opsPerSecond)) per second" + idle,
+            "  processor time \(number(result.clientCPUSeconds)) s, \(perOperation) µs per operation",
             "  overtakes \(result.overtakes), violations \(result.violations)",
-            "  \(result.scenario.measured): p50 \(number(result.p50)) µs, p90 \(number(result.p90)) µs, "
-                + "p99 \(number(result.p99)) µs, max \(number(result.max)) µs",
-        ] + histogram(outcome.latencies) + overtakings(outcome.overtakings)
+            "  \(result.scenario.measured): \(percentiles.joined())max \(number(latencies.maximumMicroseconds)) µs",
+        ] + histogram + overtakings
     }
 
     /// A remark if not all clients took part; else empty.
-    private func idle(_ result: BenchResult) -> String {
+    private var idle: String {
         result.active == result.clients ? "" : "; only \(result.active) of \(result.clients) took part"
     }
 
-    private func histogram(_ latencies: LatencyHistogram) -> [String] {
-        let octaves = latencies.octaves()
+    private var histogram: [String] {
+        let octaves = result.latencies.octaves()
         let most = octaves.map(\.count).max() ?? 0
         return octaves.map { octave in
             let width = most == 0 ? 0 : (octave.count * 40 + most - 1) / most
@@ -33,8 +34,8 @@ struct BenchReport {
         }
     }
 
-    private func overtakings(_ overtakings: [BenchReferee.Overtaking: Int]) -> [String] {
-        let worst = overtakings.sorted {
+    private var overtakings: [String] {
+        let worst = result.overtakings.sorted {
             ($1.value, $0.key.winner, $0.key.loser) < ($0.value, $1.key.winner, $1.key.loser)
         }
         return worst.prefix(5).map { pair, count in
@@ -42,7 +43,7 @@ struct BenchReport {
         }
     }
 
-    private func perOperation(_ result: BenchResult) -> String {
+    private var perOperation: String {
         result.operations == 0 ? "–" : number(result.clientCPUSeconds * 1e6 / Double(result.operations))
     }
 

@@ -1,5 +1,5 @@
-/// The outcome of one scenario, as `--json` prints it. Latencies in microseconds.
-struct BenchResult: Hashable, Sendable {
+/// The outcome of one scenario.
+struct BenchResult: Sendable {
     var store: String
     var scenario: BenchScenario
     /// How many clients, or tasks, were asked for.
@@ -8,16 +8,15 @@ struct BenchResult: Hashable, Sendable {
     var active: Int
     var operations: Int
     var seconds: Double
-    var opsPerSecond: Double
-    var p50: Double
-    var p90: Double
-    var p99: Double
-    var max: Double
+    var latencies: LatencyHistogram
     /// How often a client was served before another one that was certainly queued before the first sent its request.
-    var overtakes: Int
+    var overtakings: [BenchReferee.Overtaking: Int]
     /// Broken promises: two holders at a time, or a token that did not grow. Anything but zero is a bug.
     var violations: Int
     var clientCPUSeconds: Double
+
+    var opsPerSecond: Double { Double(operations) / seconds }
+    var overtakes: Int { overtakings.values.reduce(0, +) }
 
     /// The members as `--json` prints them.
     var json: JSONValue {
@@ -29,10 +28,10 @@ struct BenchResult: Hashable, Sendable {
             "operations": .integer(Int64(operations)),
             "seconds": .number(seconds),
             "ops_per_second": .number(opsPerSecond),
-            "p50_us": .number(p50),
-            "p90_us": .number(p90),
-            "p99_us": .number(p99),
-            "max_us": .number(max),
+            "p50_us": .number(latencies.microseconds(atPercentile: 50)),
+            "p90_us": .number(latencies.microseconds(atPercentile: 90)),
+            "p99_us": .number(latencies.microseconds(atPercentile: 99)),
+            "max_us": .number(latencies.maximumMicroseconds),
             "overtakes": .integer(Int64(overtakes)),
             "violations": .integer(Int64(violations)),
             "client_cpu_seconds": .number(clientCPUSeconds),

@@ -1,6 +1,6 @@
 import SystemCLibrary
 
-/// How a child ended.
+/// How a child ended, or how this process is to end.
 enum ChildExit: Sendable, Hashable {
     /// It exited with a code between 0 and 255.
     case exited(Int32)
@@ -29,15 +29,12 @@ enum ChildExit: Sendable, Hashable {
     /// was ended so.
     var wasEndedAtTerminal: Bool { [SIGINT, SIGQUIT, SIGHUP].contains(exitCode - 128) }
 
-    /// The keyboard signal, `SIGINT` or `SIGQUIT`, that killed the child.
+    /// Ends this process in the same way.
     ///
-    /// A program that reports this end should die of the same signal, see ``SignalSource/reraise(_:)``: an interactive
-    /// shell breaks off a loop when a command dies that way, but not when it exits with code 130.
-    var interruption: Int32? {
-        switch self {
-        case .signalled(SIGINT): SIGINT
-        case .signalled(SIGQUIT): SIGQUIT
-        case .exited, .signalled: nil
-        }
+    /// It dies of a signal of the keyboard: an interactive shell breaks off a loop when a command dies that way, but
+    /// not when it exits with code 130.
+    func endThisProcess() -> Never {
+        if case .signalled(let signal) = self, signal == SIGINT || signal == SIGQUIT { SignalSource.reraise(signal) }
+        exit(exitCode)
     }
 }

@@ -13,15 +13,6 @@ enum ChildLaunchError: Error, Sendable, Hashable {
     /// The system gives this process no other thread, for the reason given as an `errno` value.
     case thread(errno: Int32)
 
-    /// The error for a command whose execution failed.
-    ///
-    /// - Parameters:
-    ///   - command: The command as the user wrote it.
-    ///   - errno: The error of `execve`.
-    init(command: String, errno: Int32) {
-        self = errno == ENOENT ? .notFound(command: command) : .notExecutable(command: command, errno: errno)
-    }
-
     /// The exit code for this failure: 127 and 126 as in a shell, and `EX_OSERR` (71) if the system refuses something.
     var exitCode: Int32 {
         switch self {

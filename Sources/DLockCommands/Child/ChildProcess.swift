@@ -63,35 +63,23 @@ final class ChildProcess: Sendable {
 
     /// Sends a signal to the processes that remain in the child's process group; `SIGKILL` to all that belongs to the
     /// command.
-    ///
-    /// - Parameter signal: The number of the signal.
     func send(_ signal: Int32) {
-        state.withLock { state in
-            guard !state.isDismissed else { return }
-            dlock_child_signal(&state.handle, state.isReaped, signal)
-        }
+        whileGuarded { dlock_child_signal(&$0.handle, $0.isReaped, signal) }
     }
 
     /// Asks the processes that remain in the child's process group to end.
     func askGroup() {
-        state.withLock { state in
-            if !state.isDismissed { dlock_child_ask_group(&state.handle) }
-        }
+        whileGuarded { dlock_child_ask_group(&$0.handle) }
     }
 
     /// Sends a signal to the command alone, unless it has been reaped.
-    ///
-    /// - Parameter signal: The number of the signal.
     func sendToCommand(_ signal: Int32) {
         state.withLock { state in
             if !state.isReaped { _ = kill(identifier, signal) }
         }
     }
 
-    /// Whether the command handles a signal, whose default effect may be to end it.
-    ///
-    /// - Parameter signal: The number of the signal.
-    /// - Returns: `nil` if that is not known.
+    /// Whether the command handles a signal, whose default effect may be to end it; `nil` if that is not known.
     func handles(_ signal: Int32) -> Bool? {
         switch dlock_process_handles(identifier, signal) {
         case dlock_answer_yes: true
@@ -102,24 +90,17 @@ final class ChildProcess: Sendable {
 
     /// Finds out what belongs to the command, which may be about to end.
     func look() {
-        state.withLock { state in
-            if !state.isDismissed { dlock_child_look(&state.handle) }
-        }
+        whileGuarded { dlock_child_look(&$0.handle) }
     }
 
     /// Finds out what a command has left behind that was killed, in groups of its own.
     ///
     /// - Parameter mark: A text that is in the environment of the command, and of no process but its descendants.
     func lookForOrphans(marked mark: String) {
-        state.withLock { state in
-            if !state.isDismissed { dlock_child_look_for_orphans(&state.handle, mark) }
-        }
+        whileGuarded { dlock_child_look_for_orphans(&$0.handle, mark) }
     }
 
-    /// Whether the guard has got a signal, which has no effect on it.
-    ///
-    /// - Parameter signal: The number of the signal.
-    /// - Returns: `false` also if that is not known.
+    /// Whether the guard has got a signal, which has no effect on it; `false` also if that is not known.
     func guardHasGot(_ signal: Int32) -> Bool {
         state.withLock { state in !state.isDismissed && dlock_guard_has_got(&state.handle, signal) }
     }
@@ -128,9 +109,8 @@ final class ChildProcess: Sendable {
     ///
     /// - Parameter deadlines: When; `nil` if never.
     func setDeadlines(_ deadlines: GuardDeadlines?) {
-        state.withLock { state in
-            guard !state.isDismissed else { return }
-            dlock_child_set_deadlines(&state.handle, deadlines.terminateNanoseconds, deadlines.killNanoseconds)
+        whileGuarded {
+            dlock_child_set_deadlines(&$0.handle, deadlines.terminateNanoseconds, deadlines.killNanoseconds)
         }
     }
 
@@ -160,10 +140,16 @@ final class ChildProcess: Sendable {
 
     /// Dismisses the guard of the reaped child.
     func dismissGuard() {
-        state.withLock { state in
-            guard !state.isDismissed else { return }
+        whileGuarded { state in
             state.isDismissed = true
             dlock_child_dismiss(&state.handle)
+        }
+    }
+
+    /// Uses the guard, unless it has been dismissed.
+    private func whileGuarded(_ body: (inout State) -> Void) {
+        state.withLock { state in
+            if !state.isDismissed { body(&state) }
         }
     }
 
@@ -195,10 +181,11 @@ final class ChildProcess: Sendable {
         }
         guard error != 0 else { return .success(ChildProcess(handle: child)) }
         guard step == dlock_launch_step_execute else { return .failure(.system(errno: error)) }
-        if error == ENOENT, let interpreter = MissingInterpreter(candidates: search) {
-            return .failure(.noInterpreter(command: name.text, interpreter))
+        guard error == ENOENT else { return .failure(.notExecutable(command: name.text, errno: error)) }
+        guard let interpreter = MissingInterpreter(candidates: search) else {
+            return .failure(.notFound(command: name.text))
         }
-        return .failure(ChildLaunchError(command: name.text, errno: error))
+        return .failure(.noInterpreter(command: name.text, interpreter))
     }
 
     /// Reports the changes of the child's state until it has ended.

@@ -11,44 +11,24 @@ struct ChildSupervisor: Sendable {
         case group(ChildMachine.Event)
     }
 
-    private let command: [ByteString]
-    private let environment: ChildEnvironment
-    private let signals: SignalSource
-    private let terminal: Terminal?
-    private let ending: CommandEnding
-    private let clock: LeaseClock
-
-    /// A supervisor for one command.
-    ///
-    /// - Parameters:
-    ///   - command: The command and its arguments; the command is looked for in the `PATH` of `environment`.
-    ///   - environment: All environment variables of the child.
-    ///   - signals: The source of the signals to pass on. While the command runs, no other consumer may take signals
-    ///     from it.
-    ///   - terminal: The controlling terminal of this process, to lend to the child.
-    ///   - ending: How the group of an ended command ends, and how the lock is given back if this process dies.
-    ///   - clock: The clock for the time that the group has to end.
-    init(
-        command: [ByteString],
-        environment: ChildEnvironment,
-        signals: SignalSource,
-        terminal: Terminal? = .controlling(),
-        ending: CommandEnding = CommandEnding(),
-        clock: LeaseClock = .continuous
-    ) {
-        self.command = command
-        self.environment = environment
-        self.signals = signals
-        self.terminal = terminal
-        self.ending = ending
-        self.clock = clock
-    }
+    /// The command and its arguments; the command is looked for in the `PATH` of ``environment``.
+    let command: [ByteString]
+    /// All environment variables of the child.
+    let environment: ChildEnvironment
+    /// The source of the signals to pass on. While the command runs, no other consumer may take signals from it.
+    let signals: SignalSource
+    /// The controlling terminal of this process, to lend to the child.
+    var terminal = Terminal.controlling()
+    var ending = CommandEnding()
+    /// The clock for the time that the group has to end.
+    var clock = LeaseClock.continuous
 
     /// Runs the command until it ends.
     ///
     /// The background processes of a command that ended by itself are left alone, unless
-    /// ``CommandEnding/includesBackground`` is set. A command that was ended (by a signal that was passed on, or that another process has sent) is waited for with the whole of its process group, which is killed after the time that ``CommandEnding/killAfter``
-    /// gives it; after an order, at once.
+    /// ``CommandEnding/includesBackground`` is set. A command that was ended (by a signal that was passed on, or that
+    /// another process has sent) is waited for with the whole of its process group, which is killed after the time that
+    /// ``CommandEnding/killAfter`` gives it; after an order, at once.
     ///
     /// Cancellation of the task kills the process group of the child, and the function still waits for the end. Signals
     /// that arrive too late for the child stay in the source.
@@ -88,16 +68,16 @@ struct ChildSupervisor: Sendable {
             signals.onArrival(nil)
             relay.cancel()
         }
-        let run = ChildRun(
+        let run = ChildDriver(
+            machine: ChildMachine(
+                hasTerminal: isExclusive,
+                isOnTerminal: terminal != nil,
+                endsBackground: ending.includesBackground
+            ),
             child: child,
-            hasTerminal: isExclusive,
-            endsBackground: ending.includesBackground,
             terminal: terminal,
             signals: signals,
-            drain: GroupDrain(limit: ending.killAfter, clock: clock, announce: ending.onSlowEnd) { event in
-                mailbox.yield(.group(event))
-            },
-            mark: ending.mark,
+            drain: GroupDrain(ending, clock: clock) { mailbox.yield(.group($0)) },
             mayContinue: mayContinue
         )
         return await withTaskCancellationHandler {
@@ -109,7 +89,7 @@ struct ChildSupervisor: Sendable {
     }
 
     /// Passes inputs to the run until it has finished.
-    private func supervise(_ run: ChildRun, inputs: AsyncStream<Input>) async -> ChildExit {
+    private func supervise(_ run: ChildDriver, inputs: AsyncStream<Input>) async -> ChildExit {
         var run = run
         for await input in inputs {
             switch input {

@@ -3,10 +3,9 @@ import Synchronization
 
 /// Waits for what an ended command leaves behind, and reports when its time has passed.
 final class GroupDrain: Sendable {
-    /// How long the group has to end by itself; `nil` if for ever.
-    private let limit: Duration?
+    let ending: CommandEnding
     private let clock: LeaseClock
-    private let announce: @Sendable () -> Void
+    /// Gets the events of the group, and those that were delayed.
     private let report: @Sendable (ChildMachine.Event) -> Void
     private let timers = Mutex<[Task<Void, Never>]>([])
     private let repetition = Mutex<Task<Void, Never>?>(nil)
@@ -14,23 +13,9 @@ final class GroupDrain: Sendable {
     /// How long the group may take before a message is written.
     private static let announcementDelay = Duration.seconds(1)
 
-    /// Prepares to wait.
-    ///
-    /// - Parameters:
-    ///   - limit: How long the group has to end by itself; `nil` if for ever.
-    ///   - clock: The clock of that time.
-    ///   - announce: Called when the group takes long.
-    ///   - report: Called with
-    ///     ``ChildMachine/Event/groupEnded``, ``ChildMachine/Event/groupLingers`` and ``ChildMachine/Event/groupLimitReached``.
-    init(
-        limit: Duration?,
-        clock: LeaseClock,
-        announce: @escaping @Sendable () -> Void,
-        report: @escaping @Sendable (ChildMachine.Event) -> Void
-    ) {
-        self.limit = limit
+    init(_ ending: CommandEnding, clock: LeaseClock, report: @escaping @Sendable (ChildMachine.Event) -> Void) {
+        self.ending = ending
         self.clock = clock
-        self.announce = announce
         self.report = report
     }
 
@@ -44,12 +29,12 @@ final class GroupDrain: Sendable {
     }
 
     /// Reports when the time of the group has passed.
-    func limitGroup(of child: ChildProcess) {
-        after(Self.announcementDelay) { [announce, report] in
-            announce()
+    func limitGroup() {
+        after(Self.announcementDelay) { [ending, report] in
+            ending.onSlowEnd()
             report(.groupLingers)
         }
-        guard let limit else { return }
+        guard let limit = ending.killAfter else { return }
         after(limit) { [report] in report(.groupLimitReached) }
     }
 

@@ -1,6 +1,25 @@
 import SystemCLibrary
 
 extension SignalSource {
+    /// Whether a signal asks a program to end.
+    static func isEnding(_ signal: Int32) -> Bool {
+        [SIGINT, SIGTERM, SIGHUP, SIGQUIT].contains(signal)
+    }
+
+    /// Gives signals their default effect, for a command that does not handle them.
+    static func obeyDefaults() throws(ChildLaunchError) {
+        let signals = try started()
+        Task {
+            while let signal = await signals.next() {
+                if signal == SIGTSTP {
+                    _ = await signals.stopSelf()
+                } else if isEnding(signal) || signal == SIGUSR1 || signal == SIGUSR2 {
+                    reraise(signal)
+                }
+            }
+        }
+    }
+
     /// Runs `work`, and cancels it when a signal asks this process to end.
     ///
     /// - Parameters:
@@ -14,7 +33,7 @@ extension SignalSource {
         let task = Task { try await work() }
         let interruption = Task { () -> Int32? in
             while let signal = await next() {
-                if Self.isStop(signal) {
+                if signal == SIGTSTP {
                     beforeStop()
                     _ = await stopSelf()
                 } else if Self.isEnding(signal), !(signal == SIGHUP && outlivesHangUp) {

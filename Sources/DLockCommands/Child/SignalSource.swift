@@ -20,9 +20,6 @@ final class SignalSource: Sendable {
 
     private let state = Mutex(State())
 
-    /// A source that receives nothing until ``start()``.
-    init() {}
-
     /// Whether this process was asked to end, also if a consumer has taken the signal. `SIGHUP` does not count: many
     /// programs read their configuration again then.
     var hasBeenAskedToEnd: Bool { state.withLock { $0.wasAskedToEnd } }
@@ -35,8 +32,6 @@ final class SignalSource: Sendable {
     }
 
     /// Adds a signal, which goes to the waiting consumer or waits for one.
-    ///
-    /// - Parameter signal: The number of the signal.
     func deliver(_ signal: Int32) {
         let notify: (@Sendable () -> Void)? = state.withLock { state in
             if Self.isEnding(signal), signal != SIGHUP { state.wasAskedToEnd = true }
@@ -150,17 +145,19 @@ extension SignalSource {
         dlock_signal_reraise(signal)
     }
 
-    /// Starts to receive signals, on a thread that lives as long as the process.
+    /// The source of the signals of this process, which it receives on a thread that lives as long as the process.
     ///
-    /// Only one source of a process may be started, and only after ``blockAll()``.
+    /// To be called once, and only after ``blockAll()``. Other sources have only the signals that they are delivered.
     ///
     /// - Throws: ``ChildLaunchError`` if the system has no free thread or descriptor.
-    func start() throws(ChildLaunchError) {
+    static func started() throws(ChildLaunchError) -> SignalSource {
         let preparation = Self.preparation.withLock(\.self)
         guard preparation == 0 else { throw .system(errno: preparation) }
-        let error = BlockingThread.start { self.receive() }
+        let source = SignalSource()
+        let error = BlockingThread.start { source.receive() }
         guard error == 0 else { throw .thread(errno: error) }
-        state.withLock { $0.isStarted = true }
+        source.state.withLock { $0.isStarted = true }
+        return source
     }
 
     private func receive() {

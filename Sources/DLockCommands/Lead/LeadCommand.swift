@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// The help of `dlock lead`. ``RunLine`` reads its command line.
+/// The help of `dlock lead`. ``OptionReader`` reads its command line.
 struct LeadCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lead",
@@ -23,14 +23,4 @@ struct LeadCommand: ParsableCommand {
     @Option(.store) var store: String?
     @Option(.restart) var restart: String?
     @OptionGroup var common: CommandOptions
-}
-
-extension RunRequest {
-    /// Runs the command whenever this process leads, and ends the process.
-    ///
-    /// - Throws: `ExitCode`.
-    func lead() async throws {
-        if !quiet { try? warnOfDefaultStore() }
-        try await run { await $0.lead(restart: restart) }
-    }
 }

@@ -25,7 +25,7 @@ struct AcquireCommand: AsyncParsableCommand {
         help: ArgumentHelp("Hold the lock for this long, unless it is renewed.", valueName: "duration"),
         transform: DurationArgument.read
     )
-    var ttl: DurationArgument
+    var ttl: Duration
     @OptionGroup var waiting: WaitOptions
     @Flag(help: "Share the lock with other commands that use --shared.")
     var shared = false
@@ -42,45 +42,32 @@ struct AcquireCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let signals = SignalSource()
-        try await DLockExit.translating(handlesSignals: true) {
-            try signals.start()
-            if !waiting.quiet { NameArgument.warn(of: [lock.name]) }
-            let service = try store.openService(quiet: waiting.quiet) { configuration in
-                // This process ends at once, and others would look for it in vain.
-                configuration.holder.processID = nil
-                configuration.holder.label = label
-            }
-            try service.checkDetaching()
-            let (lease, signal) = await signals.interrupting { try await acquire(service) }
-            if let signal {
-                // The lock may have been granted in the meantime.
-                if let lease = try? lease.get() { try? await service.release(lease) }
-                await service.close()
-                if SignalSource.isFromKeyboard(signal) { SignalSource.reraise(signal) }
-                throw ExitCode(128 + signal)
-            }
-            do {
-                try await hand(out: lease.get(), service)
-            } catch let error as LockError where error.isConflict {
-                if !waiting.quiet { Console.error(error.description) }
-                throw ExitCode(waiting.conflictExitCode)
-            }
-            await service.close()
+        let signals = try SignalSource.started()
+        if !waiting.quiet { NameArgument.warn(of: [lock.name]) }
+        let service = try store.openService(quiet: waiting.quiet) { configuration in
+            // This process ends at once, and others would look for it in vain.
+            configuration.holder.processID = nil
+            configuration.holder.label = label
         }
+        try service.checkDetaching()
+        let (lease, signal) = await signals.interrupting { try await acquire(service) }
+        if let signal {
+            // The lock may have been granted in the meantime.
+            if let lease = try? lease.get() { try? await service.release(lease) }
+            await service.close()
+            ChildExit.signalled(signal).endThisProcess()
+        }
+        do {
+            try await hand(out: lease.get(), service)
+        } catch let error as LockError where error.isConflict {
+            waiting.giveUp(error)
+        }
+        await service.close()
     }
 
     private func acquire(_ service: LockService) async throws -> DetachedLease {
         let name = try lock.lockName
-        let options = LockOptions(ttl: ttl.duration)
-        let lock =
-            if let permits {
-                try service.semaphore(name, permits: permits, options: options).permit
-            } else if shared {
-                service.readWriteLock(name, options: options).read
-            } else {
-                service.lock(name, options: options)
-            }
+        let lock = try service.lock(name, permits: permits, isShared: shared, options: LockOptions(ttl: ttl))
         let line = WaitingLine(isEnabled: !waiting.quiet)
         return try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
             try await lock.acquire(timeout: waiting.timeout) { onQueued(name, $0) }.detach()
@@ -89,7 +76,7 @@ struct AcquireCommand: AsyncParsableCommand {
 
     /// Prints the lease. If that fails, releases the lock, since no user knows its lease.
     private func hand(out lease: DetachedLease, _ service: LockService) async throws {
-        let text = json ? LeasePayload(lease: lease, remaining: lease.ttl).json.document : lease.description
+        let text = json ? JSONValue(lease, remaining: lease.ttl).document : lease.description
         let error = Console.write(text + "\n", to: 1)
         guard error != 0 else { return }
         try? await service.release(lease)

@@ -23,18 +23,17 @@ struct CheckCommand: AsyncParsableCommand {
     @OptionGroup var given: LeaseArgument
 
     func run() async throws {
-        try await DLockExit.translating {
-            let service = try store.openForLease()
-            let remaining = try await store.asking { try await service.remainingTime(of: given.lease) }
-            if json {
-                Console.line(LeasePayload(lease: given.lease, remaining: remaining).json.document)
-            } else if !quiet {
-                let name = printable(given.lease.name.text)
-                Console.line(
-                    "\"\(name)\" is held for another \(remaining.shortText), fencing token \(given.lease.fencingToken)"
-                )
-            }
-            await service.close()
+        try SignalSource.obeyDefaults()
+        let service = try store.openForLease()
+        let remaining = try await store.asking { try await service.remainingTime(of: given.lease) }
+        if json {
+            Console.line(JSONValue(given.lease, remaining: remaining).document)
+        } else if !quiet {
+            let name = printable(given.lease.name.text)
+            Console.line(
+                "\"\(name)\" is held for another \(remaining.shortText), fencing token \(given.lease.fencingToken)"
+            )
         }
+        await service.close()
     }
 }

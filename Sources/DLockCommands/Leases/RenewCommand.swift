@@ -23,14 +23,13 @@ struct RenewCommand: AsyncParsableCommand {
         ),
         transform: DurationArgument.read
     )
-    var ttl: DurationArgument?
+    var ttl: Duration?
     @OptionGroup var given: LeaseArgument
 
     func run() async throws {
-        try await DLockExit.translating {
-            let service = try store.openForLease()
-            try await store.asking { try await service.renew(given.lease, ttl: ttl?.duration) }
-            await service.close()
-        }
+        try SignalSource.obeyDefaults()
+        let service = try store.openForLease()
+        try await store.asking { try await service.renew(given.lease, ttl: ttl) }
+        await service.close()
     }
 }

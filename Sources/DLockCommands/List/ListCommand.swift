@@ -14,19 +14,18 @@ struct ListCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        try await DLockExit.translating {
-            let service = try store.openForLooking()
-            let names = try await service.list()
-            await service.close()
-            let now = WallClock.system.now
-            if json {
-                Console.line(JSONValue.array(names.map { StatusPayload(status: $0, now: now).json }).document)
-            } else {
-                let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)
-                names.flatMap(text.lines).forEach(Console.line)
-                // In a pipe an empty list is empty.
-                if names.isEmpty, Console.outputIsTerminal { Console.line("nothing is locked") }
-            }
+        try SignalSource.obeyDefaults()
+        let service = try store.openForLooking()
+        let names = try await service.list()
+        await service.close()
+        let now = WallClock.system.now
+        if json {
+            Console.line(JSONValue.array(names.map { JSONValue($0, now: now) }).document)
+        } else {
+            let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)
+            names.flatMap(text.lines).forEach(Console.line)
+            // In a pipe an empty list is empty.
+            if names.isEmpty, Console.outputIsTerminal { Console.line("nothing is locked") }
         }
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DistributedLocks
 
 /// The options of commands that wait for a lock, but for `dlock run`, which reads its own.
 struct WaitOptions: ParsableArguments {
@@ -12,19 +13,22 @@ struct WaitOptions: ParsableArguments {
         help: ArgumentHelp(waitHelp, valueName: "duration"),
         transform: DurationArgument.read
     )
-    var wait: DurationArgument?
+    var wait: Duration?
     @Flag(name: [.customShort("n"), .long], help: ArgumentHelp(noWaitHelp))
     var noWait = false
-    @Option(
-        name: [.customShort("E"), .long],
-        help: ArgumentHelp(conflictHelp, valueName: "code")
-    )
+    @Option(name: [.customShort("E"), .long], help: ArgumentHelp(conflictHelp, valueName: "code"))
     var conflictExitCode: Int32 = DLockExit.conflict
     @Flag(name: .shortAndLong, help: ArgumentHelp(quietHelp))
     var quiet = false
 
     /// How long to wait; `nil` for ever.
-    var timeout: Duration? { noWait ? .zero : wait?.duration }
+    var timeout: Duration? { noWait ? .zero : wait }
+
+    /// Ends the command because the lock is still held.
+    func giveUp(_ conflict: LockError) -> Never {
+        if !quiet { Console.error(conflict.description) }
+        Console.exit(conflictExitCode)
+    }
 
     func validate() throws {
         guard !(noWait && wait != nil) else { throw ValidationError("--wait and --no-wait contradict each other") }

@@ -16,6 +16,9 @@ struct ConsoleLogHandler: LogHandler {
 }
 
 extension Logger {
+    /// Commands print their errors on standard error; the logs of libraries would only repeat them.
+    static var silent: Logger { Logger(label: "dlock") { _ in SwiftLogNoOpLogHandler() } }
+
     /// Prints the warnings of a store, for example that `dlock` waits for an unreachable server.
     static var console: Logger { Logger(label: "dlock") { _ in ConsoleLogHandler() } }
 }

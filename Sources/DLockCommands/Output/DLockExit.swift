@@ -1,7 +1,14 @@
-import ArgumentParser
 import DistributedLocks
 
-extension LockError {
+/// An error that `dlock` prints on standard error, and ends with.
+protocol ExitingError: Error, CustomStringConvertible {
+    /// The exit code of `dlock`.
+    var exitCode: Int32 { get }
+}
+
+extension LockError: ExitingError {
+    var exitCode: Int32 { DLockExit.code(for: self) }
+
     /// Whether the error only means that another client holds the lock.
     var isConflict: Bool {
         switch self {
@@ -9,6 +16,12 @@ extension LockError {
         default: false
         }
     }
+}
+
+extension ChildLaunchError: ExitingError {}
+
+extension OnceMarkError: ExitingError {
+    var exitCode: Int32 { reason.exitCode }
 }
 
 /// The exit codes of `dlock` that are its own.
@@ -36,42 +49,6 @@ enum DLockExit {
         case .unreachable, .storeFailed, .closed: unavailable
         case .denied: denied
         case .unsupported, .invalid: usage
-        }
-    }
-
-    /// Runs a command's body; an error of the library is printed on standard error and becomes the exit code.
-    ///
-    /// - Parameters:
-    ///   - handlesSignals: Whether the body handles signals; otherwise they have their default effect.
-    ///   - body: What the command does.
-    /// - Throws: `ExitCode` for an error of the library, or another error of the body.
-    static func translating(handlesSignals: Bool = false, _ body: () async throws -> Void) async throws {
-        do {
-            if !handlesSignals { try obeySignals() }
-            try await body()
-        } catch let error as LockError {
-            Console.error(error.description)
-            throw ExitCode(code(for: error))
-        } catch let error as any ExitingError {
-            Console.error(error.description)
-            throw ExitCode(error.exitCode)
-        } catch let error as ChildLaunchError {
-            Console.error(error.description)
-            throw ExitCode(error.exitCode)
-        }
-    }
-
-    private static func obeySignals() throws {
-        let signals = SignalSource()
-        try signals.start()
-        Task {
-            while let signal = await signals.next() {
-                if SignalSource.isStop(signal) {
-                    _ = await signals.stopSelf()
-                } else if SignalSource.endsByDefault(signal) {
-                    SignalSource.reraise(signal)
-                }
-            }
         }
     }
 }

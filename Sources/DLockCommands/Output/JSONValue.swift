@@ -31,7 +31,12 @@ enum JSONValue: Hashable, Sendable {
             "[" + values.map(\.line).joined(separator: ",") + "]"
         case .object(let members):
             "{" + members.map { "\(Self.quoted($0.name)):\($0.value.line)" }.joined(separator: ",") + "}"
-        default: scalar
+        case .string(let text): Self.quoted(text)
+        case .integer(let value): "\(value)"
+        case .unsigned(let value): "\(value)"
+        case .number(let value) where !value.isFinite: "null"
+        case .number(let value): value == value.rounded() && abs(value) < 1e15 ? "\(Int64(value))" : "\(value)"
+        case .boolean(let value): value ? "true" : "false"
         }
     }
 
@@ -50,19 +55,7 @@ enum JSONValue: Hashable, Sendable {
             block("[", values.map { $0.lines(indent: inner) }, "]")
         case .object(let members):
             block("{", members.map { "\(Self.quoted($0.name)): \($0.value.lines(indent: inner))" }, "}")
-        default: scalar
-        }
-    }
-
-    private var scalar: String {
-        switch self {
-        case .string(let text): Self.quoted(text)
-        case .integer(let value): "\(value)"
-        case .unsigned(let value): "\(value)"
-        case .number(let value) where !value.isFinite: "null"
-        case .number(let value): value == value.rounded() && abs(value) < 1e15 ? "\(Int64(value))" : "\(value)"
-        case .boolean(let value): value ? "true" : "false"
-        case .array, .object: line
+        default: line
         }
     }
 
@@ -74,14 +67,9 @@ enum JSONValue: Hashable, Sendable {
             case "\\": result += "\\\\"
             case "\n": result += "\\n"
             case "\t": result += "\\t"
-            case _ where isControl(scalar): result += String(Character(scalar)).utf16.map(escape).joined()
+            case _ where isControl(scalar): for unit in scalar.utf16 { result += "\\u" + unit.hexadecimal(digits: 4) }
             default: result.unicodeScalars.append(scalar)
             }
         } + "\""
-    }
-
-    private static func escape(_ unit: UInt16) -> String {
-        let digits = String(unit, radix: 16)
-        return "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
     }
 }

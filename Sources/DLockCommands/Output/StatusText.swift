@@ -44,12 +44,12 @@ struct StatusText {
 
     /// A holder, and how long it has held the lock: `web-3 (pid 8123) for 12 s`.
     func holder(_ holder: Holder) -> String {
-        printable(holder.description) + age(HolderTimes(holder, now: now).held)
+        printable(holder.description) + age(holder.timeHeld(at: now))
     }
 
     /// A waiter, and how long it has waited: `web-3 (pid 8123) for 12 s`.
     func waiter(_ holder: Holder) -> String {
-        printable(holder.description) + age(HolderTimes(holder, now: now).waited)
+        printable(holder.description) + age(holder.timeWaited(at: now))
     }
 
     private func headline(_ status: LockStatus) -> String {

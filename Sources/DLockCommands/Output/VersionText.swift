@@ -6,8 +6,6 @@ enum VersionText {
     /// - Returns: One or two lines.
     static func text(commit: UInt32) -> String {
         let version = "0.1.0"
-        guard commit != 0 else { return version }
-        let digits = String(commit, radix: 16)
-        return "\(version)\ncommit \(String(repeating: "0", count: max(0, 7 - digits.count)))\(digits)"
+        return commit == 0 ? version : "\(version)\ncommit \(commit.hexadecimal(digits: 7))"
     }
 }

@@ -59,24 +59,23 @@ struct ReleaseCommand: AsyncParsableCommand {
     func run() async throws {
         // Not in `validate`: the parser reports a misspelt option, which may look like a name, only after that.
         if !force { try checkLeases() }
-        try await DLockExit.translating {
-            let service = try force ? store.openForLooking() : store.openForLease()
-            guard force else { return try await releaseLeases(service) }
-            var refusals: [Refusal] = []
-            for (index, text) in names.enumerated() {
-                let name = try NameArgument.lockName(text)
-                do {
-                    let holders = try await service.forceRelease(name, from: condition(index))
-                    report(name, holders)
-                    if holders.isEmpty { refusals.append(.notHeld(name)) }
-                } catch LockError.busy(_, let contention) {
-                    refusals.append(.heldByAnother(name, contention.holders))
-                }
+        try SignalSource.obeyDefaults()
+        let service = try force ? store.openForLooking() : store.openForLease()
+        guard force else { return try await releaseLeases(service) }
+        var refusals: [Refusal] = []
+        for (index, text) in names.enumerated() {
+            let name = try NameArgument.lockName(text)
+            do {
+                let holders = try await service.forceRelease(name, from: condition(index))
+                report(name, holders)
+                if holders.isEmpty { refusals.append(.notHeld(name)) }
+            } catch LockError.busy(_, let contention) {
+                refusals.append(.heldByAnother(name, contention.holders))
             }
-            await service.close()
-            for refusal in refusals.dropLast() { Console.error(refusal.description) }
-            if let last = refusals.last { throw last }
         }
+        await service.close()
+        for refusal in refusals.dropLast() { Console.error(refusal.description) }
+        if let last = refusals.last { throw last }
     }
 
     /// Refuses texts that are no leases.
@@ -111,9 +110,9 @@ struct ReleaseCommand: AsyncParsableCommand {
 
     private func report(_ name: LockName, _ holders: [Holder]) {
         let now = WallClock.system.now
-        if json { return Console.line(ReleasePayload(name: name, holders: holders, now: now).json.document) }
+        if json { return Console.line(JSONValue(released: holders, of: name, now: now).document) }
         for holder in holders {
-            let age = HolderTimes(holder, now: now).held.map { ", which had held it for \($0.ageText)" } ?? ""
+            let age = holder.timeHeld(at: now).map { ", which had held it for \($0.ageText)" } ?? ""
             Console.line("took \"\(printable(name.text))\" from \(printable(holder.description))\(age)")
         }
     }

@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// The help of `dlock run`. ``RunLine`` reads its command line.
+/// The help of `dlock run`. ``OptionReader`` reads its command line.
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",

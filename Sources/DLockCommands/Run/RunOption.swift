@@ -3,7 +3,7 @@ import DistributedLocks
 
 /// An option of `dlock run` or `dlock lead`: its names, its help, and its effect.
 ///
-/// ``RunLine`` reads command lines by these, and ``RunCommand`` shows them in the help.
+/// ``OptionReader`` reads command lines by these, and ``RunCommand`` shows them in the help.
 struct RunOption: Sendable {
     /// The long name, without its dashes.
     let name: String
@@ -14,14 +14,14 @@ struct RunOption: Sendable {
     /// The help, in whole sentences.
     let help: String
     /// Puts the value, as ``ForeignText``, into the request; throws `ValidationError` if it is not valid.
-    let take: @Sendable (_ value: String, _ request: inout RunRequest) throws -> Void
+    let take: @Sendable (_ value: String, _ request: inout Invocation) throws -> Void
 
     private init(
         _ name: String,
         _ letters: Character...,
         value: String? = nil,
         help: String,
-        take: @escaping @Sendable (String, inout RunRequest) throws -> Void
+        take: @escaping @Sendable (String, inout Invocation) throws -> Void
     ) {
         (self.name, self.letters, self.value, self.help, self.take) = (name, letters, value, help, take)
     }
@@ -34,8 +34,7 @@ extension RunOption {
     /// The options of `dlock run`.
     static let ofRun = [
         store, also, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost, yieldSignal, conflictExitCode,
-        oncePer, slot,
-        atLeastOnce, alreadyDoneExitCode, waitForEnd, rerun, ttl, killAfter, label, quiet, command,
+        oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, rerun, ttl, killAfter, label, quiet, command,
     ]
     /// The options of `dlock lead`.
     static let ofLead = [store, restart, ttl, killAfter, label, quiet, command]
@@ -60,9 +59,7 @@ extension RunOption {
         "permits",
         value: "number",
         help: "Share the lock between at most this many holders."
-    ) {
-        $1.permits = try number($0)
-    }
+    ) { $1.permits = try number($0) }
     static let holdAtLeast = RunOption(
         "hold-at-least",
         value: "duration",
@@ -84,9 +81,7 @@ extension RunOption {
         "E",
         value: "code",
         help: "\(WaitOptions.conflictHelp) (default: 75)"
-    ) {
-        $1.conflictExitCode = try number($0)
-    }
+    ) { $1.conflictExitCode = try number($0) }
     static let oncePer = RunOption(
         "once-per",
         value: "duration",
@@ -139,7 +134,7 @@ extension RunOption {
             After a signal has ended the command, wait this long for its remaining processes, then kill them (default: 10s). \
             0 kills them at once; 'never' waits for ever.
             """
-    ) { $1.killAfter = try LimitArgument.read($0) }
+    ) { $1.killAfter = try DurationArgument.readLimit($0) }
     static let label = RunOption(
         "label",
         value: "text",

@@ -54,7 +54,7 @@ struct WaitingLine: Sendable {
         let full = line(printable(name.text), [held, ahead])
         guard full.fitting(columns: columns) != full else { return full }
         let brief = contention.holders.first.map { holder in
-            let time = HolderTimes(holder, now: now).held.map { " for \($0.ageText)" } ?? ""
+            let time = holder.timeHeld(at: now).map { " for \($0.ageText)" } ?? ""
             return "held\(time) by \(printable(holder.description))\(others)"
         }
         return line(printable(name.text).fitting(columns: columns / 3), [ahead, brief]).fitting(columns: columns)

@@ -34,20 +34,19 @@ struct StatusCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await DLockExit.translating {
-            if inside { return try await checkInside() }
-            let service = try store.openForLooking()
-            let name = try lock.lockName
-            let status = try await service.status(of: name)
-            let run = await lastRun(service.lock(name))
-            await service.close()
-            let now = WallClock.system.now
-            if json {
-                Console.line(StatusPayload(status: status, now: now, lastRun: run).json.document)
-            } else {
-                let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)
-                (text.lines(status) + (run.map { [text.line($0)] } ?? [])).forEach(Console.line)
-            }
+        try SignalSource.obeyDefaults()
+        if inside { return try await checkInside() }
+        let service = try store.openForLooking()
+        let name = try lock.lockName
+        let status = try await service.status(of: name)
+        let run = await lastRun(service.lock(name))
+        await service.close()
+        let now = WallClock.system.now
+        if json {
+            Console.line(JSONValue(status, now: now, lastRun: run).document)
+        } else {
+            let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)
+            (text.lines(status) + (run.map { [text.line($0)] } ?? [])).forEach(Console.line)
         }
     }
 

@@ -21,28 +21,20 @@ struct WaitCommand: AsyncParsableCommand {
     @OptionGroup var lock: NameArgument
 
     func run() async throws {
-        try await DLockExit.translating {
-            do {
-                let name = try lock.lockName
-                let line = WaitingLine(isEnabled: !waiting.quiet)
-                let looks = LookSchedule(
-                    start: line.clock.now,
-                    timeout: waiting.timeout,
-                    first: .milliseconds(20),
-                    longest: .seconds(1)
-                )
-                try await wait(name, looks, line)
-            } catch let error as LockError where error.isConflict {
-                if !waiting.quiet { Console.error(error.description) }
-                throw ExitCode(waiting.conflictExitCode)
-            }
+        try SignalSource.obeyDefaults()
+        do {
+            try await wait(for: lock.lockName)
+        } catch let error as LockError where error.isConflict {
+            waiting.giveUp(error)
         }
     }
 
-    private func wait(_ name: LockName, _ looks: LookSchedule, _ line: WaitingLine) async throws {
+    private func wait(for name: LockName) async throws {
+        let line = WaitingLine(isEnabled: !waiting.quiet)
+        let start = line.clock.now
+        var looks = LookSchedule(start: start, timeout: waiting.timeout, first: .milliseconds(20), longest: .seconds(1))
         if !waiting.quiet { NameArgument.warn(of: [lock.name]) }
         let service = try store.openForLooking()
-        var looks = looks
         try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
             var isWaiting = false
             while true {
@@ -51,7 +43,7 @@ struct WaitCommand: AsyncParsableCommand {
                 if status.holders.isEmpty { return }
                 if waiting.noWait { throw LockError.busy(name, contention) }
                 guard let next = looks.next(at: line.clock.now) else {
-                    throw LockError.timedOut(name, after: waiting.wait?.duration ?? .zero, contention)
+                    throw LockError.timedOut(name, after: waiting.wait ?? .zero, contention)
                 }
                 if !isWaiting { onQueued(name, contention) }
                 isWaiting = true

@@ -3,7 +3,7 @@ import DistributedLocks
 /// A difference between two looks at a store.
 struct StatusChange: Hashable {
     /// What happened.
-    enum Kind: String, Codable {
+    enum Kind: String {
         /// A new holder.
         case acquired
         /// A holder is gone.

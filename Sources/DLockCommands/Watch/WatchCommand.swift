@@ -24,48 +24,31 @@ struct WatchCommand: AsyncParsableCommand {
         help: ArgumentHelp("Look at the store this often (default: 500ms).", valueName: "duration"),
         transform: DurationArgument.read
     )
-    var interval = DurationArgument(.milliseconds(500))
+    var interval = Duration.milliseconds(500)
     @Option(help: ArgumentHelp("End after this many changes.", valueName: "number"))
     var changes: Int?
     @Flag(help: "Print a JSON object for each change.")
     var json = false
 
     func validate() throws {
-        guard interval.duration >= .milliseconds(10) else { throw ValidationError("--interval is at least 10ms") }
+        guard interval >= .milliseconds(10) else { throw ValidationError("--interval is at least 10ms") }
         guard changes.map({ $0 >= 1 }) ?? true else { throw ValidationError("--changes is at least 1") }
-        do {
-            _ = try lockName
-        } catch {
-            throw ValidationError(error.description)
-        }
+        if let name { try NameArgument.check([name]) }
     }
 
     func run() async throws {
-        try await DLockExit.translating(handlesSignals: true) {
-            let signals = SignalSource()
-            try signals.start()
-            let session = WatchSession(
-                open: { try store.openIfPresent() },
-                name: try lockName,
-                interval: interval.duration,
-                output: json ? .json : .text,
-                changes: changes
-            )
-            let (result, signal) = await signals.interrupting(beforeStop: session.screen.close) {
-                try await session.run()
-            }
-            if let signal {
-                if SignalSource.isFromKeyboard(signal) { SignalSource.reraise(signal) }
-                throw ExitCode(128 + signal)
-            }
-            try result.get()
+        let signals = try SignalSource.started()
+        let session = WatchSession(
+            open: { try store.openIfPresent() },
+            name: try name.map(NameArgument.lockName),
+            interval: interval,
+            isJSON: json,
+            changes: changes
+        )
+        let (result, signal) = await signals.interrupting(beforeStop: session.screen.close) {
+            try await session.run()
         }
-    }
-
-    private var lockName: LockName? {
-        get throws(LockError) {
-            guard let name else { return nil }
-            return try NameArgument.lockName(name)
-        }
+        if let signal { ChildExit.signalled(signal).endThisProcess() }
+        try result.get()
     }
 }

@@ -2,18 +2,12 @@ import DistributedLocks
 
 /// One `dlock watch`: reads the store again and again, and shows the changes.
 struct WatchSession: Sendable {
-    /// The form of the changes, unless a live picture is drawn.
-    enum Output: Sendable {
-        case text
-        case json
-    }
-
     /// Opens the store; `nil` as long as it is a folder that does not exist.
     let open: @Sendable () throws -> LockService?
     /// The name to watch; all of them if `nil`.
     let name: LockName?
     let interval: Duration
-    let output: Output
+    let isJSON: Bool
     /// The session ends after this many changes; never if `nil`.
     let changes: Int?
     var clock = LeaseClock.continuous
@@ -53,7 +47,7 @@ struct WatchSession: Sendable {
 
     /// Whether a live picture is drawn: not in a pipe, and not while another job has the terminal.
     private var isScreen: Bool {
-        output == .text && Console.outputTerminalIsOurs && Style.terminalUnderstandsEscapes
+        !isJSON && Console.outputTerminalIsOurs && Style.terminalUnderstandsEscapes
     }
 
     private func look(at service: inout LockService?) async throws -> [LockStatus] {
@@ -65,13 +59,8 @@ struct WatchSession: Sendable {
 
     /// Reads the store until it answers. Prints a message when an outage begins, and when it ends.
     private func persist(_ service: inout LockService?, _ seen: [LockStatus]) async throws -> [LockStatus] {
-        let start = clock.now
-        var tries = LookSchedule(
-            start: start,
-            timeout: nil,
-            first: max(interval, .milliseconds(500)),
-            longest: .seconds(5)
-        )
+        let first = max(interval, .milliseconds(500))
+        var tries = LookSchedule(start: clock.now, timeout: nil, first: first, longest: .seconds(5))
         var outage: LockError?
         while true {
             do {
@@ -96,13 +85,13 @@ struct WatchSession: Sendable {
     private func line(_ event: StatusChange) -> String {
         let now = WallClock.system.now
         let name = event.name
-        if output == .json {
+        if isJSON {
             return JSONValue.object([
                 "time": .string(now.description),
                 "event": .string(event.kind.rawValue),
                 "name": .string(name.text),
                 "name_bytes": JSONValue(bytesOf: name),
-                "who": ParticipantPayload(participant: event.participant, now: now).json,
+                "who": JSONValue(event.participant, now: now),
             ]).line
         }
         let participant = printable(event.participant.holder.description)

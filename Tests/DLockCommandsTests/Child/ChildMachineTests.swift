@@ -57,20 +57,12 @@ extension ChildMachineTests {
         Scenario(
             "the terminal is taken back with its modes left as the child set them",
             hasTerminal: true,
-            Step(
-                .ended(.exited(0)),
-                .takeTerminal(restoringModes: false),
-                .finish(.exited(0))
-            )
+            Step(.ended(.exited(0)), .takeTerminal(restoringModes: false), .finish(.exited(0)))
         ),
         Scenario(
             "the modes are restored if a signal killed the child",
             hasTerminal: true,
-            Step(
-                .ended(.signalled(SIGSEGV)),
-                .takeTerminal(restoringModes: true),
-                .finish(.signalled(SIGSEGV))
-            )
+            Step(.ended(.signalled(SIGSEGV)), .takeTerminal(restoringModes: true), .finish(.signalled(SIGSEGV)))
         ),
         Scenario(
             "a command that was asked to end is waited for with its whole group",
@@ -218,11 +210,7 @@ extension ChildMachineTests {
         Scenario(
             "a child that needs the terminal gets it while this process has it",
             Step(.stopped(SIGTTOU, isForeground: true), .giveTerminal, .send(SIGCONT)),
-            Step(
-                .ended(.exited(0)),
-                .takeTerminal(restoringModes: false),
-                .finish(.exited(0))
-            )
+            Step(.ended(.exited(0)), .takeTerminal(restoringModes: false), .finish(.exited(0)))
         ),
         Scenario(
             "a lock that was lost during a stop kills the child",

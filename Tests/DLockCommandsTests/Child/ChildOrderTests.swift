@@ -4,23 +4,16 @@ import Testing
 @testable import DLockCommands
 
 @Suite(.timeLimit(.minutes(1))) struct ChildOrderTests {
-    private let scratch: Scratch
+    private let scratch = Scratch()
     private let orders: AsyncStream<ChildOrder>
     private let holder: AsyncStream<ChildOrder>.Continuation
 
-    init() throws {
-        scratch = try Scratch()
+    init() {
         (orders, holder) = AsyncStream.makeStream(of: ChildOrder.self)
     }
 
     private func run(_ script: String) async throws -> ChildExit {
-        let supervisor = ChildSupervisor(
-            command: ["sh", "-c", ByteString(script)],
-            environment: ["PATH": "/usr/bin:/bin"],
-            signals: SignalSource(),
-            terminal: nil
-        )
-        return try await supervisor.run(orders: orders) { true }
+        try await supervise(["sh", "-c", ByteString(script)], orders: orders)
     }
 
     /// A script that notes the process number of a background process, and its own readiness.

@@ -1,4 +1,3 @@
-import Foundation
 import Synchronization
 import SystemCLibrary
 import Testing
@@ -7,26 +6,12 @@ import Testing
 
 /// Real children, supervised by the test process, without a terminal and with signals that the test delivers.
 @Suite(.timeLimit(.minutes(2))) struct ChildSupervisorTests {
-    private let environment: ChildEnvironment = ["PATH": "/usr/bin:/bin"]
+    private let scratch = Scratch()
+    private let signals = SignalSource()
 
     /// Runs a shell script that is given no orders.
-    private func run(_ script: String) async throws -> ChildExit {
-        try await supervise(["sh", "-c", script])
-    }
-
-    private func supervise(
-        _ command: [String],
-        signals: SignalSource = SignalSource(),
-        orders: AsyncStream<ChildOrder> = AsyncStream { _ in },
-        mayContinue: @escaping @Sendable () -> Bool = { true }
-    ) async throws -> ChildExit {
-        let supervisor = ChildSupervisor(
-            command: command.map { ByteString($0) },
-            environment: environment,
-            signals: signals,
-            terminal: nil
-        )
-        return try await supervisor.run(orders: orders, mayContinue: mayContinue)
+    private func run(_ script: String, mayContinue: Bool = true) async throws -> ChildExit {
+        try await supervise(["sh", "-c", ByteString(script)], signals: signals, mayContinue: mayContinue)
     }
 
     @Test func `Every exit code of the child is reported`() async throws {
@@ -55,40 +40,27 @@ import Testing
         await #expect(throws: ChildLaunchError.notExecutable(command: "/etc", errno: EACCES)) {
             try await supervise(["/etc"])
         }
-        #expect(ChildLaunchError.notFound(command: "x").exitCode == 127)
-        #expect(ChildLaunchError.notExecutable(command: "x", errno: ENOEXEC).exitCode == 126)
     }
 
     @Test func `The child gets its environment and arguments unchanged`() async throws {
-        let supervisor = ChildSupervisor(
-            command: ["sh", "-c", #"test "$A" = "1=2 ü" -a "$1" = "" -a "$2" = "a b" -a $# = 2"#, "sh", "", "a b"],
-            environment: ["A": "1=2 ü", "PATH": "/nonexistent::/bin"],
-            signals: SignalSource(),
-            terminal: nil
-        )
-        #expect(try await supervisor.run(orders: AsyncStream { _ in }) { true } == .exited(0))
+        let script = ByteString(#"test "$A" = "1=2 ü" -a "$1" = "" -a "$2" = "a b" -a $# = 2"#)
+        let environment: ChildEnvironment = ["A": "1=2 ü", "PATH": "/nonexistent::/bin"]
+        #expect(try await supervise(["sh", "-c", script, "sh", "", "a b"], environment: environment) == .exited(0))
     }
 
     @Test func `Bytes that are not UTF-8 reach the child unchanged`() async throws {
         let odd = ByteString([0x61, 0xE9, 0xFF])
-        #expect(!odd.isText)
         var environment: ChildEnvironment = ["PATH": "/usr/bin:/bin"]
         environment["ODD"] = odd
-        let supervisor = ChildSupervisor(
-            command: ["sh", "-c", #"test "$1" = "$(printf 'a\351\377')" -a "$ODD" = "$1""#, "sh", odd],
-            environment: environment,
-            signals: SignalSource(),
-            terminal: nil
-        )
-        #expect(try await supervisor.run(orders: AsyncStream { _ in }) { true } == .exited(0))
+        let script = ByteString(#"test "$1" = "$(printf 'a\351\377')" -a "$ODD" = "$1""#)
+        #expect(try await supervise(["sh", "-c", script, "sh", odd], environment: environment) == .exited(0))
     }
 
     @Test func `A script without an interpreter line is run by the shell`() async throws {
-        let scratch = try Scratch()
-        let script = scratch.path("script")
+        let script = ByteString(scratch.path("script"))
         // Written by another process: a fork of this one, for another test, would keep the file open for writing, and a
         // file that is open for writing cannot be executed.
-        let writing = #"echo 'test "$1" = one && exit 7' > "$0" && chmod 700 "$0""#
+        let writing: ByteString = #"echo 'test "$1" = one && exit 7' > "$0" && chmod 700 "$0""#
         #expect(try await supervise(["sh", "-c", writing, script]) == .exited(0))
         #expect(try await supervise([script, "one"]) == .exited(7))
     }
@@ -105,19 +77,13 @@ import Testing
 
     @Test(arguments: [SIGINT, SIGTERM, SIGHUP, SIGUSR1])
     func `Signals that came before the child are passed on`(signal: Int32) async throws {
-        let signals = SignalSource()
         signals.deliver(signal)
         #expect(try await supervise(["sleep", "60"], signals: signals) == .signalled(signal))
         #expect(signals.poll() == nil)
     }
 
     @Test func `Signals are passed on to the group of a running child`() async throws {
-        let scratch = try Scratch()
-        let signals = SignalSource()
-        async let exit = supervise(
-            ["sh", "-c", "trap 'exit 42' USR1; touch \(scratch.path("ready")); while :; do sleep 0.05; done"],
-            signals: signals
-        )
+        async let exit = run("trap 'exit 42' USR1; touch \(scratch.path("ready")); while :; do sleep 0.05; done")
         #expect(await eventually { scratch.contains("ready") })
         signals.deliver(SIGWINCH)
         signals.deliver(SIGUSR1)
@@ -125,17 +91,14 @@ import Testing
     }
 
     @Test func `Signals that come after the child's end go to the next consumer`() async throws {
-        let signals = SignalSource()
         #expect(try await supervise(["true"], signals: signals) == .exited(0))
         signals.deliver(SIGTERM)
         #expect(await signals.next() == SIGTERM)
     }
 
     @Test func `A child that another process has stopped stays stopped, and continues on request`() async throws {
-        let scratch = try Scratch()
-        let signals = SignalSource()
         let script = "echo $$ > \(scratch.path("pid")); kill -STOP $$; exit 5"
-        async let exit = supervise(["sh", "-c", script], signals: signals)
+        async let exit = run(script)
         #expect(await eventually { await scratch.state("pid") == "T" })
         let pid = try #require(scratch.number("pid"))
         // The supervisor reports the stop and goes on; a signal shows that it has not continued the child by itself.
@@ -146,10 +109,8 @@ import Testing
     }
 
     @Test func `A stopped child whose lock was lost meanwhile is killed`() async throws {
-        let scratch = try Scratch()
-        let signals = SignalSource()
         let script = "echo $$ > \(scratch.path("pid")); kill -STOP $$; exit 5"
-        async let exit = supervise(["sh", "-c", script], signals: signals) { false }
+        async let exit = run(script, mayContinue: false)
         #expect(await eventually { await scratch.state("pid") == "T" })
         // Repeated, because the supervisor may hear of the stop later than the test.
         let isOver = Mutex(false)

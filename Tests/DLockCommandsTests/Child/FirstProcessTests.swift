@@ -7,13 +7,8 @@ import Testing
     .enabled(if: Namespaces.areAllowed, "needs root, and a kernel that lets it make process namespaces")
 )
 struct FirstProcessTests {
-    private let scratch: Scratch
-    private let tool: CommandLineTool
-
-    init() throws {
-        scratch = try Scratch()
-        tool = try CommandLineTool()
-    }
+    private let scratch = Scratch()
+    private let tool = CommandLineTool()
 
     private func run(_ script: String, _ options: String...) async throws -> ProgramResult {
         let command =

@@ -11,20 +11,18 @@ import Testing
         var testDescription: String { rawValue }
     }
 
-    private let scratch: Scratch
-    private let tool: CommandLineTool
+    private let scratch = Scratch()
+    private let tool = CommandLineTool()
 
-    init() throws {
-        scratch = try Scratch()
-        tool = try CommandLineTool()
-        try worker(secondsForTerm: 0.2, ignoresTerm: false, named: "polite")
-        try worker(secondsForTerm: 2, ignoresTerm: false, named: "slow")
-        try worker(secondsForTerm: 0, ignoresTerm: true, named: "stubborn")
+    init() {
+        worker(secondsForTerm: 0.2, ignoresTerm: false, named: "polite")
+        worker(secondsForTerm: 2, ignoresTerm: false, named: "slow")
+        worker(secondsForTerm: 0, ignoresTerm: true, named: "stubborn")
     }
 
     /// A pipeline whose first member notes every few milliseconds that it still acts, also while it takes its time to
     /// end.
-    private func worker(secondsForTerm: Double, ignoresTerm: Bool, named name: String) throws {
+    private func worker(secondsForTerm: Double, ignoresTerm: Bool, named name: String) {
         let trap =
             ignoresTerm
             ? "signal.SIG_IGN" : "lambda *_: globals().__setitem__('end', time.monotonic() + \(secondsForTerm))"
@@ -37,10 +35,10 @@ import Testing
                 log.write('first\\n')
                 time.sleep(0.004)
             """
-        try Data(program.utf8).write(to: URL(fileURLWithPath: scratch.path(name + ".py")))
+        scratch.create(name + ".py", program)
         // The shell waits for a pipeline whatever happens, but not for what it has started in the background.
         let job = "python3 \(scratch.path(name + ".py")) " + (ignoresTerm ? "&\nwait\n" : "| cat\n")
-        try Data(job.utf8).write(to: URL(fileURLWithPath: scratch.path(name)))
+        scratch.create(name, job)
     }
 
     /// Ends one command while another waits for its lock.
@@ -112,7 +110,7 @@ import Testing
             touch \(scratch.path("log"))
             while :; do sleep 0.02; done
             """
-        try Data(member.utf8).write(to: URL(fileURLWithPath: scratch.path("member")))
+        scratch.create("member", member)
         let script = "echo $$ > \(scratch.path("command")); sh \(scratch.path("member")) | cat; true"
         let holder = try tool.start("run", "--quiet", "name", "--", "sh", "-c", script)
         #expect(await eventually { scratch.contains("log") })

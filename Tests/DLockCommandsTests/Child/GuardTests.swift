@@ -3,22 +3,14 @@ import Testing
 
 /// The guard acts when `dlock` itself cannot.
 @Suite(.timeLimit(.minutes(3))) struct GuardTests {
-    private let scratch: Scratch
-    private let tool: CommandLineTool
-
-    init() throws {
-        scratch = try Scratch()
-        tool = try CommandLineTool()
-    }
+    private let scratch = Scratch()
+    private let tool = CommandLineTool()
 
     /// Starts a command that notes its number.
-    private func start(_ options: [String], script: String = "exec sleep 60") async throws -> (
-        RunningProcess, command: Int32
-    ) {
+    private func start(_ options: [String], script: String = "exec sleep 60") async throws -> (RunningProcess, Int32) {
         let note = "echo $$ > \(scratch.path("command")); \(script)"
         let process = try tool.start(["run"] + options + ["name", "--", "sh", "-c", note])
-        #expect(await eventually { scratch.number("command") != nil })
-        return (process, try #require(scratch.number("command")))
+        return (process, try await scratch.awaitNumber("command"))
     }
 
     @Test func `The time to hold is kept while dlock is stopped`() async throws {
@@ -58,10 +50,7 @@ import Testing
 
     /// Kills a `dlock` on a server, and measures until the next one has run.
     private func timeToNext(on store: String, options: [String], killingGuard: Bool = false) async throws -> Duration {
-        let note = "echo $$ > \(scratch.path("command")); exec sleep 60"
-        let holder = try tool.start(["run", "--store", store] + options + ["name", "--", "sh", "-c", note])
-        #expect(await eventually { scratch.number("command") != nil })
-        let command = try #require(scratch.number("command"))
+        let (holder, command) = try await start(["--store", store] + options)
         let clock = ContinuousClock()
         if killingGuard {
             for pid in await children(of: holder.processID) where pid != command { sendSignal(SIGKILL, to: pid) }
@@ -73,16 +62,12 @@ import Testing
         return start.duration(to: clock.now)
     }
 
-    @Test func `On Redis the guard gives the lock back`() async throws {
-        try await RedisServer.with { server in
-            let time = try await timeToNext(on: server.url, options: ["--ttl", "60s"])
+    @Test(arguments: TestedStore.servers)
+    func `On a server the guard gives the lock back`(_ store: TestedStore) async throws {
+        try await store.with(session: "40s") { tool in
+            let time = try await timeToNext(on: tool.store, options: ["--ttl", "60s"])
             #expect(time < Self.soon)
         }
-    }
-
-    @Test func `On ZooKeeper the guard gives the lock back`() async throws {
-        let store = "zookeeper://\(try await ZooKeeperServer.shared().address)/guard?session-timeout=40s"
-        #expect(try await timeToNext(on: store, options: []) < Self.soon)
     }
 
     @Test func `Without its guard a lock on Redis is free when its lease ends`() async throws {
@@ -94,13 +79,10 @@ import Testing
 
     @Test func `A command on Redis is dead before the lease of a stopped dlock ends`() async throws {
         try await RedisServer.with { server in
-            let note = "trap '' TERM; echo $$ > \(scratch.path("command")); exec sleep 60"
-            let options = ["run", "--store", server.url, "--ttl", "3s", "name", "--"]
-            let holder = try tool.start(options + ["sh", "-c", note])
-            #expect(await eventually { scratch.number("command") != nil })
-            let command = try #require(scratch.number("command"))
+            let options = ["--store", server.url, "--ttl", "3s"]
+            let (holder, command) = try await start(options, script: "trap '' TERM; exec sleep 60")
             holder.signal(SIGSTOP)
-            let next = try await tool.run(options + ["ps", "-o", "stat=", "-p", "\(command)"])
+            let next = try await tool.run(["run"] + options + ["name", "--", "ps", "-o", "stat=", "-p", "\(command)"])
             #expect(next.output.hasPrefix("Z"), "\(next.output)")
             holder.signal(SIGCONT)
             #expect(try await holder.finished().exitCode == 80)

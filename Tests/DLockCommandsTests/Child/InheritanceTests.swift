@@ -11,29 +11,19 @@ import Testing
         """
 
     /// The descriptors that the command sees; the shell starts `dlock` with two descriptors beside the streams.
-    private func descriptors(under prefix: String) async throws -> String {
+    private func descriptors(under prefix: String) async throws -> [Substring] {
         let script = "exec 7</etc/passwd 9>/dev/null; exec \(prefix) python3 -c '\(Self.list)' </dev/null 2>/dev/null"
-        return try await runProgram(["sh", "-c", script]).output
+        // Without standard output, which is another file each time.
+        return try await runProgram(["sh", "-c", script]).output.split(separator: "\n").filter { !$0.hasPrefix("1 ") }
     }
 
-    private func expectNothingMore(_ store: String) async throws {
-        // Through a file: the pipe would be another one each time.
-        let alone = try await descriptors(under: "env").split(separator: "\n").filter { !$0.hasPrefix("1 ") }
-        let under = try await descriptors(under: "\(CommandLineTool.path) run --store \(store) name --")
-            .split(separator: "\n").filter { !$0.hasPrefix("1 ") }
-        #expect(alone.contains("7 /etc/passwd") && alone.contains("9 /dev/null"))
-        #expect(under == alone)
-    }
-
-    @Test func `Under a file store`() async throws {
-        try await expectNothingMore(CommandLineTool().store)
-    }
-
-    @Test func `Under Redis`() async throws {
-        try await RedisServer.with { try await expectNothingMore($0.url) }
-    }
-
-    @Test func `Under ZooKeeper`() async throws {
-        try await expectNothingMore("zookeeper://\(ZooKeeperServer.shared().address)/inheritance")
+    @Test(arguments: TestedStore.allCases)
+    func `A command has no descriptor more than without dlock`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            let alone = try await descriptors(under: "env")
+            let under = try await descriptors(under: "\(CommandLineTool.path) run --store \"\(tool.store)\" name --")
+            #expect(alone.contains("7 /etc/passwd") && alone.contains("9 /dev/null"))
+            #expect(under == alone)
+        }
     }
 }

@@ -24,23 +24,16 @@ import Testing
         "nohup": "bash -c 'set -m; nohup sh -c \"NOTE nohup\" >/dev/null 2>&1 &'",
     ]
 
-    private let scratch: Scratch
-    private let tool: CommandLineTool
+    private let scratch = Scratch()
+    private let tool = CommandLineTool()
 
-    init() throws {
-        scratch = try Scratch()
-        tool = try CommandLineTool()
+    init() {
         // Each writes its number, and then becomes a program that does nothing for long. Read by a shell, not executed:
         // a fork of this process for another test may have the file open for writing.
         let note = "\(scratch.path("note")) "
         let lines = [Self.left, Self.workers].flatMap(\.values).map { $0.replacing("NOTE ", with: "exec sh \(note)") }
-        try write("#!/bin/sh\necho $$ > \(scratch.path("$1"))\nexec sleep 300\n", to: "note")
-        try write("#!/bin/sh\n" + lines.joined(separator: "\n") + "\nwait\n", to: "script")
-    }
-
-    private func write(_ text: String, to name: String) throws {
-        try Data(text.utf8).write(to: URL(fileURLWithPath: scratch.path(name)))
-        _ = chmod(scratch.path(name), 0o700)
+        scratch.create("note", "#!/bin/sh\necho $$ > \(scratch.path("$1"))\nexec sleep 300\n")
+        scratch.create("script", "#!/bin/sh\n" + lines.joined(separator: "\n") + "\nwait\n")
     }
 
     private func numbers(of processes: [String: String]) throws -> [Int32] {
@@ -49,6 +42,13 @@ import Testing
 
     private var haveAllBegun: Bool {
         (Array(Self.workers.keys) + Array(Self.left.keys)).allSatisfy { scratch.number($0) != nil }
+    }
+
+    /// Runs the next command under the lock, which must see none of these processes alive.
+    private func expectEndedForNextHolder(_ workers: [Int32]) async throws {
+        let list = workers.map(String.init).joined(separator: ",")
+        let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-o", "stat=,args=", "-p", list)
+        #expect(next.output.split(separator: "\n").allSatisfy { $0.hasPrefix("Z") }, "\(next.output)")
     }
 
     /// Ends what has left the command, and expects that it still lived.
@@ -66,9 +66,7 @@ import Testing
         #expect(await eventually { haveAllBegun })
         let workers = try numbers(of: Self.workers)
         holder.signal(signal)
-        let list = workers.map(String.init).joined(separator: ",")
-        let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-o", "stat=,args=", "-p", list)
-        #expect(next.output.split(separator: "\n").allSatisfy { $0.hasPrefix("Z") }, "\(next.output)")
+        try await expectEndedForNextHolder(workers)
         try await expectLeftAlone()
         _ = try await holder.finished()
     }
@@ -85,9 +83,7 @@ import Testing
         for child in await children(of: holder.processID) where await commandLine(of: child) != "lock-guard" {
             sendSignal(signal, to: child)
         }
-        let list = workers.map(String.init).joined(separator: ",")
-        let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-o", "stat=,args=", "-p", list)
-        #expect(next.output.split(separator: "\n").allSatisfy { $0.hasPrefix("Z") }, "\(next.output)")
+        try await expectEndedForNextHolder(workers)
         sendSignal(SIGKILL, to: session)
         try await expectLeftAlone()
         #expect(try await holder.finished().exitCode == 128 + signal)
@@ -96,13 +92,7 @@ import Testing
     @Test(arguments: [ChildOrder.terminate, .kill])
     func `They end when the lock is lost`(_ order: ChildOrder) async throws {
         let (orders, holder) = AsyncStream.makeStream(of: ChildOrder.self)
-        let supervisor = ChildSupervisor(
-            command: ["sh", ByteString(scratch.path("script"))],
-            environment: .inherited,
-            signals: SignalSource(),
-            terminal: nil
-        )
-        async let exit = supervisor.run(orders: orders) { true }
+        async let exit = supervise(["sh", ByteString(scratch.path("script"))], environment: .inherited, orders: orders)
         #expect(await eventually { haveAllBegun })
         holder.yield(order)
         _ = try await exit
@@ -130,7 +120,7 @@ import Testing
 
     @Test(arguments: [SIGTERM, SIGKILL])
     func `A command that forks all the time leaves nothing behind`(_ signal: Int32) async throws {
-        try write(Self.forker, to: "forker")
+        scratch.create("forker", Self.forker)
         for round in 0..<Self.rounds {
             let mark = scratch.path("mark-\(round)")
             let holder = try tool.start("run", "--quiet", "name", "--", "python3", scratch.path("forker"), mark, "0")
@@ -157,9 +147,7 @@ import Testing
     @Test func `The lock of an outer dlock lasts until the guard of the inner one has done its work`() async throws {
         let script = "echo $PPID > \(scratch.path("inner")); echo $$ > \(scratch.path("command")); exec sleep 300"
         let outer = try tool.start("run", "outer", "--", CommandLineTool.path, "run", "inner", "--", "sh", "-c", script)
-        #expect(await eventually { scratch.number("inner") != nil && scratch.number("command") != nil })
-        let command = try #require(scratch.number("command"))
-        let inside = try #require(scratch.number("inner"))
+        let (inside, command) = (try await scratch.awaitNumber("inner"), try await scratch.awaitNumber("command"))
         let guardian = try #require(await children(of: inside).first { $0 != command })
         sendSignal(SIGSTOP, to: guardian)
         outer.signal(SIGKILL)
@@ -173,13 +161,12 @@ import Testing
     func `When dlock and its guard are both killed the whole group dies`(_ guardFirst: Bool) async throws {
         let script = "sh -c 'echo $$ > \(scratch.path("member")); exec sleep 300' | cat"
         let holder = try tool.start("run", "name", "--", "sh", "-c", script)
-        #expect(await eventually { scratch.number("member") != nil })
+        let member = try await scratch.awaitNumber("member")
         let group = await children(of: holder.processID)
         var guardian: Int32?
         for pid in group where await commandLine(of: pid) == "lock-guard" { guardian = pid }
         let both = [try #require(guardian), holder.processID]
         for pid in guardFirst ? both : both.reversed() { sendSignal(SIGKILL, to: pid) }
-        let member = try #require(scratch.number("member"))
         #expect(await eventually { await isGone(member) })
     }
 

@@ -3,11 +3,7 @@ import Testing
 
 /// `--also`: several locks for one command, all of them or none.
 @Suite(.timeLimit(.minutes(2))) struct AlsoTests {
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test func `The command holds all locks, and finds their tokens`() async throws {
         let script = "echo $DLOCK_NAME $DLOCK_TOKEN $DLOCK_ALSO_TOKENS; read line"
@@ -18,16 +14,8 @@ import Testing
             tokens.append("\(try #require(try await tool.status(name).holders.first?.token))")
         }
         // What an outer dlock has said is not passed on.
-        let environment = ["DLOCK_ALSO_TOKENS": "7"]
-        let inner = try await tool.run(
-            "run",
-            "x",
-            "--",
-            "sh",
-            "-c",
-            "echo $DLOCK_ALSO_TOKENS",
-            environment: environment
-        )
+        let outer = ["DLOCK_ALSO_TOKENS": "7"]
+        let inner = try await tool.run("run", "x", "--", "sh", "-c", "echo $DLOCK_ALSO_TOKENS", environment: outer)
         #expect(inner.output == "\n")
         holder.send()
         #expect(try await holder.finished().output == (["b"] + tokens).joined(separator: " ") + "\n")
@@ -35,8 +23,7 @@ import Testing
     }
 
     @Test func `Without one of the locks there is none, and the command does not run`() async throws {
-        let holder = try tool.hold("b")
-        try await tool.waitUntil("b", holders: 1)
+        let holder = try await tool.hold("b")
         let busy = try await tool.run("run", "--no-wait", "--also", "b", "a", "--", "echo", "ran")
         #expect(busy.exitCode == 75)
         #expect(busy.output == "")
@@ -67,8 +54,7 @@ import Testing
     }
 
     @Test func `If dlock is killed, a server gives all locks to the next ones`() async throws {
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
+        try await TestedStore.redis.with { tool in
             let command = ["sh", "-c", "echo up; sleep 60"]
             let holder = try tool.start(["run", "--ttl", "10m", "--also", "b", "a", "--"] + command)
             try await holder.waitForOutput("up")
@@ -80,16 +66,13 @@ import Testing
     }
 
     @Test func `If dlock is killed while it waits for one of the locks, the others are free at once`() async throws {
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
-            let holder = try tool.hold("b")
-            try await tool.waitUntil("b", holders: 1)
+        try await TestedStore.redis.with { tool in
+            let holder = try await tool.hold("b")
             let waiter = try tool.start("run", "--ttl", "10m", "--also", "a", "b", "--", "true")
             try await tool.waitUntil("b", waiters: 1)
             waiter.signal(SIGKILL)
             #expect(try await tool.run("run", "--wait", "60s", "a", "--", "echo", "ran").output == "ran\n")
-            holder.send()
-            #expect(try await holder.finished().exitCode == 0)
+            try await holder.release()
         }
     }
 

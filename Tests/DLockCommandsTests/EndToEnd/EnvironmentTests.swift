@@ -5,25 +5,9 @@ import Testing
 
 /// Everywhere where people put a command.
 @Suite(.timeLimit(.minutes(3))) struct EnvironmentTests {
-    private let tool: CommandLineTool
+    private let tool = CommandLineTool()
 
-    init() throws {
-        tool = try CommandLineTool()
-    }
-
-    /// Whether this user may make namespaces and mounts of its own.
-    private static let mayUnshare = unshare("true") == 0
-
-    private static func unshare(_ script: String) -> Int32 {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/bin/sh")
-        process.arguments = ["-c", "unshare --mount sh -c '\(script)' >/dev/null 2>&1"]
-        guard (try? process.run()) != nil else { return -1 }
-        process.waitUntilExit()
-        return process.terminationStatus
-    }
-
-    @Test(.enabled(if: mayUnshare, "needs the right to mount, which root has"))
+    @Test(.enabled(if: Namespaces.ofMountsAreAllowed, "needs the right to mount, which root has"))
     func `Without proc the command runs, and a run without a command fails`() async throws {
         let masked = "mount -t tmpfs none /proc"
         let ran = try await tool.shell("unshare --mount sh -c '\(masked); dlock run x -- echo ran'")
@@ -35,7 +19,7 @@ import Testing
         #expect(bare.exitCode == 64)
     }
 
-    @Test(.enabled(if: mayUnshare, "needs the right to mount, which root has"))
+    @Test(.enabled(if: Namespaces.ofMountsAreAllowed, "needs the right to mount, which root has"))
     func `In a chroot without anything but the programs`() async throws {
         let script = """
             set -e
@@ -46,9 +30,7 @@ import Testing
             done
             chroot . "$(command -v dlock)" run --store /store x -- sh -c 'echo in $DLOCK_HELD_STORE; test ! -e /proc/self'
             """
-        let file = tool.store + ".sh"
-        try script.write(toFile: file, atomically: true, encoding: .utf8)
-        defer { try? FileManager.default.removeItem(atPath: file) }
+        let file = tool.scratch.create("script", script)
         let finished = try await tool.shell("unshare --mount sh '\(file)'")
         #expect(finished.output == "in file:///store\n")
         #expect(finished.exitCode == 0, "\(finished.errors)")
@@ -56,8 +38,7 @@ import Testing
 
     @Test(arguments: ["<&-", ">&-", "2>&-", "<&- >&- 2>&-", "</dev/null >/dev/full 2>/dev/full"])
     func `With closed or full streams`(_ streams: String) async throws {
-        let mark = tool.store + ".mark"
-        defer { try? FileManager.default.removeItem(atPath: mark) }
+        let mark = tool.scratch.path("mark")
         let finished = try await tool.shell("dlock run x -- sh -c 'echo > \"\(mark)\"; exit 7' \(streams)")
         #expect(finished.exitCode == 7)
         #expect(FileManager.default.fileExists(atPath: mark))

@@ -3,11 +3,7 @@ import Testing
 
 /// The command lines of users of flock(1), as docs/dlock.md promises them.
 @Suite(.timeLimit(.minutes(2))) struct FlockHabitsTests {
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test func `A line for the shell`() async throws {
         #expect(try await tool.run("run", "x", "-c", "echo $((1 + 1)) | tr 2 3").output == "3\n")
@@ -17,21 +13,17 @@ import Testing
     }
 
     @Test func `The letters of flock`() async throws {
-        let holder = try tool.hold("x")
-        try await tool.waitUntil("x", holders: 1)
+        let holder = try await tool.hold("x")
         #expect(try await tool.run("run", "-n", "x", "true").exitCode == 75)
         #expect(try await tool.run("run", "-w", "0.1", "x", "true").exitCode == 75)
         #expect(try await tool.run("run", "-nE", "3", "x", "true").exitCode == 3)
         #expect(try await tool.run("run", "-w0", "-E0", "x", "true").exitCode == 0)
-        holder.send()
-        #expect(try await holder.finished().exitCode == 0)
-        let reader = try tool.hold("x", "-s")
-        try await tool.waitUntil("x", holders: 1)
+        try await holder.release()
+        let reader = try await tool.hold("x", "-s")
         #expect(try await tool.run("run", "-sn", "x", "echo", "too").output == "too\n")
         #expect(try await tool.run("run", "-xn", "x", "true").exitCode == 75)
         #expect(try await tool.run("run", "-en", "x", "true").exitCode == 75)
-        reader.send()
-        #expect(try await reader.finished().exitCode == 0)
+        try await reader.release()
     }
 
     @Test func `A script locks the rest of itself`() async throws {
@@ -42,8 +34,7 @@ import Testing
             dlock run -n backup -- true
             echo $?
             """
-        let file = tool.store + ".sh"
-        defer { try? FileManager.default.removeItem(atPath: file) }
+        let file = tool.scratch.path("script")
         // Written by another process: a fork of this one, for another test, would keep the file open for writing, and a
         // file that is open for writing cannot be executed.
         let writing = #"printf '%s\n' "$TEXT" > "$FILE" && chmod 700 "$FILE""#

@@ -3,8 +3,10 @@ import Testing
 
 /// The environment of a command, and of a `dlock` in it.
 @Suite(.timeLimit(.minutes(2))) struct InnerCommandTests {
+    private let tool = CommandLineTool()
+
     @Test func `A dlock in the command means what it would mean alone`() async throws {
-        let (outer, inner) = (try CommandLineTool(), try CommandLineTool())
+        let (outer, inner) = (tool, CommandLineTool())
         let script = """
             dlock run --store '\(outer.store)' x -- sh -c 'echo $DLOCK_STORE $DLOCK_HELD_STORE; dlock run x -c "echo \\$DLOCK_HELD_STORE"'
             """
@@ -21,16 +23,8 @@ import Testing
 
     @Test func `The password for the store is not passed on, in whatever variable it was`() async throws {
         try await RedisServer.with(password: "sesame") { server in
-            let tool = try CommandLineTool()
-            let plain = try await tool.run(
-                "run",
-                "--store",
-                server.url,
-                "x",
-                "--",
-                "env",
-                environment: ["DLOCK_REDIS_PASSWORD": "sesame", "DLOCK_ZOOKEEPER_PASSWORD": "other"]
-            )
+            let passwords = ["DLOCK_REDIS_PASSWORD": "sesame", "DLOCK_ZOOKEEPER_PASSWORD": "other"]
+            let plain = try await tool.run("run", "--store", server.url, "x", "--", "env", environment: passwords)
             #expect(plain.exitCode == 0, "\(plain.errors)")
             #expect(!plain.output.contains("sesame"))
             #expect(plain.output.contains("DLOCK_ZOOKEEPER_PASSWORD=other"))
@@ -39,24 +33,13 @@ import Testing
             #expect(written.exitCode == 0, "\(written.errors)")
             #expect(!written.output.contains("sesame"))
             #expect(written.output.contains("DLOCK_STORE=\(server.url)"))
-            let file = tool.store
-            let other = try await tool.run(
-                "run",
-                "--store",
-                file,
-                "x",
-                "--",
-                "env",
-                environment: ["DLOCK_REDIS_PASSWORD": "sesame"]
-            )
+            let other = try await tool.run("run", "--store", tool.store, "x", "--", "env", environment: passwords)
             #expect(other.output.contains("DLOCK_REDIS_PASSWORD=sesame"))
         }
     }
 
     @Test func `Without a terminal a waiter names the holder once`() async throws {
-        let tool = try CommandLineTool()
-        let holder = try tool.hold("x", "--label", "me")
-        try await tool.waitUntil("x", holders: 1)
+        let holder = try await tool.hold("x", "--label", "me")
         let waiter = try tool.start("run", "x", "--", "true")
         let quiet = try tool.start("run", "-q", "x", "--", "true")
         try await waiter.waitForErrors("\n")
@@ -69,21 +52,17 @@ import Testing
         #expect(try await quiet.finished().errors == "")
     }
 
-    @Test func `A dlock waits for itself also with a name of --also, and two levels out`() async throws {
-        let tool = try CommandLineTool()
-        for (outer, name) in [("--also m a", "m"), ("a -- dlock run b", "a")] {
+    @Test func `A dlock says that it waits for itself, also with a name of --also, and two levels out`() async throws {
+        for (outer, name) in [("x", "x"), ("--also m a", "m"), ("a -- dlock run b", "a")] {
             let nested = try await tool.shell("dlock run \(outer) -- dlock run --wait 100ms \(name) -- true")
             #expect(nested.exitCode == 75)
-            #expect(
-                nested.errors.contains("the dlock around this one holds \"\(name)\"; waiting for it to end"),
-                "\(outer)"
-            )
+            let text = "dlock: the dlock around this one holds \"\(name)\"; waiting for it to end\n"
+            #expect(nested.errors.contains(text), "\(outer)")
         }
     }
 
     /// The variables of the command are still there, but its lock has ended.
     @Test func `What a command has left behind does not take the lock for its own`() async throws {
-        let tool = try CommandLineTool()
         let script = """
             mkfifo "$DLOCK_STORE.go" "$DLOCK_STORE.out"
             dlock run b -- sh -c '
@@ -98,14 +77,11 @@ import Testing
     }
 
     @Test func `Commands that wait for each other report it`() async throws {
-        let tool = try CommandLineTool()
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
-        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
-        defer { try? FileManager.default.removeItem(at: folder) }
+        let folder = tool.scratch.path("")
         // Waits until the other one holds its lock, too.
         let nested = "touch $0/$1; until [ -e $0/$2 ]; do sleep 0.01; done; dlock run --wait 5s $3 -- true"
         func nest(_ outer: String, _ other: String, _ inner: String, _ options: String = "") async throws -> String {
-            let command = "dlock run \(options) \(outer) -- sh -c '\(nested)' \(folder.path) \(outer) \(other) \(inner)"
+            let command = "dlock run \(options) \(outer) -- sh -c '\(nested)' \(folder) \(outer) \(other) \(inner)"
             return try await tool.shell(command).errors
         }
         async let first = nest("a", "b", "b")

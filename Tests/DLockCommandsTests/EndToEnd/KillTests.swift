@@ -8,7 +8,7 @@ import Testing
     private static let kills = ProcessInfo.processInfo.environment["DLOCK_SOAK"] == nil ? 30 : 1_000
 
     @Test func `On a file store, in every mode`() async throws {
-        try await kill(on: CommandLineTool().store, modes: ["exclusive", "shared", "permit"])
+        try await TestedStore.folder.with { try await kill(on: $0.store, modes: ["exclusive", "shared", "permit"]) }
     }
 
     @Test func `On Redis`() async throws {
@@ -29,7 +29,6 @@ import Testing
         let arguments = [CommandLineTool.path, store, modes.joined(separator: ",")] + numbers
         let result = try await runProgram(["python3", "-c", Self.driver] + arguments)
         #expect(result.output.hasSuffix("all good\n"), "seed \(seed): \(result.output.suffix(2_000))")
-        if store.hasPrefix("/") { try? FileManager.default.removeItem(atPath: store) }
     }
 
     /// Starts commands that note every few milliseconds that they still act, sends signals, and checks the notes.

@@ -4,11 +4,7 @@ import Testing
 /// `dlock lead`: a command on the leader.
 @Suite(.timeLimit(.minutes(2))) struct LeadTests {
     private static let announcing = ["--", "sh", "-c", "echo leads $DLOCK_TOKEN; exec sleep 60"]
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test func `The next candidate leads when the leader gets a signal to end`() async throws {
         let first = try tool.start(["lead", "--label", "one", "e"] + Self.announcing)
@@ -29,9 +25,7 @@ import Testing
         try await leader.waitForOutput("leads")
         #expect(try await tool.run("release", "--force", "e").exitCode == 0)
         try await leader.waitForErrors("lost the lock \"e\": it was released by force")
-        for _ in 0..<2_000 where leader.output.split(separator: "\n").count < 2 {
-            try await Task.sleep(for: .milliseconds(10))
-        }
+        try await leader.waitForLines(2)
         leader.signal(SIGTERM)
         let terms = try await leader.finished().output.split(separator: "\n").compactMap { UInt64($0.dropFirst(6)) }
         #expect(terms.count == 2 && terms[0] < terms[1])
@@ -68,9 +62,7 @@ import Testing
     @Test func `It ends as its command does; with always, the command runs again`() async throws {
         #expect(try await tool.run("lead", "e", "--", "sh", "-c", "exit 7").exitCode == 7)
         let leader = try tool.start("lead", "--restart=always", "e", "-c", "echo again; exit 7")
-        for _ in 0..<2_000 where leader.output.split(separator: "\n").count < 2 {
-            try await Task.sleep(for: .milliseconds(10))
-        }
+        try await leader.waitForLines(2)
         leader.signal(SIGTERM)
         let finished = try await leader.finished()
         #expect(finished.output.hasPrefix("again\nagain\n"))
@@ -79,8 +71,7 @@ import Testing
     }
 
     @Test func `The campaign goes on while the store cannot be reached`() async throws {
-        let port = try RedisServer.freePort()
-        let tool = try CommandLineTool()
+        let port = try freePort()
         let leader = try tool.start("lead", "--store", "redis://127.0.0.1:\(port)", "e", "--", "echo", "leads")
         try await leader.waitForErrors("cannot be reached")
         try await RedisServer.with(port: port) { _ in

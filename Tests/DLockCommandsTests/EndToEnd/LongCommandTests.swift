@@ -4,11 +4,7 @@ import Testing
 
 /// As much as the system takes, in any encoding.
 @Suite(.timeLimit(.minutes(2))) struct LongCommandTests {
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test(arguments: [16_000, 100_000])
     func `Many arguments`(_ count: Int) async throws {
@@ -49,10 +45,7 @@ import Testing
     @Test(arguments: [SIGTERM, SIGINT])
     func `A signal ends it whatever it is doing`(_ signal: Int32) async throws {
         for delay in [0, 5, 10, 20, 50, 100] {
-            let process = try tool.start(
-                ["run", "x", "--", "sleep", "60"] + (0..<20_000).map(String.init),
-                environment: [:]
-            )
+            let process = try tool.start(["run", "x", "--", "sleep", "60"] + (0..<20_000).map(String.init))
             try await Task.sleep(for: .milliseconds(delay))
             process.signal(signal)
             #expect(try await process.finished(within: .seconds(20)).exitCode != 0)

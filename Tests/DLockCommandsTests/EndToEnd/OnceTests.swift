@@ -3,11 +3,7 @@ import Testing
 
 /// `--once-per` and `--slot`: a command that runs once, on whichever machine comes first.
 @Suite(.timeLimit(.minutes(2))) struct OnceTests {
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test func `The command runs once in its period, though many ask for it`() async throws {
         let runs = try (0..<10).map { _ in
@@ -24,17 +20,8 @@ import Testing
             #expect(finished.errors.contains(", job) "))
         }
         #expect(outputs.filter { $0 == "ran\n" }.count == 1)
-        let late = try await tool.run(
-            "run",
-            "--once-per",
-            "1000d",
-            "--already-done-exit-code",
-            "9",
-            "-q",
-            "nightly",
-            "--",
-            "echo"
-        )
+        let options = ["--once-per", "1000d", "--already-done-exit-code", "9", "-q"]
+        let late = try await tool.run(["run"] + options + ["nightly", "--", "echo"])
         #expect(late.exitCode == 9 && late.output == "" && late.errors == "")
         #expect(try await tool.run("list").output == "")
     }
@@ -135,29 +122,23 @@ import Testing
             lines.last?.hasPrefix("  last run for v1, by ") == true
                 && lines.last?.contains("; exit code 3 after ") == true
         )
-        struct Status: Decodable {
-            struct Run: Decodable {
-                var slot, began, state, ended, label: String
-                var exit_code: Int
-            }
-            var last_run: Run
-        }
-        let json = Data(try await tool.run("status", "--json", "db").output.utf8)
-        let run = try JSONDecoder().decode(Status.self, from: json).last_run
-        #expect(run.slot == "v1" && run.state == "ended" && run.exit_code == 3 && run.label == "job")
-        #expect(run.began <= run.ended)
+        let status = try await tool.run("status", "--json", "db").json()
+        let run = try #require(status["last_run"] as? Finished.Members)
+        #expect(["slot", "state", "label"].map { run[$0] as? String } == ["v1", "ended", "job"])
+        #expect(run["exit_code"] as? Int == 3)
+        #expect(try #require(run["began"] as? String) <= #require(run["ended"] as? String))
     }
 
     @Test func `A command that fails is repeated only if that is asked for`() async throws {
         for (options, count) in [([], 1), (["--at-least-once"], 3)] {
             let line = ["run", "--slot", "a\(count)"] + options + ["nightly", "--", "sh", "-c", "echo ran; exit 3"]
             var outputs = ""
-            for _ in 0..<3 { outputs += try await tool.start(line).finished().output }
+            for _ in 0..<3 { outputs += try await tool.run(line).output }
             #expect(outputs == String(repeating: "ran\n", count: count))
         }
         let done = ["run", "--slot", "b", "--at-least-once", "nightly", "--", "echo", "ran"]
-        #expect(try await tool.start(done).finished().output == "ran\n")
-        #expect(try await tool.start(done).finished().output == "")
+        #expect(try await tool.run(done).output == "ran\n")
+        #expect(try await tool.run(done).output == "")
     }
 
     @Test func `At least once, an interrupted command runs again, even if it ended well`() async throws {
@@ -171,7 +152,7 @@ import Testing
     }
 
     @Test func `A store that is away is waited for, as without a slot`() async throws {
-        let port = try RedisServer.freePort()
+        let port = try freePort()
         let store = "redis://127.0.0.1:\(port)"
         let run = try tool.start("run", "--store", store, "--once-per", "1000d", "nightly", "--", "echo", "ran")
         try await run.waitForErrors("cannot be reached")
@@ -188,8 +169,7 @@ import Testing
 
     @Test func `On Redis, too, the slot is marked before the command begins, and outlives a killed dlock`() async throws
     {
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
+        try await TestedStore.redis.with { tool in
             let run = try tool.start("run", "--once-per", "1000d", "nightly", "--", "sh", "-c", "echo up; sleep 60")
             try await run.waitForOutput("up")
             run.signal(SIGKILL)
@@ -205,7 +185,7 @@ import Testing
             ["--slot", ""], ["--once-per", "0"], ["--slot", "a", "--permits", "2"], ["--rerun"], ["--wait-for-end"],
             ["--slot", "a", "--wait-for-end", "--no-wait"], ["--slot", "a", "--wait-for-end", "--rerun"],
         ] {
-            let refused = try await tool.start(["run"] + options + ["nightly", "--", "echo", "ran"]).finished()
+            let refused = try await tool.run(["run"] + options + ["nightly", "--", "echo", "ran"])
             #expect(refused.exitCode == 64 && refused.output == "", "\(options)")
         }
     }

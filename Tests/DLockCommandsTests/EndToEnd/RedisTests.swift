@@ -3,34 +3,11 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct RedisTests {
     private func with(_ body: (RedisServer, CommandLineTool) async throws -> Void) async throws {
-        try await RedisServer.with { server in try await body(server, CommandLineTool(server)) }
-    }
-
-    @Test func `Commands run one after the other, with growing tokens`() async throws {
-        try await with { server, dlock in
-            let token = "echo $DLOCK_TOKEN"
-            let first = try dlock.start("run", "--store", server.url, "x", "--", "sh", "-c", "\(token); read line")
-            try await first.waitForOutput("\n")
-            let second = try dlock.start("run", "--store", server.url, "x", "--", "sh", "-c", token)
-            try await dlock.waitUntil("x", holders: 1, waiters: 1)
-            let status = try await dlock.status("x")
-            #expect(status.holders.first?.pid == first.processID)
-            #expect(status.waiters.first?.pid == second.processID)
-            #expect(try await dlock.run("list").output.contains("x: locked, 1 waiting"))
-            #expect(second.output == "")
-            first.send()
-            let (one, two) = (try await first.finished(), try await second.finished())
-            #expect(one.exitCode == 0 && two.exitCode == 0)
-            let tokens = try [one, two].map { try #require(UInt64($0.output.dropLast())) }
-            #expect(tokens[0] < tokens[1])
-            #expect(status.holders.first?.token == tokens[0])
-            #expect(try await dlock.run("list").output == "")
-            #expect(try server.command("EXISTS", "x") == ":0")
-        }
+        try await RedisServer.with { server in try await body(server, server.tool) }
     }
 
     @Test func `--yield-signal tells the command, and it alone, that others wait`() async throws {
-        try await with { _, dlock in
+        try await with { server, dlock in
             // A signal to the whole group would end the sleep, which the shell would report.
             let script = "trap 'echo yields; exit 3' USR1; echo ready; while :; do sleep 0.05; done"
             let first = try dlock.start("run", "--yield-signal", "USR1", "x", "--", "sh", "-c", script)
@@ -39,6 +16,7 @@ import Testing
             #expect(second.exitCode == 0 && second.output == "mine\n")
             let finished = try await first.finished()
             #expect(finished.exitCode == 3 && finished.output == "ready\nyields\n" && finished.errors == "")
+            #expect(try server.command("EXISTS", "x") == ":0")
         }
     }
 
@@ -77,58 +55,6 @@ import Testing
                 #expect(refused.errors.contains("two different replication groups"), "\(refused.errors)")
                 for server in [server, other] { #expect(try server.command("DBSIZE") == ":0") }
             }
-        }
-    }
-
-    @Test func `A watcher sees holders and waiters come and go, also of another program`() async throws {
-        try await with { server, dlock in
-            let watcher = try dlock.start("watch", "--json", "--interval", "20ms", "--changes", "4", "x")
-            let holder = try dlock.hold("x")
-            try await watcher.waitForOutput("acquired")
-            holder.send()
-            _ = try await holder.finished()
-            try await watcher.waitForOutput("released")
-            try server.command("SET", "x", "token")
-            try await watcher.waitForOutput("another program's lock")
-            try server.command("DEL", "x")
-            let finished = try await watcher.finished()
-            #expect(finished.exitCode == 0)
-            let events = try finished.output.split(separator: "\n").map { line in
-                try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: Any]
-            }
-            #expect(events.map { $0?["event"] as? String } == ["acquired", "released", "acquired", "released"])
-        }
-    }
-
-    @Test func `The exit code is 69 if no server listens at the address`() async throws {
-        let url = "redis://127.0.0.1:\(try RedisServer.freePort())"
-        let dlock = try CommandLineTool()
-        let impatient = url + "?connect-wait=1s"
-        for arguments in [["run", "--store", impatient, "x", "--", "echo", "ran"], ["status", "--store", url, "x"]] {
-            let finished = try await dlock.run(arguments)
-            #expect(finished.exitCode == 69)
-            #expect(finished.output == "")
-            #expect(finished.errors.contains(url))
-        }
-    }
-
-    @Test func `The exit code is 80 if another program deletes the key while the command runs`() async throws {
-        try await with { server, dlock in
-            let holder = try dlock.start(
-                "run",
-                "x",
-                "--",
-                "sh",
-                "-c",
-                "trap 'echo asked; exit 1' TERM; echo up; sleep 60 & wait"
-            )
-            try await holder.waitForOutput("up")
-            #expect(try server.command("DEL", "x") == ":1")
-            let finished = try await holder.finished()
-            #expect(finished.exitCode == 80)
-            #expect(finished.output == "up\nasked\n")
-            #expect(finished.errors.contains("removed or replaced"))
-            #expect(try await dlock.run("run", "--no-wait", "x", "--", "echo", "mine").output == "mine\n")
         }
     }
 

@@ -2,11 +2,7 @@ import Foundation
 import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct ReleaseTests {
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test func `A release of a name without a holder is not a success`() async throws {
         let finished = try await tool.run("release", "--force", "typo")

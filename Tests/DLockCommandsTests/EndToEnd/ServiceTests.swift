@@ -3,11 +3,7 @@ import Testing
 
 /// `dlock` between a service manager and the service.
 @Suite(.timeLimit(.minutes(1))) struct ServiceTests {
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test func `What is addressed to dlock is addressed to the command`() async throws {
         let show = "sh -c 'echo $LISTEN_PID $WATCHDOG_PID ${LISTEN_PIDFDID-none} $$'"
@@ -20,18 +16,17 @@ import Testing
     }
 
     @Test func `A request to end that all processes of the service get comes once`() async throws {
-        let scratch = try Scratch()
         let script = """
             import os, signal, time
             counts = {signal.SIGTERM: 0, signal.SIGUSR1: 0}
             def note(number, _): counts[number] += 1
             for number in counts: signal.signal(number, note)
-            open("\(scratch.path("ready"))", "w").write(f"{os.getpid()}\\n")
+            open("\(tool.scratch.path("ready"))", "w").write(f"{os.getpid()}\\n")
             while not counts[signal.SIGUSR1]: time.sleep(0.005)
             print(counts[signal.SIGTERM])
             """
         let service = try tool.start(["run", "x", "--", "python3", "-c", script], environment: ["INVOCATION_ID": "1"])
-        #expect(await eventually { scratch.number("ready") != nil })
+        #expect(await eventually { tool.scratch.number("ready") != nil })
         let others = await children(of: service.processID)
         #expect(others.count == 2)
         // dlock last: it waits only a moment for the others to get theirs, and this test may be held up in between.
@@ -43,8 +38,7 @@ import Testing
 
     /// systemd does that when the first process of a service was killed.
     @Test func `A killed dlock gives its lock back, though all other processes were asked to end`() async throws {
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
+        try await TestedStore.redis.with { tool in
             let service = try tool.start("run", "x", "--", "sh", "-c", "trap '' TERM; echo up; exec sleep 300")
             try await service.waitForOutput("up\n")
             let others = await children(of: service.processID)
@@ -79,8 +73,7 @@ import Testing
 
     @Test func `A closed standard output is an error, and keeps no lock`() async throws {
         #expect(try await tool.shell("dlock status x >&-").exitCode == 74)
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
+        try await TestedStore.redis.with { tool in
             let acquired = try await tool.shell("dlock acquire --ttl 60s x >&-")
             #expect(acquired.exitCode == 74)
             let status = try await tool.run("status", "x")
@@ -95,8 +88,7 @@ import Testing
     }
 
     @Test func `A missing interpreter is not a missing command`() async throws {
-        let scratch = try Scratch()
-        let path = scratch.path("job")
+        let path = tool.scratch.path("job")
         for (text, message) in [
             (
                 "#!/bin/sh\r\ntrue\r\n",

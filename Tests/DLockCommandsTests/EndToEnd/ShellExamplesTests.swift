@@ -1,10 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// The files in `Examples` that use the command, run as they are, with scripts that only write down that they ran.
 @Suite(.timeLimit(.minutes(2))) struct ShellExamplesTests {
-    private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../../../Examples").standardizedFileURL.path
+    private static let folder = "\(PackageRoot.path)/Examples"
 
     /// Begins a script in an empty folder in which all scripts of the examples exist.
     private static let preparation = """
@@ -15,29 +15,21 @@ import Testing
 
         """
 
-    @Test func `The steps of the pipeline run, and the lock is free afterwards`() async throws {
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
-            let finished = try await tool.shell(Self.preparation + "sh \(Self.folder)/pipeline.sh")
-            #expect(finished.exitCode == 0, "\(finished.errors)")
-            #expect(finished.output == "build\nupload\nswitch\n")
-            #expect(try await tool.run("list").output == "")
-        }
-    }
-
-    @Test func `If a step fails, the pipeline ends, and the lock is free`() async throws {
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
-            let script = Self.preparation + "printf 'exit 3' >upload.sh; sh \(Self.folder)/pipeline.sh"
-            let finished = try await tool.shell(script)
-            #expect(finished.exitCode == 3)
-            #expect(finished.output == "build\n")
+    @Test(arguments: [("", 0, "build\nupload\nswitch\n"), ("printf 'exit 3' >upload.sh; ", 3, "build\n")])
+    func `The steps of the pipeline run until one fails, and the lock is free afterwards`(
+        _ change: String,
+        _ code: Int32,
+        _ steps: String
+    ) async throws {
+        try await TestedStore.redis.with { tool in
+            let finished = try await tool.shell(Self.preparation + change + "sh \(Self.folder)/pipeline.sh")
+            #expect(finished.exitCode == code && finished.output == steps, "\(finished)")
             #expect(try await tool.run("list").output == "")
         }
     }
 
     @Test func `The jobs of the crontab run; what runs once does not run again`() async throws {
-        let tool = try CommandLineTool()
+        let tool = CommandLineTool()
         let crontab = try String(contentsOfFile: "\(Self.folder)/crontab", encoding: .utf8)
         let jobs = crontab.split(separator: "\n").filter { $0.contains("dlock run") }.map { line in
             // After five fields of time; cron turns an escaped percent sign into a plain one.

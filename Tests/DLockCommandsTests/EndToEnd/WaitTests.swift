@@ -3,11 +3,7 @@ import SystemCLibrary
 import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct WaitTests {
-    private let tool: CommandLineTool
-
-    init() throws {
-        tool = try CommandLineTool()
-    }
+    private let tool = CommandLineTool()
 
     @Test func `A free lock is not waited for, nor taken, nor is its folder made`() async throws {
         let finished = try await tool.run("wait", "x")
@@ -17,8 +13,7 @@ import Testing
     }
 
     @Test func `It ends when the lock is free, and has not been in the queue`() async throws {
-        let holder = try tool.hold("x", "--label", "me")
-        try await tool.waitUntil("x", holders: 1)
+        let holder = try await tool.hold("x", "--label", "me")
         let waiter = try tool.start("wait", "x")
         try await waiter.waitForErrors("dlock: waiting for \"x\": held by ")
         #expect(waiter.errors.contains("(pid \(holder.processID), me)"))
@@ -29,8 +24,7 @@ import Testing
     }
 
     @Test func `The exit code after a timeout is 75, or that of --conflict-exit-code`() async throws {
-        let holder = try tool.hold("x", "--label", "me")
-        try await tool.waitUntil("x", holders: 1)
+        let holder = try await tool.hold("x", "--label", "me")
         let late = try await tool.run("wait", "-w", "200ms", "x")
         #expect(late.exitCode == 75)
         #expect(late.errors.contains("dlock: timed out after 200 ms waiting for \"x\": held by "))
@@ -40,19 +34,16 @@ import Testing
         let quiet = try await tool.run("wait", "-q", "-n", "-E", "0", "x")
         #expect(quiet.exitCode == 0)
         #expect(quiet.errors == "")
-        holder.send()
-        _ = try await holder.finished()
+        try await holder.release()
     }
 
     @Test(arguments: [SIGTERM, SIGINT])
     func `A signal ends it`(_ signal: Int32) async throws {
-        let holder = try tool.hold("x")
-        try await tool.waitUntil("x", holders: 1)
+        let holder = try await tool.hold("x")
         let waiter = try tool.start("wait", "x")
         try await waiter.waitForErrors("waiting for")
         waiter.signal(signal)
         #expect(try await waiter.finished().exitCode == 128 + signal)
-        holder.send()
-        _ = try await holder.finished()
+        try await holder.release()
     }
 }

@@ -4,11 +4,10 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct WatchOutageTests {
     @Test func `An outage of the store is shown, and survived`() async throws {
-        let port = try RedisServer.freePort()
+        let port = try freePort()
         var watcher: RunningProcess?
         try await RedisServer.with(port: port) { server in
-            let dlock = CommandLineTool(server)
-            let watching = try dlock.start("watch", "--json", "--interval", "20ms", "x")
+            let watching = try server.tool.start("watch", "--json", "--interval", "20ms", "x")
             watcher = watching
             try server.command("SET", "x", "one")
             try await watching.waitForOutput("acquired")
@@ -20,9 +19,7 @@ import Testing
             try await watching.waitForErrors("dlock: the store answers again\n")
             try await watching.waitForOutput("released")
             try server.command("SET", "x", "two")
-            for _ in 0..<4_000 where watching.output.split(separator: "\n").count < 3 {
-                try await Task.sleep(for: .milliseconds(5))
-            }
+            try await watching.waitForLines(3)
             #expect(watching.output.split(separator: "\n").count == 3)
             watching.signal(SIGTERM)
             #expect(try await watching.finished().exitCode == 128 + SIGTERM)
@@ -30,7 +27,7 @@ import Testing
     }
 
     @Test func `The first look has to succeed`() async throws {
-        let url = "redis://127.0.0.1:\(try RedisServer.freePort())"
+        let url = "redis://127.0.0.1:\(try freePort())"
         let finished = try await CommandLineTool().run("watch", "--store", url)
         #expect(finished.exitCode == 69)
     }
@@ -55,21 +52,17 @@ import Testing
             os.close(fd)
             sys.stdout.buffer.write(text)
             """
-        let file = tool.store + ".py"
-        try script.write(toFile: file, atomically: true, encoding: .utf8)
-        defer { try? FileManager.default.removeItem(atPath: file) }
+        let file = tool.scratch.create("script.py", script)
         return try await tool.shell("python3 '\(file)' '\(CommandLineTool.path)'").output
     }
 
     @Test func `On a terminal the picture is drawn over itself, but not in the background`() async throws {
-        let tool = try CommandLineTool()
-        let holder = try tool.hold("x")
-        try await tool.waitUntil("x", holders: 1)
+        let tool = CommandLineTool()
+        let holder = try await tool.hold("x")
         #expect(try await onTerminal(tool, isBackground: false).contains("\u{1B}[2J"))
         let background = try await onTerminal(tool, isBackground: true)
         #expect(background.contains("x: held by "))
         #expect(!background.contains("\u{1B}"))
-        holder.send()
-        _ = try await holder.finished()
+        try await holder.release()
     }
 }

@@ -12,7 +12,7 @@ import Testing
         ("5m", .seconds(300)), ("2h", .seconds(7_200)), ("1d", .seconds(86_400)), ("0", .zero),
     ])
     func `Durations are read in all their forms`(_ text: String, _ expected: Duration) throws {
-        #expect(try DurationArgument.read(text).duration == expected)
+        #expect(try DurationArgument.read(text) == expected)
     }
 
     @Test(arguments: ["", "s", "-1s", "1x", "1e99s", "nan", "inf", "99999d", "1.2.3s", "٣s", "1h30"])
@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test func `The error for a duration that is too long names the longest one`() {
-        for read in [{ _ = try DurationArgument.read($0) }, { _ = try LimitArgument.read($0) }]
+        for read in [{ _ = try DurationArgument.read($0) }, { _ = try DurationArgument.readLimit($0) }]
             as [(String) throws -> Void]
         {
             let error = #expect(throws: ValidationError.self) { try read("36500d") }
@@ -73,7 +73,7 @@ import Testing
     func `Contradictions are refused`(_ arguments: [String]) {
         #expect(throws: (any Error).self) {
             if arguments.first == "run" {
-                _ = try RunLine.read(arguments.dropFirst().map { ByteString($0) })
+                _ = try OptionReader.read(arguments.dropFirst().map { ByteString($0) })
             } else {
                 _ = try DLock.parseAsRoot(arguments)
             }

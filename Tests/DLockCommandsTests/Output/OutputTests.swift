@@ -75,7 +75,7 @@ import Testing
         let waiting = LockStatus.Participant(holder: waiter(secondsAgo: 1), mode: .exclusive)
         let status = LockStatus(name: try LockName("a/b"), holders: [participant], waiters: [waiting])
         #expect(
-            StatusPayload(status: status, now: now).json.line
+            JSONValue(status, now: now).line
                 == #"{"name":"a/b","held":true,"holders":[{"host":"web-3","pid":8123,"label":"l","#
                 + #""held_since":"1970-01-01T00:16:38.000Z","held_seconds":2,"#
                 + #""waiting_since":"1970-01-01T00:16:33.000Z","waiting_seconds":5,"since":"1970-01-01T00:16:38.000Z","#
@@ -90,7 +90,7 @@ import Testing
     @Test func `A name that is not text has its bytes in JSON`() throws {
         let status = LockStatus(name: try LockName(bytes: [0x61, 0xFF, 0x05]))
         #expect(
-            StatusPayload(status: status, now: now).json.line
+            JSONValue(status, now: now).line
                 == "{\"name\":\"a\u{FFFD}\\u0005\",\"name_bytes\":\"61ff05\",\"held\":false,\"holders\":[],\"waiters\":[]}"
         )
     }

@@ -46,7 +46,7 @@ import Testing
     }
 
     @Test func `Every environment variable is read or given`() async throws {
-        let tool = try CommandLineTool()
+        let tool = CommandLineTool()
         var lines = Set(StoreRegistry.standard.passwordVariables.map { "\($0) is read" })
         for (name, wrong) in ["DLOCK_STORE": "nonsense://x", "DLOCK_TOKEN_OFFSET": "nonsense"] {
             let status = try await tool.run("run", "x", "--", "true", environment: [name: wrong])
@@ -61,14 +61,11 @@ import Testing
 
     @Test func `Every member of the JSON is there`() async throws {
         var lines = try await Self.fields("a folder", CommandLineTool())
-        try await RedisServer.with { server in
-            let tool = CommandLineTool(server)
+        try await TestedStore.redis.with { tool in
             lines.formUnion(try await Self.fields("Redis", tool))
-            let lease = try await tool.run("acquire", "--json", "--ttl", "10m", "x").output
-            let text = try #require(
-                try JSONDecoder().decode([String: JSONText].self, from: Data(lease.utf8))["lease"]?.text
-            )
-            lines.formUnion(try Self.lines("acquire", "Redis", [lease]))
+            let lease = try await tool.run("acquire", "--json", "--ttl", "10m", "x")
+            let text = try #require(try lease.json()["lease"] as? String)
+            lines.formUnion(try Self.lines("acquire", "Redis", [lease.output]))
             let checked = try await tool.run("check", "--json", text).output
             lines.formUnion(try Self.lines("check", "Redis", [checked]))
         }
@@ -79,8 +76,7 @@ import Testing
     /// the holder.
     private static func fields(_ store: String, _ tool: CommandLineTool) async throws -> Set<String> {
         let watch = try tool.start("watch", "--json", "--interval", "10ms", "--changes", "2")
-        let holder = try tool.hold("x", "--permits", "1", "--label", "me")
-        try await tool.waitUntil("x", holders: 1)
+        let holder = try await tool.hold("x", "--permits", "1", "--label", "me")
         let waiter = try tool.start("run", "--permits", "1", "x", "--", "true")
         try await tool.waitUntil("x", waiters: 1)
         let bytes = try await tool.shell(#"dlock status --json "$(printf '\377')""#).output
@@ -100,14 +96,5 @@ import Testing
 
     private static func lines(_ command: String, _ store: String, _ texts: [String]) throws -> Set<String> {
         Set(try JSONFields.lines(of: texts).map { "dlock \(command), \(store): \($0)" })
-    }
-
-    /// A value of which only a text counts.
-    private struct JSONText: Decodable {
-        let text: String?
-
-        init(from decoder: any Decoder) throws {
-            text = try? decoder.singleValueContainer().decode(String.self)
-        }
     }
 }

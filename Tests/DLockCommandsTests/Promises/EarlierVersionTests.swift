@@ -9,7 +9,7 @@ import Testing
 struct EarlierVersionTests {
     @Test func `Whichever version begins a slot, the other one sees its run`() async throws {
         let programs = [try #require(EarlierVersion.program), CommandLineTool.path]
-        let tool = try CommandLineTool()
+        let tool = CommandLineTool()
         for slot in 0..<10 {
             let line = " run --slot \(slot) job -- sh -c 'echo ran; sleep 0.2'"
             // The first one is at work when the others ask: the version before says that the slot had its run.

@@ -3,30 +3,25 @@ import Testing
 
 /// Spellings of 90e4bb1 that have others beside them now.
 @Suite(.timeLimit(.minutes(2))) struct FormerSpellingTests {
-    private typealias Members = [String: Any]
-
-    private func members(_ text: String) throws -> Members {
-        try #require(try JSONSerialization.jsonObject(with: Data(text.utf8)) as? Members)
-    }
+    private typealias Members = Finished.Members
 
     private func one(_ name: String, of members: Members) throws -> Members {
         try #require((members[name] as? [Members])?.first)
     }
 
     @Test func `since is in the JSON beside the times that it stood for`() async throws {
-        let tool = try CommandLineTool()
-        let holder = try tool.hold("x")
-        try await tool.waitUntil("x", holders: 1)
+        let tool = CommandLineTool()
+        let holder = try await tool.hold("x")
         let waiter = try tool.start("run", "x", "--", "true")
         try await tool.waitUntil("x", waiters: 1)
 
-        let status = try members(try await tool.run("status", "--json", "x").output)
+        let status = try await tool.run("status", "--json", "x").json()
         let held = try one("holders", of: status)
         #expect(try #require(held["since"] as? String) == held["held_since"] as? String)
         let waits = try one("waiters", of: status)
         #expect(try #require(waits["since"] as? String) == waits["waiting_since"] as? String)
 
-        let release = try members(try await tool.run("release", "--force", "--json", "x").output)
+        let release = try await tool.run("release", "--force", "--json", "x").json()
         #expect(try one("released", of: release)["since"] as? String == held["since"] as? String)
         _ = try await (holder.finished(), waiter.finished())
     }
@@ -35,6 +30,6 @@ import Testing
     func `bench takes one number of clients for all scenarios`(_ number: String, _ clients: [Int]) async throws {
         let bench = try await CommandLineTool().run("bench", "--clients", number, "--duration", "10ms", "--json")
         #expect(bench.exitCode == 0, "\(bench.errors)")
-        #expect(try bench.output.split(separator: "\n").map { try members(String($0))["clients"] as? Int } == clients)
+        #expect(try bench.jsonLines().map { $0["clients"] as? Int } == clients)
     }
 }

@@ -4,19 +4,19 @@ import Testing
 @testable import DLockCommands
 
 @Suite struct LossPlanTests {
+    private var plan = LossPlan(start: .init(offset: .zero), holdLimit: nil)
+
     private func at(_ seconds: Double) -> LeaseClock.Instant {
         .init(offset: .milliseconds(Int((seconds * 1_000).rounded())))
     }
 
-    @Test func `No order is planned while the lease is held`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `No order is planned while the lease is held`() {
         plan.leaseChanged(to: .held, at: at(1))
         #expect(plan.nextWake == nil)
         #expect(plan.orders(at: at(1_000)) == [])
     }
 
-    @Test func `An unconfirmed lease brings TERM in time, and KILL before its end`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `An unconfirmed lease brings TERM in time, and KILL before its end`() {
         plan.leaseChanged(to: .unconfirmed(until: at(30)), at: at(10))
         #expect(plan.orders(at: at(24.9)) == [])
         #expect(plan.nextWake == at(25))
@@ -29,15 +29,13 @@ import Testing
         #expect(plan.hasOrdered)
     }
 
-    @Test func `A state that is reported again changes nothing`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `A state that is reported again changes nothing`() {
         plan.leaseChanged(to: .unconfirmed(until: at(9)), at: at(0))
         plan.leaseChanged(to: .unconfirmed(until: at(9)), at: at(5))
         #expect(plan.nextWake == at(6))
     }
 
-    @Test func `A renewal in time takes the orders back`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `A renewal in time takes the orders back`() {
         plan.leaseChanged(to: .unconfirmed(until: at(30)), at: at(10))
         plan.leaseChanged(to: .held, at: at(12))
         #expect(plan.nextWake == nil)
@@ -45,32 +43,28 @@ import Testing
         #expect(!plan.hasOrdered)
     }
 
-    @Test func `A short lease leaves a third of what remains`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `A short lease leaves a third of what remains`() {
         plan.leaseChanged(to: .unconfirmed(until: at(0.9)), at: at(0.3))
         #expect(plan.nextWake == at(0.7))
         #expect(plan.orders(at: at(0.7)) == [.terminate])
         #expect(plan.nextWake == at(0.84))
     }
 
-    @Test func `A lost lease brings TERM at once, and KILL a second later`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `A lost lease brings TERM at once, and KILL a second later`() {
         plan.leaseChanged(to: .lost(.revoked), at: at(5))
         #expect(plan.orders(at: at(5)) == [.terminate])
         #expect(plan.orders(at: at(5.9)) == [])
         #expect(plan.orders(at: at(6)) == [.kill])
     }
 
-    @Test func `A lease that is lost while unconfirmed gets no more time`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `A lease that is lost while unconfirmed gets no more time`() {
         plan.leaseChanged(to: .unconfirmed(until: at(30)), at: at(10))
         _ = plan.orders(at: at(25))
         plan.leaseChanged(to: .lost(.expired), at: at(29.5))
         #expect(plan.orders(at: at(29.9)) == [.kill])
     }
 
-    @Test func `A late timer gives both orders at once`() {
-        var plan = LossPlan(start: at(0), holdLimit: nil)
+    @Test mutating func `A late timer gives both orders at once`() {
         plan.leaseChanged(to: .unconfirmed(until: at(30)), at: at(10))
         #expect(plan.orders(at: at(40)) == [.terminate, .kill])
     }

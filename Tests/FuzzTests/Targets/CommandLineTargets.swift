@@ -13,9 +13,9 @@ extension FuzzTarget {
             try require(duration <= .seconds(10 * 365 * 86_400), "a duration has at most ten years")
             try require(Duration(written: duration.writtenText) == duration, "a duration is written as it was")
             try require(!duration.shortText.isEmpty && !duration.ageText.isEmpty, "a duration has a text for people")
-            try require((try? DurationArgument.read(text))?.duration == duration, "an argument is read in the same way")
+            try require((try? DurationArgument.read(text)) == duration, "an argument is read in the same way")
         }
-        let limit = try? LimitArgument.read(text)
+        let limit = try? [DurationArgument.readLimit(text)]
         try require(
             (limit != nil) == (text == "never" || Duration(written: text) != nil),
             "a limit is a duration, or never"
@@ -44,8 +44,8 @@ extension FuzzTarget {
             )
         }
         let arguments = words.map { ByteString($0) }
-        for verb in [RunLine.Verb.run, .lead] {
-            guard let run = try? RunLine.read(arguments, verb) else { continue }
+        for verb in [OptionReader.Verb.run, .lead] {
+            guard let run = try? OptionReader.read(arguments, verb) else { continue }
             let end = [ByteString(ForeignText.decode(run.name))] + run.words
             try require(
                 arguments.suffix(end.count).elementsEqual(end),

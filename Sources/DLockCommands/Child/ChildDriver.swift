@@ -1,68 +1,33 @@
 import SystemCLibrary
 
-/// The run of one child: performs what a ``ChildMachine`` decides.
-struct ChildRun: Sendable {
+/// Feeds a ``ChildMachine`` the events of a child that has been launched, and performs its effects.
+struct ChildDriver: Sendable {
+    var machine: ChildMachine
+    let child: ChildProcess
+    /// The controlling terminal.
+    let terminal: Terminal?
+    /// The source through which this process can be stopped.
+    let signals: SignalSource
+    let drain: GroupDrain
+    /// Whether the lock is still held.
+    let mayContinue: @Sendable () -> Bool
     /// How the child ended; `nil` until the run has finished.
-    private(set) var exit: ChildExit?
-
-    private var machine: ChildMachine
-    private let child: ChildProcess
-    private let terminal: Terminal?
-    private let signals: SignalSource
-    private let mayContinue: @Sendable () -> Bool
-    private let drain: GroupDrain
-    private let mark: String?
+    var exit: ChildExit?
     /// Whether `SIGTERM` has come to all processes of the service.
-    private var wasSentToAll = false
+    var wasSentToAll = false
     /// How often to look for that, in steps of 5 ms.
     private static let mostLooks = 10
     /// How long to wait before it is looked again whether the command handles a signal.
-    private var noticePause = Duration.milliseconds(10)
-
-    /// A run of a child that has just been launched.
-    ///
-    /// - Parameters:
-    ///   - child: The child.
-    ///   - hasTerminal: Whether it was launched as the foreground process group of `terminal`.
-    ///   - endsBackground: Whether the processes that it leaves in its group end with it.
-    ///   - terminal: The controlling terminal.
-    ///   - signals: The source through which this process can be stopped.
-    ///   - drain: Waits for the processes that the child leaves in its group.
-    ///   - mark: See ``CommandEnding/mark``.
-    ///   - mayContinue: Whether the lock is still held.
-    init(
-        child: ChildProcess,
-        hasTerminal: Bool,
-        endsBackground: Bool,
-        terminal: Terminal?,
-        signals: SignalSource,
-        drain: GroupDrain,
-        mark: String?,
-        mayContinue: @escaping @Sendable () -> Bool
-    ) {
-        machine = ChildMachine(
-            hasTerminal: hasTerminal,
-            isOnTerminal: terminal != nil,
-            endsBackground: endsBackground
-        )
-        self.child = child
-        self.terminal = terminal
-        self.signals = signals
-        self.drain = drain
-        self.mark = mark
-        self.mayContinue = mayContinue
-    }
+    var noticePause = Duration.milliseconds(10)
 
     /// Reacts to a change of the child's state.
-    ///
-    /// - Parameter event: The change.
     mutating func childChanged(_ event: ChildEvent) async {
         switch event {
         case .stopped(let signal): await handle(.stopped(signal, isForeground: isForeground))
         case .continued: await handle(.continued(isForeground: isForeground))
         case .ended(let exit):
             // Its children have no parent now, and could not be found by it later.
-            if case .signalled = exit, let mark { child.lookForOrphans(marked: mark) }
+            if case .signalled = exit, let mark = drain.ending.mark { child.lookForOrphans(marked: mark) }
             await handle(.ended(exit))
         }
     }
@@ -71,8 +36,6 @@ struct ChildRun: Sendable {
     ///
     /// systemd sends `SIGTERM` to all processes of a service (KillMode=control-group), the guard among them. Passed on,
     /// it would reach the command twice, which means "at once" to many programs.
-    ///
-    /// - Parameter signal: The number of the signal.
     mutating func received(_ signal: Int32) async {
         if signal == SIGTERM, !wasSentToAll, ChildEnvironment.inherited["INVOCATION_ID"] != nil {
             child.look()
@@ -101,10 +64,7 @@ struct ChildRun: Sendable {
 
     private var isForeground: Bool { terminal?.isForeground ?? false }
 
-    /// Performs an effect.
-    ///
-    /// - Parameter effect: What to do.
-    /// - Returns: The answer the machine waits for, if the effect has one.
+    /// Performs an effect, and returns the answer that the machine waits for, if the effect has one.
     private mutating func perform(_ effect: ChildMachine.Effect) async -> ChildMachine.Event? {
         switch effect {
         case .send(let signal):
@@ -130,7 +90,7 @@ struct ChildRun: Sendable {
             child.reap()
             drain.awaitGroup(of: child)
         case .limitGroup:
-            drain.limitGroup(of: child)
+            drain.limitGroup()
         case .finish(let exit):
             drain.end()
             child.reap()

@@ -1,30 +1,6 @@
-import Foundation
 import SystemCLibrary
 
 @testable import DLockCommands
-
-/// The program whose supervision of a child is observed from outside, in another process.
-enum SupervisingProgram {
-    /// The words before a command that is to be supervised; with a new lock each time.
-    static var prefix: [String] {
-        let store = FileManager.default.temporaryDirectory.appendingPathComponent("child-locks").path
-        return [executable.path, "run", "--quiet", "--store", "file:\(store)", "child-\(UUID().uuidString)", "--"]
-    }
-
-    /// Whether the program has been built and can be observed.
-    static var isAvailable: Bool { FileManager.default.isExecutableFile(atPath: executable.path) }
-
-    /// The same as ``prefix`` in the language of the shell.
-    static var shellPrefix: String { prefix.map { "'\($0)'" }.joined(separator: " ") }
-
-    private static var executable: URL { products.appendingPathComponent("dlock") }
-
-    /// The directory of the products of the build.
-    private static var products: URL {
-        let bundle = Bundle.allBundles.first { $0.bundlePath.hasSuffix(".xctest") } ?? .main
-        return bundle.bundlePath.hasSuffix(".xctest") ? bundle.bundleURL.deletingLastPathComponent() : bundle.bundleURL
-    }
-}
 
 /// The result of another program.
 struct ProgramResult: Sendable {
@@ -41,7 +17,7 @@ struct ProgramResult: Sendable {
 /// - Returns: How it ended, and what it wrote to its standard output.
 /// - Throws: If there is no `sh`, or if the test is cancelled.
 func runProgram(_ arguments: [String], onStart: (Int32) async -> Void = { _ in }) async throws -> ProgramResult {
-    let scratch = try Scratch()
+    let scratch = Scratch()
     let (events, mailbox) = AsyncStream.makeStream(of: ChildEvent.self)
     let child = try await ChildProcess.launch(
         ["sh", "-c", "exec \"$@\" > \"$0\"", ByteString(scratch.path("output"))] + arguments.map { ByteString($0) },
@@ -59,4 +35,16 @@ func runProgram(_ arguments: [String], onStart: (Int32) async -> Void = { _ in }
     // The test has run out of time.
     child.send(SIGKILL)
     throw CancellationError()
+}
+
+/// Runs a command as a child of the test process, without a terminal.
+func supervise(
+    _ command: [ByteString],
+    environment: ChildEnvironment = ["PATH": "/usr/bin:/bin"],
+    signals: SignalSource = SignalSource(),
+    orders: AsyncStream<ChildOrder> = AsyncStream { _ in },
+    mayContinue: Bool = true
+) async throws -> ChildExit {
+    let supervisor = ChildSupervisor(command: command, environment: environment, signals: signals, terminal: nil)
+    return try await supervisor.run(orders: orders) { mayContinue }
 }

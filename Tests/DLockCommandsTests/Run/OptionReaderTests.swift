@@ -5,15 +5,15 @@ import Testing
 
 @testable import DLockCommands
 
-@Suite struct RunLineTests {
-    private func command(_ arguments: String...) throws -> RunRequest { try command(arguments) }
+@Suite struct OptionReaderTests {
+    private func command(_ arguments: String...) throws -> Invocation { try command(arguments) }
 
-    private func command(_ arguments: [String]) throws -> RunRequest {
-        try RunLine.read(arguments.map { ByteString($0) })
+    private func command(_ arguments: [String]) throws -> Invocation {
+        try OptionReader.read(arguments.map { ByteString($0) })
     }
 
     private func words(_ arguments: String...) throws -> [String] {
-        try RunLine.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
+        try OptionReader.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
     }
 
     @Test func `The words after the name belong to the command`() throws {
@@ -29,7 +29,7 @@ import Testing
     @Test func `Options are written as for flock`() throws {
         let letters = try command("-qw10s", "-E", "0", "-s", "x", "true")
         #expect(letters.quiet && letters.shared && letters.conflictExitCode == 0)
-        #expect(letters.wait?.duration == .seconds(10))
+        #expect(letters.wait == .seconds(10))
         #expect(try command("-nE3", "x", "true").noWait)
         #expect(try command("-x", "x", "true").exclusive)
         #expect(try command("-e", "x", "true").exclusive)
@@ -41,26 +41,25 @@ import Testing
         ["-c", "ls -l", "x"], ["x", "-c", "ls -l"], ["x", "--command", "ls -l"], ["--command=ls -l", "x"],
     ])
     func `A line for the shell goes before or after the name`(_ arguments: [String]) throws {
-        let words = try RunLine.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
+        let words = try OptionReader.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
         let shell = ProcessInfo.processInfo.environment["SHELL"] ?? ""
         #expect(words == [shell.isEmpty ? "/bin/sh" : shell, "-c", "ls -l"])
     }
 
-    @Test func `The shell is the one in SHELL`() {
-        #expect(ShellCommand.words("ls", shell: "/bin/zsh").map(\.text) == ["/bin/zsh", "-c", "ls"])
-        #expect(ShellCommand.words("ls", shell: "").map(\.text) == ["/bin/sh", "-c", "ls"])
-        #expect(ShellCommand.words("ls", shell: nil).map(\.text) == ["/bin/sh", "-c", "ls"])
+    @Test(arguments: [("/bin/zsh", "/bin/zsh"), ("", "/bin/sh"), (nil, "/bin/sh")] as [(ByteString?, ByteString)])
+    func `The shell is the one in SHELL`(_ variable: ByteString?, _ shell: ByteString) throws {
+        #expect(try command("-c", "ls", "x").command(shell: variable) == [shell, "-c", "ls"])
     }
 
     @Test func `Arguments and names may have any bytes`() throws {
         let name = ByteString([0x61, 0xFF, 0xFE])
         let argument = ByteString([0x80, 0x2D, 0xC3])
-        let command = try RunLine.read([name, "--", "printf", argument])
+        let command = try OptionReader.read([name, "--", "printf", argument])
         #expect(try NameArgument.lockName(command.name).bytes == name.bytes)
         #expect(command.commandBytes == ["printf", argument])
-        let other = try RunLine.read([ByteString([0x61, 0xFF, 0xFD]), "true"])
+        let other = try OptionReader.read([ByteString([0x61, 0xFF, 0xFD]), "true"])
         #expect(try NameArgument.lockName(other.name) != NameArgument.lockName(command.name))
-        let line = try RunLine.read(["-c", argument, "x"])
+        let line = try OptionReader.read(["-c", argument, "x"])
         #expect(line.commandBytes.last == argument)
     }
 
@@ -79,7 +78,7 @@ import Testing
     @Test(arguments: RunOption.ofRun + [.restart])
     func `Every option has an effect`(_ option: RunOption) throws {
         let values = ["duration": "7m", "number": "7", "code": "7", "signal": "usr1", "policy": "always"]
-        let plain = RunRequest(name: "x", words: ["true"])
+        let plain = Invocation(name: "x", words: ["true"])
         var changed = plain
         try option.take(option.value.map { values[$0] ?? "a" } ?? "", &changed)
         #expect("\(changed)" != "\(plain)")
@@ -93,17 +92,17 @@ import Testing
 
     @Test func `Of an option that is repeated the last value counts, but all names`() throws {
         let command = try command("-w", "1s", "--wait=2s", "--also", "a", "--also=b", "x", "true")
-        #expect(command.wait?.duration == .seconds(2) && command.also == ["a", "b"])
+        #expect(command.wait == .seconds(2) && command.also == ["a", "b"])
     }
 
     @Test func `A command has as many words as the system takes`() throws {
         let words = (0..<100_000).map { ByteString("\($0)") }
-        #expect(try RunLine.read(["-q", "x", "--"] + words).commandBytes == words)
+        #expect(try OptionReader.read(["-q", "x", "--"] + words).commandBytes == words)
     }
 
     @Test(arguments: ["--help", "-h", "-qh", "--version", "--help-hidden", "--experimental-dump-help"])
     func `The parser of arguments writes the help`(_ word: String) {
-        #expect(throws: RunLine.ParserOption.self) { try RunLine.read(["--wait", "soon", ByteString(word)]) }
+        #expect(throws: OptionReader.ParserOption.self) { try OptionReader.read(["--wait", "soon", ByteString(word)]) }
     }
 
     @Test(
@@ -161,7 +160,9 @@ import Testing
     }
 
     @Test func `A candidate has no limit for its wait`() {
-        let error = #expect(throws: ValidationError.self) { try RunLine.read(["--wait", "5s", "x", "true"], .lead) }
+        let error = #expect(throws: ValidationError.self) {
+            try OptionReader.read(["--wait", "5s", "x", "true"], .lead)
+        }
         #expect(error?.message == "unknown option '--wait'")
     }
 }

@@ -1,13 +1,14 @@
 import Foundation
 import SystemCLibrary
+import TestSupport
+import Testing
 
 /// A directory for the files through which the processes of a test talk to it; removed with this object.
 final class Scratch: Sendable {
-    private let directory: URL
+    private let directory = FileManager.default.temporaryDirectory.appendingPathComponent("dlock-\(UUID().uuidString)")
 
-    init() throws {
-        directory = FileManager.default.temporaryDirectory.appendingPathComponent("child-\(UUID().uuidString)")
-        try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    init() {
+        #expect(mkdir(directory.path, 0o700) == 0, "\(directory.path): errno \(errno)")
     }
 
     deinit {
@@ -23,8 +24,11 @@ final class Scratch: Sendable {
         FileManager.default.fileExists(atPath: path(name))
     }
 
-    func create(_ name: String) {
-        _ = FileManager.default.createFile(atPath: path(name), contents: nil)
+    /// Writes a file, and returns its path.
+    @discardableResult
+    func create(_ name: String, _ text: String = "") -> String {
+        #expect(FileManager.default.createFile(atPath: path(name), contents: Data(text.utf8)))
+        return path(name)
     }
 
     /// The contents of a file; empty if the file does not exist.
@@ -38,6 +42,12 @@ final class Scratch: Sendable {
         return text.hasSuffix("\n") ? Int32(text.dropLast()) : nil
     }
 
+    /// Waits for the number in a file.
+    func awaitNumber(_ name: String) async throws -> Int32 {
+        try await waitUntil("a number in the file \(name)") { number(name) != nil }
+        return try #require(number(name))
+    }
+
     /// The state of the process whose number is in a file, see ``processState(_:)``.
     func state(_ name: String) async -> String? {
         guard let pid = number(name) else { return nil }
@@ -45,19 +55,9 @@ final class Scratch: Sendable {
     }
 }
 
-/// Waits until a condition holds.
-///
-/// - Parameters:
-///   - limit: How long to wait at most.
-///   - condition: Checked every few milliseconds.
-/// - Returns: Whether it held in time.
+/// Waits until a condition holds, and returns whether it did in time.
 func eventually(within limit: Duration = .seconds(20), _ condition: () async -> Bool) async -> Bool {
-    let clock = ContinuousClock()
-    let deadline = clock.now + limit
-    while !(await condition()) {
-        guard clock.now < deadline, (try? await clock.sleep(for: .milliseconds(5))) != nil else { return false }
-    }
-    return true
+    (try? await waitUntil("a condition", within: limit) { await condition() }) != nil
 }
 
 /// The state of a process as the first letter that `ps` shows; empty if there is no such process.

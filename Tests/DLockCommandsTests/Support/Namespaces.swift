@@ -6,6 +6,9 @@ enum Namespaces {
     /// Whether this process may make them: it is root, and no sandbox forbids it.
     static let areAllowed = canMake(["--mount", "--pid", "--mount-proc"])
 
+    /// Whether this process may make one with mounts of its own.
+    static let ofMountsAreAllowed = canMake(["--mount"])
+
     /// Whether this process may make one in which the system was started earlier.
     static let ofTimeAreAllowed = canMake(["--time", "--boottime", "100000"])
 

@@ -1,7 +1,7 @@
 import DistributedLocks
 
 /// What only the store can tell about a lock that is not free.
-extension RunSession {
+extension CommandRunner {
     /// Warns of a `dlock` that waits for a lock that is held around it: it waits for its own parent.
     func warnOfNesting() async {
         guard lock.mode == .exclusive, !request.noWait, !request.quiet else { return }
@@ -20,7 +20,7 @@ extension RunSession {
         case .busy(let busy, _), .timedOut(let busy, _, _): name = busy
         default: return ""
         }
-        let usual = request.ttl?.duration ?? LockConfiguration().ttl
+        let usual = request.ttl ?? LockConfiguration().ttl
         guard let remaining = await statusAtHand(of: name)?.holders.compactMap(\.remaining).max(), remaining > usual
         else { return "" }
         return "; its lease ends in \(remaining.shortText)"

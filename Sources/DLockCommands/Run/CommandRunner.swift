@@ -1,9 +1,18 @@
-import ArgumentParser
 import DistributedLocks
 
 /// One `dlock run`: wait for the lock, run the command, give the lock back.
-struct RunSession {
-    let request: RunRequest
+struct CommandRunner {
+    /// Why a run under a lock has ended.
+    enum Cause {
+        /// The command has ended by itself.
+        case command
+        /// A signal has ended the wait for the lock, or the command.
+        case interrupted
+        /// The lock was lost, and the command was ended.
+        case loss
+    }
+
+    let request: Invocation
     let signals: SignalSource
     let service: LockService
     /// The lock that the command line names first.
@@ -12,8 +21,6 @@ struct RunSession {
     let group: LockGroup
     /// Where it is noted that the command has run, if it is to run only once.
     let marker: OnceMarker?
-    /// Whether processes that the command leaves behind end with it.
-    var endsBackground = false
     let storeURL: String
     let surroundings = SurroundingHolds(.inherited)
     private let heir = LockHeir()
@@ -21,9 +28,10 @@ struct RunSession {
     /// Whether `DLOCK_STORE` has the password in it.
     private let hidesStore: Bool
 
-    init(_ request: RunRequest, signals: SignalSource) throws {
+    init(_ request: Invocation, signals: SignalSource) throws {
         self.request = request
         self.signals = signals
+        try request.warn()
         let choice = try request.choice
         guard choice.kind?.isWithinProcess != true else {
             throw LockError.invalid("locks in memory: end with this process; name a folder (--store or DLOCK_STORE)")
@@ -31,7 +39,7 @@ struct RunSession {
         let outerHolds = surroundings.locks(in: choice.store.url)
         service = try request.openService(choice, quiet: request.quiet) { configuration in
             configuration.holder.label = request.holderLabel
-            if let ttl = request.ttl { configuration.ttl = ttl.duration }
+            if let ttl = request.ttl { configuration.ttl = ttl }
             configuration.outerHolds = outerHolds
             if !request.quiet {
                 configuration.onDeadlock = { name, deadlock in
@@ -51,16 +59,10 @@ struct RunSession {
         hidesStore = request.store == nil && choice.store.hasWrittenPassword
         passwordVariables = try request.passwordVariables
         // Not holdAtMost: the lock must not go to another holder before the command has ended, however late that is.
-        let options = LockOptions(holdAtLeast: request.holdAtLeast?.duration)
+        let options = LockOptions(holdAtLeast: request.holdAtLeast)
         let names = try [NameArgument.lockName(request.name)] + request.also.map(NameArgument.lockName)
         let locks = try names.map { [service] name in
-            if let permits = request.permits {
-                try service.semaphore(name, permits: permits, options: options).permit
-            } else if request.shared {
-                service.readWriteLock(name, options: options).read
-            } else {
-                service.lock(name, options: options)
-            }
+            try service.lock(name, permits: request.permits, isShared: request.shared, options: options)
         }
         lock = locks[0]
         group = try LockGroup(locks)
@@ -73,54 +75,43 @@ struct RunSession {
     var clock: LeaseClock { service.clock }
 
     /// Waits, runs the command and releases; errors have been printed on standard error when it returns.
-    func run() async -> RunEnd {
+    func run() async -> ChildExit {
         await finish { try await holdAndRun().end }
     }
 
-    /// Does the work of the session, prints its error, and closes the store.
-    func finish(_ work: () async throws -> RunEnd) async -> RunEnd {
-        let end: RunEnd
+    /// Does the work, prints its error, and closes the store.
+    func finish(_ work: () async throws -> ChildExit) async -> ChildExit {
+        let end: ChildExit
         do {
             end = try await work()
         } catch let error as LockError {
             if !request.quiet || !error.isConflict { Console.error(error.description + (await leaseEnd(after: error))) }
-            end = .exit(DLockExit.code(for: error, conflict: request.conflictExitCode))
-        } catch let error as ChildLaunchError {
-            Console.error(error.description)
-            end = .exit(error.exitCode)
-        } catch let error as OnceMarkError {
-            Console.error(error.description)
-            end = .exit(DLockExit.code(for: error.reason))
+            end = .exited(DLockExit.code(for: error, conflict: request.conflictExitCode))
         } catch {
             Console.error("\(error)")
-            end = .exit(1)
+            end = .exited((error as? any ExitingError)?.exitCode ?? 1)
         }
         await service.close()
         return end
     }
 
-    /// How a session ends by a signal before its command was started.
-    static func end(by signal: Int32) -> RunEnd {
-        SignalSource.isFromKeyboard(signal) ? .die(signal) : .exit(128 + signal)
-    }
-
     /// Waits for the lock, runs the command under it, and releases the lock.
-    func holdAndRun() async throws -> (end: RunEnd, cause: RunCause) {
+    func holdAndRun() async throws -> (end: ChildExit, cause: Cause) {
         defer { heir.dismiss() }
         let (prepared, signal) = await signals.interrupting { try await prepare() }
         if let signal {
             // No command has been started; the locks are given back when the service closes.
             if case .ready(let leases, let due)? = try? prepared.get() { await takeBack(due, leases) }
-            return (Self.end(by: signal), .interrupted)
+            return (.signalled(signal), .interrupted)
         }
         switch try prepared.get() {
-        case .done(let run): return (.exit(report(run)), .command)
+        case .done(let run): return (.exited(report(run)), .command)
         case .ready(let leases, let due): return try await run(under: leases, due)
         }
     }
 
     /// Runs the command, and releases the locks.
-    private func run(under leases: LeaseGroup, _ due: OnceMarker.DueRun?) async throws -> (end: RunEnd, cause: RunCause)
+    private func run(under leases: LeaseGroup, _ due: OnceMarker.DueRun?) async throws -> (end: ChildExit, cause: Cause)
     {
         let (exit, wasOrdered) = try await work(leases, due)
         let states = leases.leases.map(\.state)
@@ -136,8 +127,7 @@ struct RunSession {
             let isTooLong = expiring == nil && request.holdAtMost != nil
             return (lost(expiring ?? lock.name, isTooLong ? .heldTooLong : .expired), .loss)
         }
-        let end = exit.interruption.map(RunEnd.die) ?? .exit(exit.exitCode)
-        return (end, exit.wasEndedAtTerminal ? .interrupted : .command)
+        return (exit, exit.wasEndedAtTerminal ? .interrupted : .command)
     }
 
     /// Waits for the locks. They are handed out when the command has been started: `--hold-at-least` is for work.
@@ -147,7 +137,7 @@ struct RunSession {
         let service = service
         return try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
             if request.noWait { return try await group.acquireForLater(timeout: .zero) }
-            return try await group.acquireForLater(timeout: request.wait?.duration, onQueued: onQueued) { held in
+            return try await group.acquireForLater(timeout: request.wait, onQueued: onQueued) { held in
                 if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }
             }
         }
@@ -155,7 +145,7 @@ struct RunSession {
 
     /// Runs the command until it ends, or is ended because a lease is lost.
     func supervise(_ leases: LeaseGroup) async throws -> (exit: ChildExit, wasOrdered: Bool) {
-        let watch = LossWatch(leases: leases, holdAtMost: request.holdAtMost?.duration, clock: service.clock)
+        let watch = LossWatch(leases: leases, holdAtMost: request.holdAtMost, clock: service.clock)
         if let signal = request.yieldSignal { watch.passOnContention(as: signal.number) }
         let supervisor = ChildSupervisor(
             command: request.commandBytes,
@@ -181,10 +171,10 @@ struct RunSession {
     }
 
     private func ending(_ leases: LeaseGroup, _ watch: LossWatch) -> CommandEnding {
-        let limit = request.killAfter.duration
+        let limit = request.killAfter
         return CommandEnding(
             killAfter: limit,
-            includesBackground: endsBackground,
+            includesBackground: request.verb == .lead,
             deadlines: { watch.deadlines },
             // A lock with `--hold-at-least` is not given back early once there has been work.
             lockReturn: request.holdAtLeast == nil ? lockReturn(leases) : nil,
@@ -232,14 +222,12 @@ struct RunSession {
         return environment
     }
 
-    private func lost(_ name: LockName, _ reason: LossReason) -> RunEnd {
+    private func lost(_ name: LockName, _ reason: LossReason) -> ChildExit {
         if reason == .heldTooLong, let limit = request.holdAtMost {
-            Console.error(
-                "ended the command: it held \"\(name)\" for --hold-at-most (\(limit.duration.shortText))"
-            )
+            Console.error("ended the command: it held \"\(name)\" for --hold-at-most (\(limit.shortText))")
         } else {
             Console.error(LockError.lost(name, reason).description)
         }
-        return .exit(DLockExit.lost)
+        return .exited(DLockExit.lost)
     }
 }

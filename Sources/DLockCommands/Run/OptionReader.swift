@@ -6,7 +6,7 @@ import DistributedLocks
 ///
 /// The parser of arguments takes as long as everything else that `dlock` does together, and cannot read words that are
 /// not UTF-8. It only writes the help.
-struct RunLine {
+struct OptionReader {
     /// The word before the options.
     enum Verb: String, Sendable {
         case run
@@ -38,9 +38,9 @@ struct RunLine {
     ///   - verb: The verb.
     /// - Returns: The request.
     /// - Throws: `ValidationError`, or ``ParserOption``.
-    static func read(_ arguments: some Collection<ByteString>, _ verb: Verb = .run) throws -> RunRequest {
+    static func read(_ arguments: some Collection<ByteString>, _ verb: Verb = .run) throws -> Invocation {
         var words = arguments[...]
-        var line = RunLine(verb: verb)
+        var line = OptionReader(verb: verb)
         while let word = words.first, word.bytes.first == UInt8(ascii: "-"), word.bytes.count > 1 {
             words = words.dropFirst()
             if word == "--" { break }
@@ -51,8 +51,7 @@ struct RunLine {
         guard let name = words.popFirst() else {
             throw ValidationError("no lock was named: dlock \(verb.rawValue) NAME -- COMMAND")
         }
-        var request = RunRequest(name: name, words: Array(words))
-        request.verb = verb
+        var request = Invocation(name: ForeignText.encode(name.bytes), words: Array(words), verb: verb)
         for (option, value) in line.given {
             do {
                 try option.take(value, &request)

@@ -39,17 +39,6 @@ struct TerminalSession {
         return try await runProgram(["python3", "-c", driver, String(decoding: script, as: UTF8.self)])
     }
 
-    /// Runs an interactive shell, in which the alias `S` runs a command under supervision.
-    ///
-    /// - Parameter moves: What happens in the terminal after the first prompt.
-    /// - Returns: As ``run(_:_:)``.
-    /// - Throws: If there is no `sh`.
-    static func shell(_ moves: [Move]) async throws -> ProgramResult {
-        let command = ["env", "PS1=P> ", "TERM=xterm", "bash", "--noprofile", "--norc", "-i"]
-        let alias = "alias S=\"\(SupervisingProgram.shellPrefix)\"\n"
-        return try await run(command, [.expect("P> "), .type(alias), .expect("P> ")] + moves)
-    }
-
     private static let driver = #"""
         import fcntl, json, os, pty, re, select, signal, struct, sys, termios, time
 

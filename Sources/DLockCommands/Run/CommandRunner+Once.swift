@@ -1,6 +1,6 @@
 import DistributedLocks
 
-extension RunSession {
+extension CommandRunner {
     /// The result of the wait for the locks.
     enum Preparation: Sendable {
         /// They are held, and the command is to run; with the run of a slot if it runs only once.

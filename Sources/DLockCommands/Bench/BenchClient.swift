@@ -1,0 +1,107 @@
+import DistributedLocks
+import Synchronization
+
+/// One task of a benchmark: repeats the operation of a scenario until the end.
+struct BenchClient: Sendable {
+    /// The operations of one task, or of several.
+    struct Tally: Sendable {
+        var operations = 0
+        var violations = 0
+        /// The number of added tasks that have completed an operation.
+        var active = 0
+        var latencies = LatencyHistogram()
+
+        mutating func add(_ task: Tally) {
+            operations += task.operations
+            violations += task.violations
+            active += task.operations > 0 ? 1 : 0
+            latencies.add(task.latencies)
+        }
+    }
+
+    let number: Int
+    let service: LockService
+    let name: String
+    let referee: BenchReferee
+    let end: LeaseClock.Instant
+
+    func play(_ scenario: BenchScenario, among clients: Int) async throws -> Tally {
+        switch scenario {
+        case .handoff: try await contend()
+        case .leaders: try await campaign()
+        case .pair: try await cyclePair()
+        case .cycle, .parallel, .readers, .permits: try await cycle(scenario, among: clients)
+        }
+    }
+
+    private func cycle(_ scenario: BenchScenario, among clients: Int) async throws -> Tally {
+        let lock = try scenario.lock(name, of: service, clients: clients)
+        let clock = service.clock
+        var tally = Tally()
+        var lastToken: FencingToken?
+        var now = clock.now
+        while now < end {
+            let start = now
+            let lease = try await lock.acquire()
+            if let lastToken, lease.fencingToken <= lastToken { tally.violations += 1 }
+            lastToken = lease.fencingToken
+            if await lease.release() != .released { tally.violations += 1 }
+            now = clock.now
+            tally.latencies.record(start.duration(to: now))
+            tally.operations += 1
+            // An uncontended cycle need not suspend at all: without this as many tasks would take part as there are
+            // threads.
+            if scenario.isParallel {
+                await Task.yield()
+                now = clock.now
+            }
+        }
+        return tally
+    }
+
+    private func cyclePair() async throws -> Tally {
+        let locks = try service.lock(all: [name, "\(name)-2"])
+        var tally = Tally()
+        var now = service.clock.now
+        while now < end {
+            let start = now
+            let leases = try await locks.acquire()
+            tally.violations += await leases.release().count { $0 != .released }
+            now = service.clock.now
+            tally.latencies.record(start.duration(to: now))
+            tally.operations += 1
+        }
+        return tally
+    }
+
+    /// Leads and resigns again and again.
+    private func campaign() async throws -> Tally {
+        let terms = Atomic(0)
+        let clock = service.clock
+        referee.asks(number)
+        try await service.election(name).lead { leadership in
+            referee.begins(number, token: leadership.term)
+            terms.add(1, ordering: .relaxed)
+            referee.ends(number)
+            // The campaign ends with a body that has not resigned.
+            guard clock.now < end else { return }
+            await leadership.resign()
+            referee.asks(number)
+        }
+        return Tally(operations: terms.load(ordering: .relaxed))
+    }
+
+    private func contend() async throws -> Tally {
+        let lock = try service.lock(name)
+        var tally = Tally()
+        while service.clock.now < end {
+            referee.asks(number)
+            let lease = try await lock.acquire(onQueued: { _ in referee.isQueued(number) })
+            referee.begins(number, token: lease.fencingToken)
+            tally.operations += 1
+            referee.ends(number)
+            if await lease.release() != .released { tally.violations += 1 }
+        }
+        return tally
+    }
+}

@@ -1,0 +1,84 @@
+import DistributedLocks
+import Logging
+import SystemCLibrary
+
+/// Runs one scenario on one store for some time.
+struct Benchmark: Sendable {
+    let store: StoreChoice
+    let scenario: BenchScenario
+    let clients: Int
+    let duration: Duration
+    /// Whether the tasks run on the executors of the stores.
+    let isBesideConnection: Bool
+
+    func run() async throws -> BenchResult {
+        let stores = try openStores()
+        let services = stores.map { store in
+            var configuration = LockConfiguration()
+            configuration.logger = .silent
+            return LockService(store, configuration: configuration)
+        }
+        let run = "dlock-bench-" + String(RandomSource.system.next(), radix: 36)
+        let names = (0..<clients).map { scenario.sharesName ? run : "\(run)-\($0)" }
+        try await warmUp(services, names)
+        let clock = services[0].clock
+        let referee = BenchReferee(clock: clock, seesQueue: scenario == .handoff)
+        let cpu = Self.cpuSeconds()
+        let start = clock.now
+        let end = start.advanced(by: duration)
+        let tally = try await withThrowingTaskGroup(of: BenchClient.Tally.self) { group in
+            for (number, name) in names.enumerated() {
+                let service = services[number % services.count]
+                let client = BenchClient(number: number, service: service, name: name, referee: referee, end: end)
+                group.addTask(executorPreference: isBesideConnection ? stores[number % stores.count].executor : nil) {
+                    try await client.play(scenario, among: clients)
+                }
+            }
+            return try await group.reduce(into: BenchClient.Tally()) { $0.add($1) }
+        }
+        let seconds = start.duration(to: clock.now).seconds
+        let cpuUsed = Self.cpuSeconds() - cpu
+        for service in services { await service.close() }
+        let verdict = referee.verdict
+        return BenchResult(
+            store: stores[0].label,
+            scenario: scenario,
+            clients: clients,
+            active: tally.active,
+            operations: tally.operations,
+            seconds: seconds,
+            latencies: scenario.isContended ? verdict.latencies : tally.latencies,
+            overtakings: verdict.overtakings,
+            violations: tally.violations + verdict.violations,
+            clientCPUSeconds: cpuUsed
+        )
+    }
+
+    /// Independent clients where the store allows more than one; the memory store is one by nature.
+    private func openStores() throws -> [any LockStore] {
+        let isShared = store.kind?.isWithinProcess == true
+        let count = scenario.isContended && !isShared ? clients : 1
+        let stores = try (0..<count).map { _ in try store.store.open(.silent) }
+        return scenario.isContended && isShared ? Array(repeating: stores[0], count: clients) : stores
+    }
+
+    /// Has each client acquire its lock once, so that all connections and files are open at the start.
+    private func warmUp(_ services: [LockService], _ names: [String]) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for (index, name) in names.enumerated() {
+                let service = services[index % services.count]
+                group.addTask {
+                    await (try await scenario.lock(name, of: service, clients: clients).acquire()).release()
+                }
+            }
+            try await group.waitForAll()
+        }
+    }
+
+    /// The processor time of this process so far.
+    private static func cpuSeconds() -> Double {
+        var time = timespec()
+        clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
+        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+    }
+}

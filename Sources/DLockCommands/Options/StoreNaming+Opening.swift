@@ -1,0 +1,107 @@
+import DistributedLocks
+import LockStores
+import Logging
+
+extension StoreNaming {
+    /// Opens the store and a service on it.
+    ///
+    /// - Parameters:
+    ///   - choice: The store, if it is known already.
+    ///   - quiet: Whether to suppress warnings.
+    ///   - configure: Changes how the service behaves.
+    /// - Returns: The service.
+    /// - Throws: ``LockError``.
+    func openService(
+        _ choice: StoreChoice? = nil,
+        quiet: Bool = false,
+        _ configure: (inout LockConfiguration) -> Void = { _ in }
+    ) throws -> LockService {
+        let choice = try choice ?? self.choice
+        if !quiet { warn(about: choice) }
+        var configuration = LockConfiguration()
+        configuration.logger = .silent
+        configuration.tokenOffset = try Self.tokenOffset
+        configure(&configuration)
+        return LockService(try choice.store.open(quiet ? .silent : .console), configuration: configuration)
+    }
+
+    /// What is added to all fencing tokens: `DLOCK_TOKEN_OFFSET`.
+    private static var tokenOffset: UInt64 {
+        get throws(LockError) {
+            guard let text = EnvironmentVariable.text(of: "DLOCK_TOKEN_OFFSET") else { return 0 }
+            guard let offset = UInt64(text), offset < 1 << 62 else {
+                throw .invalid("DLOCK_TOKEN_OFFSET is \(text.debugDescription); it has to be a number below 2^62")
+            }
+            return offset
+        }
+    }
+
+    /// Opens the store, but does not make its folder.
+    ///
+    /// - Returns: The service; `nil` if the folder does not exist.
+    /// - Throws: ``LockError``.
+    func openIfPresent() throws -> LockService? {
+        let choice = try choice
+        guard choice.store.isMissing() else { return try openService(choice) }
+        warn(about: choice)
+        return nil
+    }
+
+    /// Opens the store for a command that only reads or removes existing locks: a folder that does not exist holds
+    /// none.
+    ///
+    /// - Returns: The service; one on an empty store if the folder does not exist.
+    /// - Throws: ``LockError``.
+    func openForLooking() throws -> LockService {
+        try openIfPresent() ?? LockService(MemoryStore())
+    }
+
+    /// Opens the store for a lease from `dlock acquire`.
+    ///
+    /// - Returns: As ``openForLooking()``.
+    /// - Throws: ``LockError``, also if no store was named: the default store keeps no such leases.
+    func openForLease() throws -> LockService {
+        guard try !choice.isDefault else {
+            throw LockError.invalid(
+                "no store is named; name the store of the lease with --store or DLOCK_STORE"
+            )
+        }
+        return try openForLooking()
+    }
+
+    /// Warns of likely mistakes: `DLOCK_STORE` is empty, a password is among the arguments, which every user of this
+    /// machine can see, or programs with an earlier version have locks in another default folder.
+    func warn(about choice: StoreChoice) {
+        if case .none(let folder) = choice.source {
+            if EnvironmentVariable.value(of: "DLOCK_STORE") != nil {
+                Console.error("warning: DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")
+            }
+            if let former = FileStore.formerDirectoryInUse(besides: folder) {
+                Console.error(
+                    """
+                    warning: programs with an earlier version of dlock have locks in \(former), and this version in \(folder): they do \
+                    not exclude each other. Restart those programs with this version
+                    """
+                )
+            }
+        }
+        guard store != nil, choice.store.hasWrittenPassword, let variable = choice.kind?.passwordVariable else {
+            return
+        }
+        Console.error(
+            "warning: the password in --store can be seen in the list of processes; use \(variable) or ?password-file="
+        )
+    }
+
+    /// For work that one machine does for all: says that other machines and users do not take part, unless a store was
+    /// named.
+    func warnOfDefaultStore() throws {
+        guard try choice.isDefault else { return }
+        Console.error(
+            """
+            no store is named, so only processes of this user on this machine take part; for several machines name a server with \
+            --store, DLOCK_STORE or \(StoreFile.system.path)
+            """
+        )
+    }
+}

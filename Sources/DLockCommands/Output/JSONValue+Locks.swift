@@ -1,0 +1,96 @@
+import DistributedLocks
+
+/// What the commands print with `--json`. Unknown members are left out; ages are counted from `now`.
+extension JSONValue {
+    /// One name, with the last run of work that runs once in a slot, where it was looked for.
+    init(_ status: LockStatus, now: UnixTime, lastRun: OnceRun? = nil) {
+        self = .object([
+            "name": .string(status.name.text),
+            "name_bytes": JSONValue(bytesOf: status.name),
+            "held": .boolean(!status.holders.isEmpty),
+            "holders": .array(status.holders.map { JSONValue($0, now: now) }),
+            "waiters": .array(status.waiters.map { JSONValue($0, now: now) }),
+            "last_run": lastRun.map { JSONValue($0) },
+        ])
+    }
+
+    /// A holder or a waiter, with its claim.
+    init(_ participant: LockStatus.Participant, now: UnixTime) {
+        let permits: Int? = if case .permit(let limit) = participant.mode { limit } else { nil }
+        let claim = Self.members([
+            "mode": .string(participant.mode.kind.rawValue),
+            "permits": permits.map { .integer(Int64($0)) },
+            "owner": participant.owner.map { .string($0.description) },
+            "token": participant.token.map { .unsigned($0.rawValue) },
+            "remaining_seconds": participant.remaining.map(Self.seconds),
+        ])
+        self = .object(Self.members(of: participant.holder, now: now) + claim)
+    }
+
+    /// The holders from which a lock was taken.
+    init(released holders: [Holder], of name: LockName, now: UnixTime) {
+        self = .object([
+            "name": .string(name.text),
+            "name_bytes": JSONValue(bytesOf: name),
+            "released": .array(holders.map { .object(Self.members(of: $0, now: now)) }),
+        ])
+    }
+
+    /// A lease from `dlock acquire`.
+    init(_ lease: DetachedLease, remaining: Duration) {
+        self = .object([
+            "name": .string(lease.name.text),
+            "name_bytes": JSONValue(bytesOf: lease.name),
+            "lease": .string(lease.description),
+            "token": .unsigned(lease.fencingToken.rawValue),
+            "mode": .string(lease.mode.kind.rawValue),
+            "ttl_seconds": Self.seconds(lease.ttl),
+            "remaining_seconds": Self.seconds(remaining),
+        ])
+    }
+
+    /// The bytes of a name in hexadecimal digits, if its text is not the whole name.
+    init?(bytesOf name: LockName) {
+        guard !name.isText else { return nil }
+        self = .string(name.bytes.map { $0.hexadecimal(digits: 2) }.joined())
+    }
+
+    /// A period is named by the time at which it begins. The state is unknown if an earlier version has noted the run.
+    private init(_ run: OnceRun) {
+        let state =
+            run.isUnderWay ? "running" : run.end != nil ? "ended" : run.isInterrupted ? "interrupted" : "unknown"
+        let members = Self.members([
+            "slot": .string(run.slot.description),
+            "began": .string(run.began.description),
+            "state": .string(state),
+            "ended": run.end.map { .string($0.time.description) },
+            "exit_code": run.end.map { .integer(Int64($0.code)) },
+        ])
+        self = .object(members + Self.process(of: run.holder))
+    }
+
+    /// `since` is the former name of the time at which the holder got the lock, or the waiter joined the queue.
+    private static func members(of holder: Holder, now: UnixTime) -> [Member] {
+        let times = members([
+            "held_since": holder.heldSince.map { .string($0.description) },
+            "held_seconds": holder.timeHeld(at: now).map(seconds),
+            "waiting_since": holder.waitingSince.map { .string($0.description) },
+            "waiting_seconds": holder.timeWaited(at: now).map(seconds),
+            "since": (holder.heldSince ?? holder.waitingSince).map { .string($0.description) },
+        ])
+        return process(of: holder) + times
+    }
+
+    private static func process(of holder: Holder) -> [Member] {
+        members([
+            "host": holder.host.map(JSONValue.string),
+            "pid": holder.processID.map { .integer(Int64($0)) },
+            "label": holder.label.map(JSONValue.string),
+        ])
+    }
+
+    /// A duration in seconds, to the millisecond.
+    private static func seconds(_ duration: Duration) -> JSONValue {
+        .number((duration.seconds * 1_000).rounded() / 1_000)
+    }
+}

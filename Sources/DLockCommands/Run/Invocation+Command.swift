@@ -1,0 +1,53 @@
+import ArgumentParser
+
+/// The command of `dlock run`, which is in the words after the name (`[--] COMMAND [ARGUMENT ...]`, or `-c LINE`), or
+/// in the option `-c`.
+extension Invocation {
+    private static let shellOptions: Set<ByteString> = ["-c", "--command"]
+
+    /// Every store takes a label of this length.
+    private static let longestCommandName = 256
+
+    /// The command and its arguments, byte for byte; none if there is no command.
+    var commandBytes: [ByteString] { command(shell: ChildEnvironment.inherited["SHELL"]) }
+
+    /// The words to execute if `SHELL` has this value. A line is run as flock(1) does it for `-c`.
+    func command(shell: ByteString?) -> [ByteString] {
+        let shell = shell.flatMap { $0.bytes.isEmpty ? nil : $0 } ?? "/bin/sh"
+        if let shellLine { return [shell, "-c", ByteString(ForeignText.decode(shellLine))] }
+        if words.count == 2, Self.shellOptions.contains(words[0]) { return [shell, "-c", words[1]] }
+        return words.first == "--" ? Array(words.dropFirst()) : words
+    }
+
+    /// The label that others see: `--label`, or the name of the command.
+    var holderLabel: String? {
+        if let label { return label.isEmpty ? nil : label }
+        let name = commandBytes.first.map { $0.bytes.split(separator: UInt8(ascii: "/")).last ?? [] } ?? []
+        let text = String(decoding: name, as: UTF8.self)
+        var end = text.startIndex
+        while end < text.endIndex, text[...end].utf8.count <= Self.longestCommandName { end = text.index(after: end) }
+        return end == text.startIndex ? nil : String(text[..<end])
+    }
+
+    /// Refuses words that cannot be a command, with `ValidationError`.
+    func checkCommand() throws {
+        if let shellLine {
+            guard let first = words.first else { return }
+            throw ValidationError(
+                "-c already has the command, \(shellLine.debugDescription); remove \(first.text.debugDescription)"
+            )
+        }
+        guard let first = words.first, first != "--" || words.count > 1 else {
+            throw ValidationError("no command was given: dlock \(verb.rawValue) \(name) -- COMMAND")
+        }
+        guard first != "--", first.bytes.first == UInt8(ascii: "-"), first.bytes.count > 1 else { return }
+        guard Self.shellOptions.contains(first) else {
+            throw ValidationError(
+                "\(first.text): options go before the name; a command that begins with a dash goes after --"
+            )
+        }
+        guard words.count == 2 else {
+            throw ValidationError("\(first.text) takes one argument, the whole line for the shell in quotes")
+        }
+    }
+}
