@@ -83,7 +83,7 @@ import Testing
         await lease.release()
         await #expect(throws: LockError.released(lease.name)) { try await lease.detach() }
         let lost = try await scene.lock().acquire()
-        store.onRenew { requests in requests.map { _ in .refused(.removed) } }
+        store.answerRenewals(.refused(.removed))
         await #expect(throws: LockError.lost(lost.name, .removed)) { try await lost.detach() }
         let expired = try await scene.lock().acquire()
         scene.clock.jump(to: .at(40))
@@ -93,18 +93,14 @@ import Testing
     @Test func `If the store does not confirm a detachment, the lock is given back`() async throws {
         let lease = try await scene.lock().acquire()
         let error = store.unreachable
-        store.onRenew { requests in requests.map { _ in .unknown(error) } }
+        store.answerRenewals(.unknown(error))
         await #expect(throws: error) { try await lease.detach() }
         #expect(store.released.count == 1 && store.detached.count == 0)
     }
 
     @Test func `A cancelled detachment gives the lock back`() async throws {
         let lease = try await scene.lock().acquire()
-        let gate = Gate()
-        store.onRenew { [store] requests in
-            await gate.pass()
-            return requests.map { .confirmed(store.validity($0.ttl)) }
-        }
+        let gate = store.stallRenewals(.confirmed(store.validity(.seconds(30))))
         let work = Task { try await lease.detach() }
         await scene.clock.settle { store.renewed.count == 1 }
         work.cancel()
@@ -121,7 +117,7 @@ import Testing
         try await scene.service.renew(lease, ttl: .seconds(5))
         #expect(store.renewed.all.flatMap(\.self).map(\.ttl) == [.seconds(600), .seconds(600), .seconds(5)])
         await #expect(throws: LockError.self) { try await scene.service.renew(lease, ttl: .seconds(9_999)) }
-        store.onRenew { requests in requests.map { _ in .refused(.removed) } }
+        store.answerRenewals(.refused(.removed))
         await #expect(throws: LockError.lost(lease.name, .ended)) { try await scene.service.renew(lease) }
     }
 

@@ -9,11 +9,7 @@ import Testing
     var store: ScriptedStore { scene.store }
 
     @Test func `All locks are asked for before the first answer, and given back in reverse`() async throws {
-        let gate = Gate()
-        store.onAcquire { [store] request in
-            await gate.pass()
-            return .granted(store.grant(request))
-        }
+        let gate = store.stallAcquires()
         let group = try scene.service.lock(all: ["b", "c", "a"])
         let acquiring = Task { try await group.acquire() }
         #expect(await scene.clock.settle { store.acquired.count == 3 })

@@ -128,11 +128,7 @@ import Testing
         async throws
     {
         let scene = ServiceScene(releasesLater: true)
-        let gate = Gate()
-        scene.store.onAcquire { [store = scene.store] request in
-            await gate.pass()
-            return .granted(store.grant(request))
-        }
+        let gate = scene.store.stallAcquires()
         let options = LockOptions(holdAtLeast: .seconds(500))
         let cancelled = Task { [lock = try scene.lock(options: options)] in try await lock.acquire() }
         let closed = Task { [lock = try scene.lock("b", options: options)] in try await lock.acquire() }

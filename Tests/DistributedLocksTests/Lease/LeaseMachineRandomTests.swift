@@ -135,7 +135,7 @@ private struct Observed {
         after: LeaseState,
         at now: Double
     ) {
-        if case .confirmed(let until) = event, let latest = latestConfirmed, isLive(before) {
+        if case .confirmed(let until) = event, let latest = latestConfirmed, before.isValid {
             latestConfirmed = max(latest, until)
         }
         for ending in [.giveBack, .giveBackLater, .gone] as [LeaseMachine.Effects] where effects.contains(ending) {
@@ -143,9 +143,9 @@ private struct Observed {
         }
         if endings > 1 { failure = "it ended twice" }
         checkKeeping(event, effects, before: before, after: after, at: now)
-        if !isLive(before), isLive(after) { failure = "it came back to life" }
-        if isLive(after), let latestConfirmed, now >= latestConfirmed { failure = "alive after its deadline" }
-        if isLive(after), let atMost, now >= atMost { failure = "alive after holdAtMost" }
+        if !before.isValid, after.isValid { failure = "it came back to life" }
+        if after.isValid, let latestConfirmed, now >= latestConfirmed { failure = "alive after its deadline" }
+        if after.isValid, let atMost, now >= atMost { failure = "alive after holdAtMost" }
         if case .unconfirmed(let until) = after, until.offset.seconds <= now { failure = "unconfirmed until the past" }
         guard !after.isValid else { return }
         if let ended, ended != after { failure = "it ended as \(ended), then as \(after)" }
@@ -162,12 +162,8 @@ private struct Observed {
         after: LeaseState,
         at now: Double
     ) {
-        let isEnd = (event == .release || event == .close) && isLive(before) && !isLive(after)
+        let isEnd = (event == .release || event == .close) && before.isValid && !after.isValid
         let mustKeep = isEnd && keptUntil.map { now < $0 } ?? false
         if effects.contains(.giveBackLater) != mustKeep { failure = mustKeep ? "it is not kept" : "it is kept" }
-    }
-
-    private func isLive(_ state: LeaseState) -> Bool {
-        state.isValid
     }
 }

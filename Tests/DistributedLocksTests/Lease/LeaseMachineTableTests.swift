@@ -20,12 +20,16 @@ import Testing
 
     struct Life: Sendable, CustomTestStringConvertible {
         let testDescription: String
-        var validity: Grant.Validity = .until(.at(30))
-        var atLeast: Duration?
-        var atMost: Duration?
-        var storeKeeps = false
-        var isHandedOut = true
+        let makeMachine: @Sendable () -> MachineDriver
         let steps: [Step]
+
+        init(
+            _ text: String,
+            of machine: @autoclosure @escaping @Sendable () -> MachineDriver = MachineDriver(),
+            _ steps: Step...
+        ) {
+            (testDescription, makeMachine, self.steps) = (text, machine, steps)
+        }
     }
 
     static let over: LeaseMachine.Effects = [.giveBack, .announce]
@@ -34,254 +38,202 @@ import Testing
 
     static let lives: [Life] = [
         Life(
-            testDescription: "renewed in time, then released",
-            steps: [
-                Step(9.7, .clock, [], .held),
-                Step(9.8, .clock, .renew, .held),
-                Step(10, .clock, [], .held),
-                Step(10.1, .confirmed(until: 40), [], .held),
-                Step(20.1, .clock, .renew, .held),
-                Step(20.2, .confirmed(until: 50), [], .held),
-                Step(21, .release, over, .released),
-                Step(22, .release, [], .released),
-                Step(60, .clock, [], .released),
-            ]
+            "renewed in time, then released",
+            Step(9.7, .clock, [], .held),
+            Step(9.8, .clock, .renew, .held),
+            Step(10, .clock, [], .held),
+            Step(10.1, .confirmed(until: 40), [], .held),
+            Step(20.1, .clock, .renew, .held),
+            Step(20.2, .confirmed(until: 50), [], .held),
+            Step(21, .release, over, .released),
+            Step(22, .release, [], .released),
+            Step(60, .clock, [], .released)
         ),
         Life(
-            testDescription: "released before anything happened, and nothing afterwards counts",
-            steps: [
-                Step(1, .release, over, .released),
-                Step(2, .confirmed(until: 90), [], .released),
-                Step(3, .refused(.removed), [], .released),
-                Step(4, .loss(.revoked), [], .released),
-                Step(5, .close, [], .released),
-                Step(6, .unknown, [], .released),
-            ]
+            "released before anything happened, and nothing afterwards counts",
+            Step(1, .release, over, .released),
+            Step(2, .confirmed(until: 90), [], .released),
+            Step(3, .refused(.removed), [], .released),
+            Step(4, .loss(.revoked), [], .released),
+            Step(5, .close, [], .released),
+            Step(6, .unknown, [], .released)
         ),
         Life(
-            testDescription: "a renewal fails, the next one works",
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(11, .unknown, .announce, .unconfirmed(until: .at(30))),
-                Step(11.5, .clock, [], .unconfirmed(until: .at(30))),
-                Step(12, .clock, .renew, .unconfirmed(until: .at(30))),
-                Step(12.1, .confirmed(until: 42), .announce, .held),
-            ]
+            "a renewal fails, the next one works",
+            Step(10, .clock, .renew, .held),
+            Step(11, .unknown, .announce, .unconfirmed(until: .at(30))),
+            Step(11.5, .clock, [], .unconfirmed(until: .at(30))),
+            Step(12, .clock, .renew, .unconfirmed(until: .at(30))),
+            Step(12.1, .confirmed(until: 42), .announce, .held)
         ),
         Life(
-            testDescription: "a renewal is not answered: overdue, retried, expired on time",
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(19.9, .clock, [], .held),
-                Step(20, .clock, [.renew, .announce], .unconfirmed(until: .at(30))),
-                Step(20.5, .clock, [], .unconfirmed(until: .at(30))),
-                Step(21, .clock, .renew, .unconfirmed(until: .at(30))),
-                Step(21.5, .unknown, [], .unconfirmed(until: .at(30))),
-                Step(30, .clock, over, .lost(.expired)),
-                Step(30.1, .confirmed(until: 60), [], .lost(.expired)),
-            ]
+            "a renewal is not answered: overdue, retried, expired on time",
+            Step(10, .clock, .renew, .held),
+            Step(19.9, .clock, [], .held),
+            Step(20, .clock, [.renew, .announce], .unconfirmed(until: .at(30))),
+            Step(20.5, .clock, [], .unconfirmed(until: .at(30))),
+            Step(21, .clock, .renew, .unconfirmed(until: .at(30))),
+            Step(21.5, .unknown, [], .unconfirmed(until: .at(30))),
+            Step(30, .clock, over, .lost(.expired)),
+            Step(30.1, .confirmed(until: 60), [], .lost(.expired))
         ),
         Life(
-            testDescription: "a confirmation after the deadline does not bring it back, even before the timer",
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(30, .confirmed(until: 60), over, .lost(.expired)),
-                Step(31, .confirmed(until: 60), [], .lost(.expired)),
-            ]
+            "a confirmation after the deadline does not bring it back, even before the timer",
+            Step(10, .clock, .renew, .held),
+            Step(30, .confirmed(until: 60), over, .lost(.expired)),
+            Step(31, .confirmed(until: 60), [], .lost(.expired))
         ),
         Life(
-            testDescription: "a failure after the deadline ends it once",
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(30.5, .unknown, over, .lost(.expired)),
-                Step(31, .clock, [], .lost(.expired)),
-            ]
+            "a failure after the deadline ends it once",
+            Step(10, .clock, .renew, .held),
+            Step(30.5, .unknown, over, .lost(.expired)),
+            Step(31, .clock, [], .lost(.expired))
         ),
         Life(
-            testDescription: "an answer after holdAtMost ends it once",
-            atMost: .seconds(15),
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(11, .unknown, .announce, .unconfirmed(until: .at(30))),
-                Step(15, .confirmed(until: 45), over, .lost(.heldTooLong)),
-                Step(15, .clock, [], .lost(.heldTooLong)),
-            ]
+            "an answer after holdAtMost ends it once",
+            of: MachineDriver(atMost: .seconds(15)),
+            Step(10, .clock, .renew, .held),
+            Step(11, .unknown, .announce, .unconfirmed(until: .at(30))),
+            Step(15, .confirmed(until: 45), over, .lost(.heldTooLong)),
+            Step(15, .clock, [], .lost(.heldTooLong))
         ),
         Life(
-            testDescription: "an old answer never shortens it",
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(20, .clock, [.renew, .announce], .unconfirmed(until: .at(30))),
-                Step(21, .confirmed(until: 49), .announce, .held),
-                Step(22, .confirmed(until: 39), [], .held),
-                Step(40, .clock, .renew, .held),
-                Step(49, .clock, over, .lost(.expired)),
-            ]
+            "an old answer never shortens it",
+            Step(10, .clock, .renew, .held),
+            Step(20, .clock, [.renew, .announce], .unconfirmed(until: .at(30))),
+            Step(21, .confirmed(until: 49), .announce, .held),
+            Step(22, .confirmed(until: 39), [], .held),
+            Step(40, .clock, .renew, .held),
+            Step(49, .clock, over, .lost(.expired))
         ),
         Life(
-            testDescription: "refused: the store holds nothing, nothing is given back",
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(10.1, .refused(.removed), gone, .lost(.removed)),
-                Step(11, .release, [], .lost(.removed)),
-            ]
+            "refused: the store holds nothing, nothing is given back",
+            Step(10, .clock, .renew, .held),
+            Step(10.1, .refused(.removed), gone, .lost(.removed)),
+            Step(11, .release, [], .lost(.removed))
         ),
         Life(
-            testDescription: "the store reports a loss",
-            steps: [
-                Step(1, .loss(.revoked), gone, .lost(.revoked)),
-                Step(2, .loss(.sessionEnded), [], .lost(.revoked)),
-            ]
+            "the store reports a loss",
+            Step(1, .loss(.revoked), gone, .lost(.revoked)),
+            Step(2, .loss(.sessionEnded), [], .lost(.revoked))
         ),
         Life(
-            testDescription: "closed while held",
-            steps: [
-                Step(1, .close, over, .lost(.closed)),
-                Step(2, .close, [], .lost(.closed)),
-            ]
+            "closed while held",
+            Step(1, .close, over, .lost(.closed)),
+            Step(2, .close, [], .lost(.closed))
         ),
         Life(
-            testDescription: "holdAtMost ends a lease that is renewed",
-            atMost: .seconds(25),
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(10.1, .confirmed(until: 40), [], .held),
-                Step(25, .clock, over, .lost(.heldTooLong)),
-            ]
+            "holdAtMost ends a lease that is renewed",
+            of: MachineDriver(atMost: .seconds(25)),
+            Step(10, .clock, .renew, .held),
+            Step(10.1, .confirmed(until: 40), [], .held),
+            Step(25, .clock, over, .lost(.heldTooLong))
         ),
         Life(
-            testDescription: "holdAtMost ends a lease that does not expire",
-            validity: .unlimited,
-            atMost: .seconds(5),
-            steps: [
-                Step(4, .clock, [], .held),
-                Step(5, .clock, over, .lost(.heldTooLong)),
-            ]
+            "holdAtMost ends a lease that does not expire",
+            of: MachineDriver(validity: .unlimited, atMost: .seconds(5)),
+            Step(4, .clock, [], .held),
+            Step(5, .clock, over, .lost(.heldTooLong))
         ),
         Life(
-            testDescription: "a lease that does not expire stays",
-            validity: .unlimited,
-            steps: [
-                Step(1_000_000, .clock, [], .held),
-                Step(1_000_001, .confirmed(until: 5), [], .held),
-                Step(1_000_002, .release, over, .released),
-            ]
+            "a lease that does not expire stays",
+            of: MachineDriver(validity: .unlimited),
+            Step(1_000_000, .clock, [], .held),
+            Step(1_000_001, .confirmed(until: 5), [], .held),
+            Step(1_000_002, .release, over, .released)
         ),
         Life(
-            testDescription: "a store that stops expiring it is believed",
-            steps: [
-                Step(10, .clock, .renew, .held),
-                Step(20, .clock, [.renew, .announce], .unconfirmed(until: .at(30))),
-                Step(21, .confirmedForEver, .announce, .held),
-                Step(1_000, .clock, [], .held),
-            ]
+            "a store that stops expiring it is believed",
+            Step(10, .clock, .renew, .held),
+            Step(20, .clock, [.renew, .announce], .unconfirmed(until: .at(30))),
+            Step(21, .confirmedForEver, .announce, .held),
+            Step(1_000, .clock, [], .held)
         ),
         Life(
-            testDescription: "holdAtLeast: over for the user, renewed, given back on time, said once",
-            atLeast: .seconds(35),
-            steps: [
-                Step(1, .release, .announce, .released),
-                Step(2, .release, [], .released),
-                Step(10, .clock, .renew, .released),
-                Step(11, .unknown, [], .released),
-                Step(12, .clock, .renew, .released),
-                Step(12.1, .confirmed(until: 42), [], .released),
-                Step(35, .clock, .giveBack, .released),
-                Step(36, .clock, [], .released),
-            ]
+            "holdAtLeast: over for the user, renewed, given back on time, said once",
+            of: MachineDriver(atLeast: .seconds(35)),
+            Step(1, .release, .announce, .released),
+            Step(2, .release, [], .released),
+            Step(10, .clock, .renew, .released),
+            Step(11, .unknown, [], .released),
+            Step(12, .clock, .renew, .released),
+            Step(12.1, .confirmed(until: 42), [], .released),
+            Step(35, .clock, .giveBack, .released),
+            Step(36, .clock, [], .released)
         ),
         Life(
-            testDescription: "holdAtLeast has passed already",
-            atLeast: .seconds(5),
-            steps: [Step(5, .release, over, .released)]
+            "holdAtLeast has passed already",
+            of: MachineDriver(atLeast: .seconds(5)),
+            Step(5, .release, over, .released)
         ),
         Life(
-            testDescription: "holdAtLeast, cut short by closing",
-            atLeast: .seconds(20),
-            steps: [
-                Step(1, .release, .announce, .released),
-                Step(2, .close, .giveBack, .released),
-            ]
+            "holdAtLeast, cut short by closing",
+            of: MachineDriver(atLeast: .seconds(20)),
+            Step(1, .release, .announce, .released),
+            Step(2, .close, .giveBack, .released)
         ),
         Life(
-            testDescription: "holdAtLeast, lost meanwhile: the user's reason stays",
-            atLeast: .seconds(20),
-            steps: [
-                Step(1, .release, .announce, .released),
-                Step(2, .loss(.revoked), .gone, .released),
-            ]
+            "holdAtLeast, lost meanwhile: the user's reason stays",
+            of: MachineDriver(atLeast: .seconds(20)),
+            Step(1, .release, .announce, .released),
+            Step(2, .loss(.revoked), .gone, .released)
         ),
         Life(
-            testDescription: "holdAtLeast, expired meanwhile",
-            atLeast: .seconds(40),
-            steps: [
-                Step(1, .release, .announce, .released),
-                Step(10, .clock, .renew, .released),
-                Step(30, .clock, .giveBack, .released),
-            ]
+            "holdAtLeast, expired meanwhile",
+            of: MachineDriver(atLeast: .seconds(40)),
+            Step(1, .release, .announce, .released),
+            Step(10, .clock, .renew, .released),
+            Step(30, .clock, .giveBack, .released)
         ),
         Life(
-            testDescription: "holdAtLeast on a store that keeps it: the store is asked to, and the lease ends",
-            atLeast: .seconds(35),
-            storeKeeps: true,
-            steps: [
-                Step(1, .release, kept, .released),
-                Step(2, .release, [], .released),
-                Step(3, .close, [], .released),
-                Step(10, .clock, [], .released),
-                Step(35, .clock, [], .released),
-            ]
+            "holdAtLeast on a store that keeps it: the store is asked to, and the lease ends",
+            of: MachineDriver(atLeast: .seconds(35), storeKeeps: true),
+            Step(1, .release, kept, .released),
+            Step(2, .release, [], .released),
+            Step(3, .close, [], .released),
+            Step(10, .clock, [], .released),
+            Step(35, .clock, [], .released)
         ),
         Life(
-            testDescription: "holdAtLeast on a store that keeps it, closed while held: kept for the rest",
-            atLeast: .seconds(20),
-            storeKeeps: true,
-            steps: [Step(1, .close, kept, .lost(.closed)), Step(2, .release, [], .lost(.closed))]
+            "holdAtLeast on a store that keeps it, closed while held: kept for the rest",
+            of: MachineDriver(atLeast: .seconds(20), storeKeeps: true),
+            Step(1, .close, kept, .lost(.closed)),
+            Step(2, .release, [], .lost(.closed))
         ),
         Life(
-            testDescription: "holdAtLeast has passed on a store that keeps it: given back at once",
-            atLeast: .seconds(5),
-            storeKeeps: true,
-            steps: [Step(5, .close, over, .lost(.closed))]
+            "holdAtLeast has passed on a store that keeps it: given back at once",
+            of: MachineDriver(atLeast: .seconds(5), storeKeeps: true),
+            Step(5, .close, over, .lost(.closed))
         ),
         Life(
-            testDescription: "holdAtLeast on a store that keeps it, but the lease is lost: given back at once",
-            atLeast: .seconds(40),
-            storeKeeps: true,
-            steps: [Step(30, .release, over, .lost(.expired))]
+            "holdAtLeast on a store that keeps it, but the lease is lost: given back at once",
+            of: MachineDriver(atLeast: .seconds(40), storeKeeps: true),
+            Step(30, .release, over, .lost(.expired))
         ),
         Life(
-            testDescription: "holdAtLeast, closed before a caller got it: given back at once, and not kept",
-            atLeast: .seconds(20),
-            storeKeeps: true,
-            isHandedOut: false,
-            steps: [Step(0, .close, over, .lost(.closed)), Step(0, .handOut, [], .lost(.closed))]
+            "holdAtLeast, closed before a caller got it: given back at once, and not kept",
+            of: MachineDriver(atLeast: .seconds(20), storeKeeps: true, isHandedOut: false),
+            Step(0, .close, over, .lost(.closed)),
+            Step(0, .handOut, [], .lost(.closed))
         ),
         Life(
-            testDescription: "holdAtLeast, dropped before a caller got it: given back at once, and not kept",
-            atLeast: .seconds(20),
-            isHandedOut: false,
-            steps: [Step(0, .release, over, .released)]
+            "holdAtLeast, dropped before a caller got it: given back at once, and not kept",
+            of: MachineDriver(atLeast: .seconds(20), isHandedOut: false),
+            Step(0, .release, over, .released)
         ),
         Life(
-            testDescription: "released after the deadline: that was a loss",
-            steps: [Step(30, .release, over, .lost(.expired))]
+            "released after the deadline: that was a loss",
+            Step(30, .release, over, .lost(.expired))
         ),
         Life(
-            testDescription: "closed after the deadline: that was a loss",
-            steps: [Step(31, .close, over, .lost(.expired))]
+            "closed after the deadline: that was a loss",
+            Step(31, .close, over, .lost(.expired))
         ),
     ]
 
     @Test(arguments: lives)
     func `Each life of the table has the expected states and effects`(_ life: Life) {
-        let machine = MachineDriver(
-            validity: life.validity,
-            atLeast: life.atLeast,
-            atMost: life.atMost,
-            storeKeeps: life.storeKeeps,
-            isHandedOut: life.isHandedOut
-        )
+        let machine = life.makeMachine()
         for step in life.steps {
             let effects = machine.feed(step.event, at: .at(step.seconds))
             let place: Comment = "\(step.event) at \(step.seconds)"

@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test func `A release is awaited until its timeout, and goes on in the background`() async throws {
-        let gate = scene.stallReleases()
+        let gate = store.stallReleases()
         let lease = try await scene.lock().acquire()
         let release = Task { await lease.release() }
         await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) }
@@ -106,7 +106,7 @@ import Testing
 
     @Test func `A released or lost lease is dropped without a warning`() async throws {
         do { await (try await scene.lock().acquire()).release() }
-        store.onRenew { $0.map { _ in .refused(.removed) } }
+        store.answerRenewals(.refused(.removed))
         do {
             let lease = try await scene.lock("b").acquire()
             await scene.advance(to: 10)
@@ -118,11 +118,7 @@ import Testing
     }
 
     @Test func `A stalled renewal does not delay draining`() async throws {
-        let gate = Gate()
-        store.onRenew { requests in
-            await gate.pass()
-            return requests.map { _ in .refused(.removed) }
-        }
+        let gate = store.stallRenewals(.refused(.removed))
         let lease = try await scene.lock().acquire()
         await scene.advance(to: 10)
         #expect(await clock.settle { store.renewed.count == 1 })

@@ -38,7 +38,7 @@ import Testing
     }
 
     @Test func `A refused renewal loses the lease at once, without a release`() async throws {
-        store.onRenew { $0.map { _ in .refused(.removed) } }
+        store.answerRenewals(.refused(.removed))
         let lease = try await scene.lock().acquire()
         await scene.advance(to: 10)
         #expect(await clock.settle { lease.state == .lost(.removed) })
@@ -50,8 +50,7 @@ import Testing
     }
 
     @Test func `A lease is unconfirmed while renewals fail, and held again after a success`() async throws {
-        let error = store.unreachable
-        store.onRenew { $0.map { _ in .unknown(error) } }
+        store.answerRenewals(.unknown(store.unreachable))
         let lease = try await scene.lock().acquire()
         #expect(lease.state == .held)
         await scene.advance(to: 10)
@@ -66,11 +65,7 @@ import Testing
     }
 
     @Test func `A lease without an answer is unconfirmed after an interval, then lost on time`() async throws {
-        let gate = Gate()
-        store.onRenew { requests in
-            await gate.pass()
-            return requests.map { _ in .confirmed(.until(.at(1_000))) }
-        }
+        let gate = store.stallRenewals(.confirmed(.until(.at(1_000))))
         let lease = try await scene.lock().acquire()
         await scene.advance(to: 18)
         #expect(lease.state == .held)
@@ -89,11 +84,7 @@ import Testing
     }
 
     @Test func `A renewal that is answered in time after a stall keeps the lease`() async throws {
-        let gate = Gate()
-        store.onRenew { requests in
-            await gate.pass()
-            return requests.map { _ in .confirmed(.until(.at(45))) }
-        }
+        let gate = store.stallRenewals(.confirmed(.until(.at(45))))
         let lease = try await scene.lock().acquire()
         await scene.advance(to: 25)
         #expect(lease.state.isUnconfirmed)
@@ -121,8 +112,7 @@ import Testing
     }
 
     @Test func `A loss that the store reports ends a held lease`() async throws {
-        let signal = LossSignal()
-        store.onAcquire { [store] in .granted(store.grant($0, lossSignal: signal)) }
+        let signal = store.signalLosses()
         let lease = try await scene.lock().acquire()
         signal.raise(.revoked)
         signal.raise(.sessionEnded)
@@ -132,9 +122,8 @@ import Testing
     }
 
     @Test func `No body begins after a loss that the store reports before the lease is handed out`() async throws {
-        let signal = LossSignal()
+        let signal = store.signalLosses()
         signal.raise(.sessionEnded)
-        store.onAcquire { [store] in .granted(store.grant($0, lossSignal: signal)) }
         let lock = try scene.lock()
         await #expect(throws: LockError.lost(lock.name, .sessionEnded)) {
             try await lock.withLock { _ in Issue.record("the body ran without the lock") }
@@ -171,8 +160,7 @@ import Testing
     }
 
     @Test func `The states begin with the present one and end with the loss`() async throws {
-        let error = store.unreachable
-        store.onRenew { $0.map { _ in .unknown(error) } }
+        store.answerRenewals(.unknown(store.unreachable))
         let lease = try await scene.lock().acquire()
         var iterator = lease.states.makeAsyncIterator()
         #expect(await iterator.next() == .held)

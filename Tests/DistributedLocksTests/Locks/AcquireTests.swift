@@ -146,11 +146,7 @@ import Testing
     }
 
     @Test func `A grant at the moment of the cancellation is given back`() async throws {
-        let gate = Gate()
-        store.onAcquire { [store] request in
-            await gate.pass()
-            return .granted(store.grant(request))
-        }
+        let gate = store.stallAcquires()
         let lock = try scene.lock()
         let work = Task { try await lock.withLock { _ in Issue.record("the body ran after cancellation") } }
         await clock.settle { store.acquired.count == 1 }

@@ -13,16 +13,11 @@ import Testing
     var clock: ManualClock { scene.clock }
 
     @Test func `Held leases are lost and given back before the store is closed`() async throws {
-        let order = Recorder<String>()
-        store.onRelease { _ in
-            order.add("release")
-            return .removed
-        }
         let lease = try await scene.lock().acquire()
         await scene.service.close()
         #expect(lease.state == .lost(.closed))
         #expect(await lease.release() == .alreadyLost(.closed))
-        #expect(order.count == 1)
+        #expect(store.released.count == 1)
         #expect(store.closed.count == 1)
     }
 
@@ -44,11 +39,7 @@ import Testing
     }
 
     @Test func `A grant that arrives while the service closes is given back`() async throws {
-        let gate = Gate()
-        store.onAcquire { [store] request in
-            await gate.pass()
-            return .granted(store.grant(request))
-        }
+        let gate = store.stallAcquires()
         let lock = try scene.lock()
         let work = Task { try await lock.withLock { _ in Issue.record("the body ran after the end") } }
         await clock.settle { store.acquired.count == 1 }
@@ -77,7 +68,7 @@ import Testing
     }
 
     @Test func `A store that does not answer delays each call of close for a bounded time`() async throws {
-        let gate = scene.stallReleases()
+        let gate = store.stallReleases()
         let lease = try await scene.lock("a").acquire()
         let other = try await scene.lock("b").acquire()
         let close = Task { await scene.service.close() }
@@ -94,7 +85,7 @@ import Testing
     }
 
     @Test func `Closing waits for a release under way no longer than its user`() async throws {
-        let gate = scene.stallReleases()
+        let gate = store.stallReleases()
         let lease = try await scene.lock().acquire()
         let release = Task { await lease.release() }
         await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) }
@@ -110,15 +101,11 @@ import Testing
 
     @Test func `A clean-up under way keeps its bound while the service closes`() async throws {
         let answer = Gate()
-        let stall = Gate()
+        let stall = store.stallReleases()
         let error = store.unreachable
         store.onAcquire { request in
             await answer.pass()
             throw error
-        }
-        store.onRelease { _ in
-            await stall.pass()
-            return .removed
         }
         let lock = try scene.lock()
         let work = Task { try await lock.acquire() }
@@ -145,10 +132,7 @@ import Testing
 
     @Test func `As a service it runs until graceful shutdown, and then closes`() async throws {
         let lease = try await scene.lock().acquire()
-        let group = ServiceGroup(
-            services: [scene.service],
-            logger: scene.service.configuration.logger
-        )
+        let group = ServiceGroup(services: [scene.service], logger: scene.service.configuration.logger)
         try await testGracefulShutdown { trigger in
             try await withThrowingTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { try await group.run() }

@@ -32,8 +32,7 @@ import Testing
     }
 
     @Test func `A loss does not cancel the caller: the body asks the lease`() async throws {
-        let signal = LossSignal()
-        scene.store.onAcquire { [store = scene.store] in .granted(store.grant($0, lossSignal: signal)) }
+        let signal = scene.store.signalLosses()
         let lock = try scene.lock()
         let error = LockError.lost(lock.name, .revoked)
         await #expect(throws: error) {

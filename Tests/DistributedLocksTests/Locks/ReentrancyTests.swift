@@ -13,7 +13,9 @@ import Testing
         service = LockService(store, configuration: .testing())
     }
 
-    private func timeOut<Result: Sendable>(_ work: Task<Result, any Error>) async -> (any Error)? {
+    /// The error of work that waits for five seconds.
+    private func timeOut(_ body: @escaping @Sendable () async throws -> Void) async -> (any Error)? {
+        let work = Task { try await body() }
         await clock.settle { clock.nextDeadline == .at(5) }
         clock.jump(to: .at(5))
         do { _ = try await work.value } catch { return error }
@@ -21,12 +23,13 @@ import Testing
     }
 
     private func expectWaitsForItself(
-        _ error: (any Error)?,
         _ hold: Contention.CallerHold = .notReentrant,
-        sourceLocation: SourceLocation = #_sourceLocation
-    ) {
-        guard let error = error as? LockError, case .timedOut(_, _, let contention) = error else {
-            Issue.record("\(String(describing: error))", sourceLocation: sourceLocation)
+        sourceLocation: SourceLocation = #_sourceLocation,
+        _ body: @escaping @Sendable () async throws -> Void
+    ) async {
+        let end = await timeOut(body)
+        guard let error = end as? LockError, case .timedOut(_, _, let contention) = error else {
+            Issue.record("\(String(describing: end))", sourceLocation: sourceLocation)
             return
         }
         #expect(contention.heldByCaller == hold, sourceLocation: sourceLocation)
@@ -39,8 +42,9 @@ import Testing
 
     @Test func `Without re-entrancy a nested acquire times out, and names its own task`() async throws {
         let lock = try service.lock("a")
-        let work = Task { try await lock.withLock { _ in try await lock.withLock(timeout: .seconds(5)) { _ in } } }
-        expectWaitsForItself(await timeOut(work))
+        await expectWaitsForItself {
+            try await lock.withLock { _ in try await lock.withLock(timeout: .seconds(5)) { _ in } }
+        }
         #expect(try await store.list().isEmpty)
     }
 
@@ -48,23 +52,21 @@ import Testing
         let lock = try service.readWriteLock("a")
         let writer = Recorder<Task<Void, any Error>>()
         let store = store
-        let work = Task { [clock] in
+        await expectWaitsForItself { [clock] in
             try await lock.withReadLock { _ in
                 writer.add(Task.detached { try await lock.withWriteLock { _ in } })
                 await clock.settle { (try? await store.status(of: lock.name))?.waiters.count == 1 }
                 try await lock.withReadLock(timeout: .seconds(5)) { _ in }
             }
         }
-        expectWaitsForItself(await timeOut(work))
         for task in writer.all { try await task.value }
     }
 
     @Test func `A nested permit of a semaphore with one permit times out`() async throws {
         let semaphore = try service.semaphore("a", permits: 1)
-        let work = Task {
+        await expectWaitsForItself {
             try await semaphore.withPermit { _ in try await semaphore.withPermit(timeout: .seconds(5)) { _ in } }
         }
-        expectWaitsForItself(await timeOut(work))
         let two = try service.semaphore("b", permits: 2)
         try await two.withPermit { _ in try await two.withPermit { _ in } }
     }
@@ -72,8 +74,7 @@ import Testing
     @Test func `A contention with another holder does not name the own task`() async throws {
         let lock = try service.lock("a")
         let lease = try await lock.acquire()
-        let work = Task { try await lock.acquire(timeout: .seconds(5)) }
-        let error = await timeOut(work)
+        let error = await timeOut { _ = try await lock.acquire(timeout: .seconds(5)) }
         #expect(
             error.map { "\($0)" }
                 == "timed out after 5 s waiting for \"a\": held by web-3 (pid 8123) for 0 s"
@@ -120,7 +121,7 @@ import Testing
         async throws
     {
         let (a, b, c) = (try service.lock("a"), try service.readWriteLock("b"), try service.semaphore("c", permits: 2))
-        let work = Task {
+        await expectWaitsForItself {
             try await a.withLock { _ in
                 try await b.withReadLock { _ in
                     try await c.withPermit { _ in
@@ -130,25 +131,23 @@ import Testing
                 }
             }
         }
-        expectWaitsForItself(await timeOut(work))
     }
 
     @Test func `A task that holds both permits of a semaphore cannot get a third one`() async throws {
         let semaphore = try service.semaphore("a", permits: 2)
-        let work = Task {
+        await expectWaitsForItself {
             try await semaphore.withPermit { _ in
                 try await semaphore.withPermit { _ in
                     try await semaphore.withPermit(timeout: .seconds(5)) { _ in }
                 }
             }
         }
-        expectWaitsForItself(await timeOut(work))
     }
 
     @Test(arguments: [false, true])
     func `An upgrade is reported as such with and without re-entrancy`(reentrant: Bool) async throws {
         let lock = try service.readWriteLock("a", options: LockOptions(reentrant: reentrant))
-        let work = Task {
+        await expectWaitsForItself(.upgrade) {
             try await lock.withReadLock { _ in
                 try await lock.withReadLock { _ in
                     let refused = await #expect(throws: LockError.self) { try await lock.write.acquire(timeout: .zero) }
@@ -157,17 +156,15 @@ import Testing
                 }
             }
         }
-        expectWaitsForItself(await timeOut(work), .upgrade)
     }
 
     @Test func `With re-entrancy a permit does not cover the exclusive lock of its name`() async throws {
         let options = LockOptions(reentrant: true)
         let semaphore = try service.semaphore("a", permits: 2, options: options)
         let lock = try service.lock("a", options: options)
-        let work = Task {
+        await expectWaitsForItself(.otherMode) {
             try await semaphore.withPermit { _ in try await lock.withLock(timeout: .seconds(5)) { _ in } }
         }
-        expectWaitsForItself(await timeOut(work), .otherMode)
     }
 
     @Test
@@ -175,10 +172,9 @@ import Testing
         async throws
     {
         let lock = try service.lock("a", options: LockOptions(reentrant: true))
-        let work = Task {
+        await expectWaitsForItself(.unscoped) {
             try await lock.withLock { _ in _ = try await lock.acquire(timeout: .seconds(5)) }
         }
-        expectWaitsForItself(await timeOut(work), .unscoped)
     }
 
     @Test func `With re-entrancy sibling tasks under one lease overlap, as documented`() async throws {

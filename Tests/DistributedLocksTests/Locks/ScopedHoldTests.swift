@@ -31,8 +31,7 @@ import Testing
 
     @Test(arguments: Case.all)
     func `Each outcome of a body, with and without loss and cancellation, has its result`(_ test: Case) async throws {
-        let signal = LossSignal()
-        store.onAcquire { [store] in .granted(store.grant($0, lossSignal: signal)) }
+        let signal = store.signalLosses()
         let lock = try scene.lock()
         let began = Gate()
         let go = Gate()
@@ -71,7 +70,7 @@ import Testing
     }
 
     @Test func `The body is cancelled before the store can give the lock to another holder`() async throws {
-        store.onRenew { requests in requests.map { [store] _ in .unknown(store.unreachable) } }
+        store.answerRenewals(.unknown(store.unreachable))
         let lock = try scene.lock()
         let cancelledAt = Recorder<LeaseClock.Instant>()
         let clock = scene.clock
@@ -95,8 +94,7 @@ import Testing
     }
 
     @Test func `A body that computes without ever suspending is cancelled too`() async throws {
-        let signal = LossSignal()
-        store.onAcquire { [store] in .granted(store.grant($0, lossSignal: signal)) }
+        let signal = store.signalLosses()
         let lock = try scene.lock()
         await #expect(throws: LockError.lost(lock.name, .revoked)) {
             try await lock.withLock { _ in
@@ -109,7 +107,7 @@ import Testing
     }
 
     @Test func `A body that ignores its cancellation ends with the loss, by the clock`() async throws {
-        store.onRenew { requests in requests.map { [store] _ in .unknown(store.unreachable) } }
+        store.answerRenewals(.unknown(store.unreachable))
         let lock = try scene.lock()
         await #expect(throws: LockError.lost(lock.name, .expired)) {
             try await lock.withLock { [clock] _ in clock.jump(to: .at(30)) }
@@ -132,7 +130,7 @@ import Testing
     }
 
     @Test func `A release that is not confirmed does not hide the result`() async throws {
-        let gate = scene.stallReleases()
+        let gate = store.stallReleases()
         let lock = try scene.lock()
         let work = Task { try await lock.withLock { _ in 7 } }
         await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) }

@@ -15,17 +15,10 @@ import Testing
     }
 
     private func end(_ body: @escaping @Sendable () async throws -> Void) async -> LockError? {
-        let work = Task { () -> LockError? in
-            do {
-                try await body()
-                return nil
-            } catch {
-                return error as? LockError
-            }
-        }
+        let work = Task { try await body() }
         await clock.settle { clock.nextDeadline == .at(5) }
         clock.jump(to: .at(5))
-        return await work.value
+        return await #expect(throws: LockError.self) { try await work.value }
     }
 
     @Test(arguments: 0..<5)

@@ -108,7 +108,7 @@ import Tracing
         store.onAcquire { _ in .unavailable(Contention()) }
         _ = try await scene.lock().tryAcquire()
         store.onAcquire { [store] in .granted(store.grant($0)) }
-        store.onRenew { $0.map { _ in .refused(.removed) } }
+        store.answerRenewals(.refused(.removed))
         let lease = try await scene.lock().acquire()
         await scene.advance(to: 10)
         #expect(lease.state == .lost(.removed))
@@ -119,7 +119,7 @@ import Tracing
     }
 
     @Test func `A loss and its cause are logged once, with the lock's name, mode, owner and token`() async throws {
-        store.onRenew { [store] in $0.map { _ in .unknown(store.unreachable) } }
+        store.answerRenewals(.unknown(store.unreachable))
         let lease = try await scene.lock("orders/42").acquire()
         await scene.advance(to: 31)
         #expect(lease.state == .lost(.expired))

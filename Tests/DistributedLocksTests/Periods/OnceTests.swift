@@ -8,6 +8,25 @@ import Testing
     struct BodyError: Error {}
 
     let scene = OnceScene()
+    let clients: [OnceScene.Client]
+    var client: OnceScene.Client { clients[0] }
+
+    init() {
+        clients = scene.clients(2)
+    }
+
+    /// Begins work of the first client in a slot, which goes on when the gate is open.
+    private func begin(in slot: String) async throws -> (work: Task<OnceResult<Void>, any Error>, go: Gate) {
+        let (lock, began, go) = (try client.lock, Gate(), Gate())
+        let work = Task {
+            try await lock.once(in: slot) { _ in
+                began.open()
+                await go.pass()
+            }
+        }
+        await began.pass()
+        return (work, go)
+    }
 
     private func minute(_ client: OnceScene.Client, _ guarantee: OnceGuarantee = .atMostOnce) async throws
         -> OnceResult<Int>
@@ -27,7 +46,6 @@ import Testing
     }
 
     @Test func `The first call in a period runs, all others learn which one it was`() async throws {
-        let clients = scene.clients(2)
         #expect(try await minute(clients[0]) == .ran(1))
         await scene.clock.advance(by: .seconds(59))
         for client in clients { #expect(try await minute(client) == .alreadyDone(run(1, in: 0))) }
@@ -58,14 +76,12 @@ import Testing
     }
 
     @Test func `A call that finds the period done asks for no lock`() async throws {
-        let client = scene.clients(1)[0]
         _ = try await minute(client)
         _ = try await minute(client)
         #expect(client.line.callCount(of: .acquire) == 1 && client.line.callCount(of: .writeNote) == 2)
     }
 
     @Test func `Work that fails is repeated only if it has to be done at least once`() async throws {
-        let clients = scene.clients(2)
         for (guarantee, seconds) in [(OnceGuarantee.atMostOnce, Int64(0)), (.atLeastOnce, 60)] {
             let lock = try clients[0].lock
             await #expect(throws: BodyError.self) {
@@ -81,7 +97,6 @@ import Testing
     func `Work that a crash has interrupted is repeated only if it has to be done at least once`(
         _ guarantee: OnceGuarantee
     ) async throws {
-        let clients = scene.clients(2)
         let (lock, clock) = (try clients[0].lock, scene.clock)
         let began = Gate()
         let work = Task {
@@ -96,11 +111,7 @@ import Testing
             try await clients[1].lock.once(per: .seconds(3_600), guarantee: guarantee) { _ in 2 }
         }
         if guarantee == .atLeastOnce {
-            guard case .busy(let contention) = try await attempt() else {
-                Issue.record("the lease of the client that has crashed lasts for a while")
-                return
-            }
-            #expect(contention.holders.map(\.host) == ["web-1"])
+            #expect(try await attempt().busyHosts == ["web-1"], "the lease of a crashed client lasts for a while")
         }
         await clock.advance(by: .seconds(40))
         await #expect(throws: LockError.lost(lock.name, .expired)) { _ = try await work.value }
@@ -110,21 +121,10 @@ import Testing
     }
 
     @Test func `Begun is not done: a late call learns that the run is under way, and then how it ended`() async throws {
-        let clients = scene.clients(2)
-        let lock = try clients[0].lock
-        let (began, go) = (Gate(), Gate())
-        let work = Task {
-            try await lock.once(in: "v42") { _ in
-                began.open()
-                await go.pass()
-            }
-        }
-        await began.pass()
+        let (work, go) = try await begin(in: "v42")
         await scene.clock.advance(by: .seconds(5))
         func late(_ guarantee: OnceGuarantee = .atMostOnce) async throws -> OnceRun? {
-            guard case .alreadyDone(let run) = try await clients[1].lock.once(in: "v42", guarantee: guarantee, { _ in })
-            else { return nil }
-            return run
+            try await clients[1].lock.once(in: "v42", guarantee: guarantee) { _ in }.earlierRun
         }
         for run in [try await late(), try await clients[1].lock.lastRun()] {
             #expect(run?.isUnderWay == true && run?.end == nil && run?.began == time(0))
@@ -139,16 +139,7 @@ import Testing
     }
 
     @Test func `A run that ends between two questions of a late call is not taken for interrupted`() async throws {
-        let clients = scene.clients(2)
-        let lock = try clients[0].lock
-        let (began, go) = (Gate(), Gate())
-        let work = Task {
-            try await lock.once(in: "v42") { _ in
-                began.open()
-                await go.pass()
-            }
-        }
-        await began.pass()
+        let (work, go) = try await begin(in: "v42")
         try clients[1].line.inject(.delayedRequest(.seconds(1)), into: .status)
         let late = try clients[1].lock
         let asking = Task { try await late.lastRun() }
@@ -160,7 +151,6 @@ import Testing
     }
 
     @Test func `Work that was done without the lock is reported as not marked`() async throws {
-        let clients = scene.clients(2)
         let (lock, other) = (try clients[0].lock, clients[1].service)
         let slot = run(1, in: 0).slot
         await #expect(throws: OnceMarkError(name: lock.name, slot: slot, reason: .lost(lock.name, .revoked))) {
@@ -174,7 +164,6 @@ import Testing
     @Test func `No work begins while it is not known whether the period is marked, and a mark is taken back`()
         async throws
     {
-        let clients = scene.clients(2)
         #expect(try await minute(clients[1]) == .ran(1))
         await scene.clock.advance(by: .seconds(60))
         try clients[0].line.inject(.lostReply, into: .writeNote)
@@ -189,7 +178,6 @@ import Testing
     }
 
     @Test func `Work that has ended is marked although its caller was cancelled`() async throws {
-        let clients = scene.clients(2)
         let lock = try clients[0].lock
         let (began, go) = (Gate(), Gate())
         let work = Task {
@@ -207,7 +195,6 @@ import Testing
     }
 
     @Test func `Periods that had their run do not get another one when the clock is set back`() async throws {
-        let client = scene.clients(1)[0]
         await scene.clock.advance(by: .seconds(120))
         #expect(try await minute(client) == .ran(1))
         scene.setClock(by: -90)
@@ -220,7 +207,6 @@ import Testing
     }
 
     @Test func `Two slots that are named in turn have one run each`() async throws {
-        let clients = scene.clients(2)
         var runs: [String] = []
         for _ in 0..<4 {
             for (client, slot) in zip(clients, ["2026-11-27", "2026-11-28"]) {
@@ -231,16 +217,10 @@ import Testing
         // A run that could not begin does not make the lock forget them.
         try clients[0].line.inject(.lostReply, into: .writeNote)
         await #expect(throws: LockError.self) { try await clients[0].lock.once(in: "2026-11-29") { _ in } }
-        for slot in runs {
-            guard case .alreadyDone = try await clients[0].lock.once(in: slot, { _ in }) else {
-                Issue.record("\(slot) ran twice")
-                continue
-            }
-        }
+        for slot in runs { #expect(try await client.lock.once(in: slot) { _ in }.earlierRun != nil, "\(slot)") }
     }
 
     @Test func `Machines whose clocks start a job a moment early and late have one run each day`() async throws {
-        let clients = scene.clients(2)
         var runs = 0
         await scene.clock.advance(by: .seconds(86_400) - .milliseconds(350))
         for _ in 0..<4 {
@@ -253,7 +233,6 @@ import Testing
     }
 
     @Test func `A run while the clock was years ahead is pointed out, and can be forgotten`() async throws {
-        let client = scene.clients(1)[0]
         scene.setClock(by: 300_000_000)
         #expect(try await minute(client) == .ran(1))
         scene.setClock(by: -300_000_000)
@@ -266,7 +245,6 @@ import Testing
     }
 
     @Test func `holdAtLeast is for work, not for a call that finds the slot done`() async throws {
-        let clients = scene.clients(2)
         let options = LockOptions(holdAtLeast: .seconds(600))
         let lock = try clients[1].service.lock("nightly", options: options)
         let lease = try await clients[0].lock.acquire()
@@ -275,47 +253,34 @@ import Testing
         let note = OnceNote(OnceRun(slot: .named("a"), began: scene.now, holder: Holder()), after: nil).bytes
         #expect(try await clients[0].line.writeNote(note, under: lease.record.claim, keptFor: .seconds(1)))
         await lease.release()
-        guard case .alreadyDone = try await waiting.value else {
-            Issue.record("the slot had its run")
-            return
-        }
+        #expect(try await waiting.value.earlierRun != nil)
         #expect(try await clients[0].service.status(of: lock.name).holders.isEmpty)
         _ = try await lock.once(in: "b") { _ in }
         #expect(try await clients[0].service.status(of: lock.name).holders.count == 1)
     }
 
     @Test func `Named slots have one run each, one after the other`() async throws {
-        let clients = scene.clients(2)
         for slot in ["2026-11-27", "2026-11-28"] {
             #expect(try await clients[0].lock.once(in: slot) { _ in slot } == .ran(slot))
-            guard case .alreadyDone(let run) = try await clients[1].lock.once(in: slot, { _ in slot }) else {
-                Issue.record("\(slot) ran twice")
-                continue
-            }
-            #expect(run.slot == .named(slot) && run.holder.host == "web-1")
+            let run = try await clients[1].lock.once(in: slot) { _ in slot }.earlierRun
+            #expect(run?.slot == .named(slot) && run?.holder.host == "web-1")
         }
     }
 
     @Test func `A call waits for a held lock only if it may wait`() async throws {
-        let clients = scene.clients(2)
         let lease = try await clients[0].lock.acquire()
-        guard case .busy(let contention) = try await minute(clients[1]) else {
-            Issue.record("the lock is held")
-            return
-        }
-        #expect(contention.holders.map(\.host) == ["web-1"])
+        #expect(try await minute(clients[1]).busyHosts == ["web-1"])
         let lock = try clients[1].lock
         let expiring = Task { try await lock.once(per: .seconds(60), timeout: .seconds(5)) { _ in 1 } }
         try await scene.clock.settle { try await clients[1].service.status(of: lock.name).waiters.count == 1 }
         await scene.clock.advance(by: .seconds(6))
-        if case .busy = try await expiring.value {} else { Issue.record("the lock is held") }
+        #expect(try await expiring.value.busyHosts != nil)
         let waiting = Task { try await lock.once(per: .seconds(60), timeout: nil) { _ in 1 } }
         await lease.release()
         #expect(try await waiting.value == .ran(1))
     }
 
     @Test func `A note that is none of a run stops only work that must not be done twice`() async throws {
-        let client = scene.clients(1)[0]
         let lease = try await client.lock.acquire()
         let claim = LockClaim(name: lease.name, mode: .exclusive, owner: lease.owner)
         for (note, problem) in [("dlock-once 2\nslots a b", "upgrade this program"), ("?", "not one of its last run")] {
@@ -336,7 +301,6 @@ import Testing
         ) {
             try await lock.once(in: "a") { _ in }
         }
-        let client = scene.clients(1)[0]
         let (reader, writer) = (try client.service.readWriteLock("a").read, try client.lock)
         await #expect(throws: LockError.self) { try await reader.once(in: "a") { _ in } }
         await #expect(throws: LockError.self) { try await writer.once(in: "") { _ in } }
@@ -345,7 +309,6 @@ import Testing
     }
 
     @Test func `A note that is too long is refused`() async throws {
-        let client = scene.clients(1)[0]
         let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: OwnerID(high: 1, low: 2))
         await #expect(throws: LockError.self) {
             try await client.line.writeNote([UInt8](repeating: 0, count: 1_025), under: claim, keptFor: .seconds(1))

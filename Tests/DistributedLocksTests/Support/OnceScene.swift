@@ -56,3 +56,15 @@ final class OnceScene: Sendable {
         correction.withLock { $0 += seconds * 1_000_000 }
     }
 }
+
+extension OnceResult {
+    /// The run that the slot has had already.
+    var earlierRun: OnceRun? {
+        if case .alreadyDone(let run) = self { run } else { nil }
+    }
+
+    /// The hosts of the holders, if the lock is busy.
+    var busyHosts: [String?]? {
+        if case .busy(let contention) = self { contention.holders.map(\.host) } else { nil }
+    }
+}

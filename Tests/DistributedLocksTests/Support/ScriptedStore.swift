@@ -74,6 +74,46 @@ final class ScriptedStore: LockStore {
     func onRelease(_ script: @escaping Releasing) { scripts.withLock { $0.release = script } }
     func onKeep(_ script: @escaping Keeping) { scripts.withLock { $0.keep = script } }
 
+    /// From now on the store grants requests when the gate is open.
+    func stallAcquires() -> Gate {
+        let gate = Gate()
+        onAcquire { request in
+            await gate.pass()
+            return .granted(self.grant(request))
+        }
+        return gate
+    }
+
+    /// From now on the store gives this answer to renewals when the gate is open.
+    func stallRenewals(_ answer: Renewal) -> Gate {
+        let gate = Gate()
+        onRenew { requests in
+            await gate.pass()
+            return requests.map { _ in answer }
+        }
+        return gate
+    }
+
+    /// From now on the store confirms releases when the gate is open.
+    func stallReleases() -> Gate {
+        let gate = Gate()
+        onRelease { _ in
+            await gate.pass()
+            return .removed
+        }
+        return gate
+    }
+
+    /// From now on all grants have this signal.
+    func signalLosses() -> LossSignal {
+        let signal = LossSignal()
+        onAcquire { .granted(self.grant($0, lossSignal: signal)) }
+        return signal
+    }
+
+    /// From now on all renewals get this answer.
+    func answerRenewals(_ answer: Renewal) { onRenew { $0.map { _ in answer } } }
+
     func acquire(_ request: LockRequest) async throws -> Acquisition {
         acquired.add(request)
         if let script = scripts.withLock({ $0.acquire }) { return try await script(request) }

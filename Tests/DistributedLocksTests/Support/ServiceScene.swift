@@ -38,16 +38,6 @@ struct ServiceScene {
         try service.lock(name, options: options)
     }
 
-    /// From now on the store confirms releases when the gate is open.
-    func stallReleases() -> Gate {
-        let gate = Gate()
-        store.onRelease { _ in
-            await gate.pass()
-            return .removed
-        }
-        return gate
-    }
-
     /// Moves the time to `seconds`, timer by timer, so that everything happens when it should.
     func advance(to seconds: Double) async {
         await settle()
