@@ -27,6 +27,18 @@ import Testing
         }
     }
 
+    /// Why the first use of `name` is denied.
+    private func denial(_ name: String) async throws -> String {
+        let error = try await failure(name)
+        return if case .denied(_, let reason) = error { reason } else { "" }
+    }
+
+    /// Why a directory on a file system of this type is not supported.
+    private func refusal(ofFileSystem type: String) async throws -> String {
+        let error = try await failure("net") { $0.fileSystemProbe = { _ in FileSystemKind(type: type) } }
+        return if case .unsupported(_, let feature) = error { feature } else { "" }
+    }
+
     private func mode(_ name: String) -> mode_t {
         var info = stat()
         return lstat("\(temporary.path)/\(name)", &info) == 0 ? info.st_mode & 0o777 : 0
@@ -49,46 +61,27 @@ import Testing
     }
 
     @Test func `The directory is not created together with its parents`() async throws {
-        guard case .storeFailed(_, let reason) = try await failure("no/such") else {
-            Issue.record("no error")
-            return
-        }
-        #expect(reason.contains("parent directory does not exist"))
+        #expect(try await failure("no/such")?.failure.contains("parent directory does not exist") == true)
     }
 
     @Test func `The directory must not be a symbolic link, nor contain one`() async throws {
         mkdir(temporary.path + "/real", 0o700)
         symlink("real", temporary.path + "/link")
-        guard case .denied(_, let reason) = try await failure("link") else {
-            Issue.record("followed a link")
-            return
-        }
-        #expect(reason.contains("symbolic link"))
+        #expect(try await denial("link").contains("symbolic link"))
         symlink("/tmp", temporary.path + "/real/locks")
-        guard case .denied(_, let inner) = try await failure("real") else {
-            Issue.record("followed an inner link")
-            return
-        }
-        #expect(inner.contains("real/locks is a symbolic link"))
+        #expect(try await denial("real").contains("real/locks is a symbolic link"))
     }
 
     @Test func `A file in place of the directory is refused`() async throws {
         TemporaryDirectory.write([], to: temporary.path + "/file")
-        guard case .denied(_, let reason) = try await failure("file") else {
-            Issue.record("no error")
-            return
-        }
-        #expect(reason.contains("not a directory"))
+        #expect(try await denial("file").contains("not a directory"))
     }
 
     @Test(arguments: [mode_t(0o720), 0o702, 0o777, 0o1777])
     func `The directory must not be writable for others`(_ mode: mode_t) async throws {
         mkdir(temporary.path + "/open", 0o700)
         chmod(temporary.path + "/open", mode)
-        guard case .denied(_, let reason) = try await failure("open") else {
-            Issue.record("no error")
-            return
-        }
+        let reason = try await denial("open")
         #expect(reason.contains("writable for others") && reason.contains("chmod go-w"))
     }
 
@@ -96,20 +89,12 @@ import Testing
     func `The directory must belong to the user`() async throws {
         mkdir(temporary.path + "/foreign", 0o700)
         chown(temporary.path + "/foreign", 12_345, 12_345)
-        guard case .denied(_, let reason) = try await failure("foreign") else {
-            Issue.record("no error")
-            return
-        }
-        #expect(reason.contains("belongs to user 12345"))
+        #expect(try await denial("foreign").contains("belongs to user 12345"))
     }
 
     @Test(arguments: ["nfs4", "cifs", "fuse.sshfs", "fuse.s3fs", "9p", "ceph", "acfs", "panfs", "vxfs"])
     func `The directory must not be on a network file system`(_ type: String) async throws {
-        let error = try await failure("net") { $0.fileSystemProbe = { _ in FileSystemKind(type: type) } }
-        guard case .unsupported(_, let feature) = error else {
-            Issue.record("no error")
-            return
-        }
+        let feature = try await refusal(ofFileSystem: type)
         #expect(feature.contains(type) && feature.contains("local file system"))
     }
 
@@ -120,11 +105,7 @@ import Testing
 
     @Test(arguments: ["fuse", "fuse.mystery"])
     func `The file system of an unknown program is refused as such`(_ type: String) async throws {
-        let error = try await failure("net") { $0.fileSystemProbe = { _ in FileSystemKind(type: type) } }
-        guard case .unsupported(_, let feature) = error else {
-            Issue.record("no error")
-            return
-        }
+        let feature = try await refusal(ofFileSystem: type)
         #expect(
             feature.contains("other machines may see them") && feature.contains("choose a directory")
                 && !feature.contains("do not reach")
@@ -136,10 +117,7 @@ import Testing
         mkdir(temporary.path + "/open", 0o700)
         mkdir(temporary.path + "/open/inner", 0o700)
         chmod(temporary.path + "/open", mode)
-        guard case .denied(_, let reason) = try await failure("open/inner/d") else {
-            Issue.record("no error")
-            return
-        }
+        let reason = try await denial("open/inner/d")
         #expect(reason.contains("write to \(temporary.path)/open,") && reason.contains("chmod go-w"))
         chmod(temporary.path + "/open", mode | 0o1000)
         #expect(try await failure("open/inner/d") == nil, "with the sticky bit no other user can move it")
@@ -150,26 +128,14 @@ import Testing
         mkdir(temporary.path + "/foreign", 0o755)
         mkdir(temporary.path + "/foreign/inner", 0o700)
         chown(temporary.path + "/foreign", 12_345, 12_345)
-        guard case .denied(_, let reason) = try await failure("foreign/inner/d") else {
-            Issue.record("no error")
-            return
-        }
-        #expect(reason.contains("\(temporary.path)/foreign belongs to user 12345"))
+        #expect(try await denial("foreign/inner/d").contains("\(temporary.path)/foreign belongs to user 12345"))
         mkdir(temporary.path + "/real", 0o700)
         symlink("real", temporary.path + "/link")
         #expect(try await failure("link/d") == nil, "root's own link")
         lchown(temporary.path + "/link", 12_345, 12_345)
-        guard case .denied(_, let link) = try await failure("link/d") else {
-            Issue.record("no error")
-            return
-        }
-        #expect(link.contains("/link belongs to user 12345"))
+        #expect(try await denial("link/d").contains("/link belongs to user 12345"))
         symlink("foreign/inner", temporary.path + "/around")
-        guard case .denied(_, let around) = try await failure("around/d") else {
-            Issue.record("no error")
-            return
-        }
-        #expect(around.contains("/foreign belongs to user 12345"))
+        #expect(try await denial("around/d").contains("/foreign belongs to user 12345"))
     }
 
     @Test func `status and list of a missing directory show no locks, and do not make it`() async throws {

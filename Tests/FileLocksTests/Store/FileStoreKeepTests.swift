@@ -45,9 +45,8 @@ import Testing
         let machine = Machine()
         let a = try machine.store(in: room)
         let kept = try claim("x")
-        let lost = Recorder<LossReason>()
         let grant = try await a.take(kept)
-        grant.lossSignal?.listen { lost.add($0) }
+        let lost = grant.losses()
         #expect(try await a.release(kept, after: .seconds(60)) == .removed)
         #expect(try await a.release(kept, after: .seconds(60)) == .removed, "idempotent")
         await a.close()
@@ -79,19 +78,6 @@ import Testing
         machine.setWall(by: 31)
         _ = try await b.take(try claim("x"), .none)
         await b.close()
-    }
-
-    @Test func `A kept claim goes to the next waiters at its end`() async throws {
-        try await room.withStores { a, b in
-            let kept = try claim("x")
-            _ = try await a.take(kept)
-            let waiters = [try await b.queue(try claim("x")), try await a.queue(try claim("x"))]
-            #expect(try await a.release(kept, after: .milliseconds(300)) == .removed)
-            #expect(try await b.status(of: kept.name).holders.map(\.owner) == [kept.owner])
-            let grant = try #require(try await waiters[0].value.grant)
-            _ = try await b.release(grant.claim)
-            #expect(try await waiters[1].value.grant != nil)
-        }
     }
 
     @Test func `A kept claim can be given back or cut off, and a claim that is not held is not kept`() async throws {

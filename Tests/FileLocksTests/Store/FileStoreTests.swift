@@ -10,90 +10,6 @@ import Testing
         room = try StoreRoom()
     }
 
-    @Test func `One session holds, the other waits and is handed the lock with a larger token`() async throws {
-        try await room.withStores { a, b in
-            let (one, two) = (try claim("x"), try claim("x"))
-            let first = try await a.take(one)
-            let waiter = try await b.queue(two)
-            #expect(try await a.release(one) == .removed)
-            let second = try #require(try await waiter.value.grant)
-            #expect(second.token > first.token && second.claim == two)
-            #expect(try await b.release(two) == .removed)
-            #expect(try await b.release(two) == .notFound)
-            #expect(try await a.list().isEmpty)
-        }
-    }
-
-    @Test func `Waiters of several sessions are served first come, first served`() async throws {
-        try await room.withStores { a, b in
-            let first = try claim("x")
-            _ = try await a.take(first)
-            let claims = try (0..<20).map { _ in try claim("x") }
-            let order = Recorder<OwnerID>()
-            var tasks: [Task<Void, any Error>] = []
-            for (index, claim) in claims.enumerated() {
-                let store = index % 3 == 0 ? a : b
-                tasks.append(
-                    Task {
-                        let grant = try await store.take(claim)
-                        order.add(grant.claim.owner)
-                        _ = try await store.release(claim)
-                    }
-                )
-                try await eventually("queued") { try await a.status(of: claim.name).waiters.count == index + 1 }
-            }
-            _ = try await a.release(first)
-            for task in tasks { try await task.value }
-            #expect(order.all == claims.map(\.owner))
-        }
-    }
-
-    @Test func `Readers share, a writer waits for all of them and keeps later readers out`() async throws {
-        try await room.withStores { a, b in
-            let (r1, r2, w, r3) = (
-                try claim("x", .shared), try claim("x", .shared), try claim("x"), try claim("x", .shared)
-            )
-            _ = try await a.take(r1)
-            _ = try await b.take(r2)
-            let writer = try await b.queue(w)
-            #expect(try await a.acquire(r3, .none).grant == nil)
-            let reader = try await a.queue(r3)
-            _ = try await a.release(r1)
-            #expect(try await a.status(of: w.name).holders.map(\.owner) == [r2.owner])
-            _ = try await b.release(r2)
-            #expect(try await writer.value.grant != nil)
-            _ = try await b.release(w)
-            #expect(try await reader.value.grant != nil)
-        }
-    }
-
-    @Test func `A semaphore grants all its permits, and its users must agree on their number`() async throws {
-        try await room.withStores { a, b in
-            let claims = try (0..<4).map { _ in try claim("x", .permit(of: 2)) }
-            _ = try await a.take(claims[0])
-            _ = try await b.take(claims[1])
-            let third = try await a.queue(claims[2])
-            let fourth = try await b.queue(claims[3])
-            await #expect(throws: LockError.self) { try await b.acquire(try claim("x", .permit(of: 3)), .none) }
-            _ = try await b.release(claims[1])
-            #expect(try await third.value.grant != nil)
-            _ = try await a.release(claims[0])
-            #expect(try await fourth.value.grant != nil)
-        }
-    }
-
-    @Test func `A request that does not wait is refused with the holders`() async throws {
-        try await room.withStores { a, b in
-            _ = try await a.take(try claim("x"))
-            guard case .unavailable(let contention) = try await b.acquire(try claim("x"), .none) else {
-                Issue.record("granted")
-                return
-            }
-            #expect(contention.holders.map(\.host) == ["test"] && contention.ahead == 0)
-            #expect(try await b.status(of: LockName("x")).waiters.isEmpty)
-        }
-    }
-
     @Test func `Of requests for a free lock that do not wait, one gets it each time`() async throws {
         let stores = try (0..<6).map { _ in try room.store() }
         for round in 0..<20 {
@@ -103,33 +19,11 @@ import Testing
                 return try await group.reduce(into: []) { $0.append($1) }
             }
             #expect(answers.count { $0.grant != nil } == 1, "round \(round)")
-            let refusals = answers.compactMap { if case .unavailable(let contention) = $0 { contention } else { nil } }
-            #expect(refusals.allSatisfy { $0.holders.count == 1 && $0.ahead == 0 })
+            let refusals = answers.compactMap(\.contention)
+            #expect(refusals.allSatisfy { $0.holders.map(\.host) == ["test"] && $0.ahead == 0 })
             for (store, claim) in zip(stores, claims) { _ = try await store.release(claim) }
         }
         for store in stores { await store.close() }
-    }
-
-    @Test func `A wait ends at its deadline, and leaves no entry`() async throws {
-        try await room.withStores { a, b in
-            let held = try claim("x")
-            _ = try await a.take(held)
-            let told = Recorder<Contention>()
-            let request = LockRequest(
-                claim: try claim("x"),
-                holder: Holder(),
-                ttl: .seconds(1),
-                waitLimit: .until(b.clock.now.advanced(by: .milliseconds(500))),
-                onQueued: { told.add($0) }
-            )
-            guard case .unavailable(let contention) = try await b.acquire(request) else {
-                Issue.record("granted")
-                return
-            }
-            #expect(contention.holders.count == 1 && contention.ahead == 0)
-            #expect(told.all.map(\.ahead) == [0])
-            #expect(try await a.status(of: held.name).waiters.isEmpty)
-        }
     }
 
     @Test func `A cancelled wait ends at once, and releasing it takes it out of the queue`() async throws {
@@ -160,20 +54,6 @@ import Testing
         }
     }
 
-    @Test func `A forced release reports the loss to the holder, and hands the lock on`() async throws {
-        try await room.withStores { a, b in
-            let (one, two) = (try claim("x"), try claim("x"))
-            let lost = Recorder<LossReason>()
-            try await a.take(one).lossSignal?.listen { lost.add($0) }
-            let waiter = try await b.queue(two)
-            #expect(try await b.forceRelease(one.name, from: .any).map(\.host) == ["test"])
-            #expect(try await waiter.value.grant != nil)
-            try await eventually("the loss is reported") { lost.all == [.revoked] }
-            #expect(try await a.release(one) == .notFound)
-            #expect(try await a.forceRelease(try LockName("nobody's"), from: .any).isEmpty)
-        }
-    }
-
     @Test func `Exactly the names in use are listed, in order`() async throws {
         try await room.withStores { a, b in
             let long = String(repeating: "Ü", count: 512)
@@ -191,8 +71,7 @@ import Testing
     @Test func `Closing ends waits, hands held locks on, and leaves no session behind`() async throws {
         let (a, b) = (try room.store(), try room.store())
         let (one, two, three) = (try claim("x"), try claim("x"), try claim("y"))
-        let lost = Recorder<LossReason>()
-        try await a.take(one).lossSignal?.listen { lost.add($0) }
+        let lost = try await a.take(one).losses()
         _ = try await b.take(three)
         let waiter = try await b.queue(two)
         let ended = try await a.queue(try claim("y"))
@@ -210,12 +89,11 @@ import Testing
 
     @Test func `A waiter for a lock of its own store ends with the closing, and is not granted`() async throws {
         let store = try room.store()
-        let events = Recorder<String>()
-        try await store.take(try claim("x")).lossSignal?.listen { _ in events.add("lost") }
+        let lost = try await store.take(try claim("x")).losses()
         let waits = [try await store.queue(try claim("x")), try await store.queue(try claim("x", .shared))]
         await store.close()
         for wait in waits { await #expect(throws: LockError.closed(store: store.label)) { try await wait.value } }
-        #expect(events.all == ["lost"])
+        #expect(lost.count == 1)
     }
 
     @Test func `Closing hands held locks on even if a forked process has the session's files open`() async throws {

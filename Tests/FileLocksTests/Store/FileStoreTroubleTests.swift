@@ -11,8 +11,6 @@ import Testing
         room = try StoreRoom()
     }
 
-    private func exists(_ name: String) -> Bool { access(room.path + "/" + name, F_OK) == 0 }
-
     /// Calls `body` while another open file has the guard of the lock file of `name`.
     private func whileGuarded(_ name: String, _ body: () async throws -> Void) async throws {
         let file = open("\(room.path)/locks/\(name).lock", O_RDWR | O_CLOEXEC)
@@ -27,9 +25,8 @@ import Testing
 
     @Test func `A session whose files are removed loses its locks, and is replaced by a new one`() async throws {
         let store = try room.store { $0.tickInterval = .milliseconds(10) }
-        let lost = Recorder<LossReason>()
         let one = try claim("x")
-        try await store.take(one).lossSignal?.listen { lost.add($0) }
+        let lost = try await store.take(one).losses()
         for name in TemporaryDirectory.entries(room.path + "/sessions") where name.hasSuffix(".alive") {
             unlink("\(room.path)/sessions/\(name)")
         }
@@ -44,10 +41,9 @@ import Testing
 
     @Test func `A removed lock file ends only its own lease`() async throws {
         let store = try room.store { $0.tickInterval = .milliseconds(10) }
-        let (lost, kept) = (Recorder<LossReason>(), Recorder<LossReason>())
         let one = try claim("x")
-        try await store.take(one).lossSignal?.listen { lost.add($0) }
-        try await store.take(try claim("y")).lossSignal?.listen { kept.add($0) }
+        let lost = try await store.take(one).losses()
+        let kept = try await store.take(try claim("y")).losses()
         unlink(room.path + "/locks/x.lock")
         try await eventually("the loss is reported") { lost.all == [.removed] }
         #expect(kept.all.isEmpty)
@@ -67,9 +63,8 @@ import Testing
         async throws
     {
         try await room.withStores { holder, waiter in
-            let lost = Recorder<LossReason>()
             let (first, second, third) = (try claim("x"), try claim("x"), try claim("x"))
-            try await holder.take(first).lossSignal?.listen { lost.add($0) }
+            let lost = try await holder.take(first).losses()
             let waits = [try await waiter.queue(second), try await waiter.queue(third)]
             if isWatched { try await settle(holder) }
             unlink(room.path + "/locks/x.lock")
@@ -92,8 +87,7 @@ import Testing
             let wait = try await second.queue(two)
             try await settle(second)
             _ = try await first.release(one)
-            let lost = Recorder<LossReason>()
-            try #require(try await wait.value.grant).lossSignal?.listen { lost.add($0) }
+            let lost = try #require(try await wait.value.grant).losses()
             unlink(room.path + "/locks/x.lock")
             try await eventually("the loss is reported") { lost.all == [.removed] }
         }
@@ -102,8 +96,7 @@ import Testing
     @Test func `The new file of a name is watched, too, after the first one was removed`() async throws {
         let store = try room.store()
         for _ in 0..<3 {
-            let lost = Recorder<LossReason>()
-            try await store.take(try claim("x")).lossSignal?.listen { lost.add($0) }
+            let lost = try await store.take(try claim("x")).losses()
             try await settle(store)
             unlink(room.path + "/locks/x.lock")
             try await eventually("the loss is reported") { lost.all == [.removed] }
@@ -115,8 +108,7 @@ import Testing
         let mount = room.directory.path + "/mount"
         mkdir(mount, 0o700)
         let store = try FileStore(directory: mount + "/d")
-        let lost = Recorder<LossReason>()
-        try await store.take(try claim("x")).lossSignal?.listen { lost.add($0) }
+        let lost = try await store.take(try claim("x")).losses()
         try await settle(store)
         guard Self.run(["/bin/mount", "-t", "tmpfs", "-o", "size=64k,mode=700", "tmpfs", mount]) else {
             await store.close()
@@ -151,8 +143,7 @@ import Testing
         @Test(arguments: ["lock", "session", "parent"])
         func `The kernel reports removed files, without a periodic check`(_ what: String) async throws {
             let store = try room.store { $0.tickInterval = .seconds(3_600) }
-            let lost = Recorder<LossReason>()
-            try await store.take(try claim("x")).lossSignal?.listen { lost.add($0) }
+            let lost = try await store.take(try claim("x")).losses()
             guard kernelTells else { try Test.cancel("the system watches no more files for this user") }
             // Past the beats after which the files are watched.
             try await Task.sleep(for: .milliseconds(500))
@@ -175,14 +166,12 @@ import Testing
             try room.store { $0.tickInterval = .milliseconds(10) },
             try room.store { $0.tickInterval = .milliseconds(10) }
         )
-        let lost = Recorder<LossReason>()
-        try await a.take(try claim("x")).lossSignal?.listen { lost.add($0) }
+        let lost = try await a.take(try claim("x")).losses()
         let waiter = try await b.queue(try claim("x"))
         #expect(rename(room.path, room.path + "-old") == 0)
         try await eventually("the loss is reported") { lost.all == [.removed] }
         // The waiter may have been granted in the old directory before it noticed; then it loses that lock, too.
-        let lostToo = Recorder<LossReason>()
-        try #require(try await waiter.value.grant).lossSignal?.listen { lostToo.add($0) }
+        let lostToo = try #require(try await waiter.value.grant).losses()
         try await eventually("the loss is reported, or the lock granted anew") {
             let isHeld = try await a.status(of: try LockName("x")).holders.count == 1
             return isHeld || lostToo.all == [.removed]
@@ -193,8 +182,7 @@ import Testing
 
     @Test func `A waiter survives that the directory is removed and made anew`() async throws {
         let (a, b) = (try room.store(), try room.store())
-        let lost = Recorder<LossReason>()
-        try await a.take(try claim("x")).lossSignal?.listen { lost.add($0) }
+        let lost = try await a.take(try claim("x")).losses()
         let waiter = try await b.queue(try claim("x"))
         TemporaryDirectory.remove(room.directory.path)
         try await eventually("the loss is reported") { lost.all == [.removed] }
@@ -258,23 +246,11 @@ import Testing
                 (try await store.acquire(try claim("x"), .until(clock.now.advanced(by: .seconds(3))))).grant == nil
             }
             #expect(try results.get())
-            guard
-                case .failure(let error as LockError) = try await driven(
-                    clock,
-                    { try await store.acquire(try claim("x"), .none) }
-                ),
-                case .storeFailed(_, let reason) = error
-            else {
-                Issue.record("no error")
-                return
-            }
-            #expect(reason.contains("x.lock stays locked") && reason.contains("stopped"))
-            guard case .failure(let error as LockError) = try await driven(clock, { try await store.release(held) }),
-                case .unreachable = error
-            else {
-                Issue.record("no error")
-                return
-            }
+            let refusal = try await driven(clock) { try await store.acquire(try claim("x"), .none) }
+            let error = try #require(throws: LockError.self) { try refusal.get() }
+            #expect(error.failure.contains("x.lock stays locked") && error.failure.contains("stopped"))
+            let release = try await driven(clock) { try await store.release(held) }
+            if case .failure(LockError.unreachable) = release {} else { Issue.record("\(release)") }
             let patient = Task { try await store.acquire(try claim("x")) }
             patient.cancel()
             await #expect(throws: CancellationError.self) { try await patient.value }
@@ -367,12 +343,8 @@ import Testing
         _ = try await a.take(one)
         let waiter = try await b.queue(two)
         TemporaryDirectory.write([UInt8](repeating: 1, count: 300_000), to: mount + "/filler")
-        let error = await #expect(throws: LockError.self) { try await a.acquire(try claim("y")) }
-        guard case .storeFailed(_, let reason) = error else {
-            Issue.record("no error")
-            return
-        }
-        #expect(reason.contains("No space left") && reason.contains("free some space"))
+        let error = try await #require(throws: LockError.self) { try await a.acquire(try claim("y")) }
+        #expect(error.failure.contains("No space left") && error.failure.contains("free some space"))
         #expect(try await a.release(one) == .removed)
         #expect(try await waiter.value.grant != nil)
         #expect(try await b.release(two) == .removed)

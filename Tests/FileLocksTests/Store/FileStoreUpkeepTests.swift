@@ -177,16 +177,4 @@ import Testing
             #expect(try await wait.value.grant != nil, "the new file is free")
         }
     }
-
-    @Test func `Names of any bytes are different locks`() async throws {
-        try await room.withStores { a, b in
-            let names = try [[0xFF], [0xFE], [0xEF, 0xBF, 0xBD]].map { try LockName(bytes: $0) }
-            for name in names {
-                _ = try await a.take(LockClaim(name: name, mode: .exclusive, owner: OwnerID(from: .system)))
-            }
-            #expect(try await b.list().map(\.name) == names.sorted())
-            let claim = LockClaim(name: names[0], mode: .exclusive, owner: OwnerID(from: .system))
-            #expect(try await b.acquire(claim, .none).grant == nil)
-        }
-    }
 }

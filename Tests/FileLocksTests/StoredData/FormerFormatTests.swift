@@ -62,10 +62,7 @@ import Testing
         #expect(status.waiters.map(\.mode) == [.shared, .permit(of: 3)])
         #expect(try await store.list() == [status])
         for waitLimit in [WaitLimit.none, .until(store.clock.now.advanced(by: .milliseconds(80)))] {
-            guard case .unavailable(let contention) = try await store.acquire(try claim("held"), waitLimit) else {
-                Issue.record("granted")
-                return
-            }
+            let contention = try await store.acquire(try claim("held"), waitLimit).contention
             #expect(contention == Contention(holders: status.holders.map(\.holder), ahead: 2))
         }
         let error = await #expect(throws: LockError.self) {

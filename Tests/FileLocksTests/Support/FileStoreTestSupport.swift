@@ -1,4 +1,5 @@
 import DistributedLocks
+import DistributedLocksTesting
 import Testing
 
 /// Waits until `condition` holds; fails after about `seconds` seconds.
@@ -33,11 +34,7 @@ extension FileStore {
         _ waitLimit: WaitLimit = .unlimited,
         sourceLocation: SourceLocation = #_sourceLocation
     ) async throws -> Grant {
-        guard case .granted(let grant) = try await acquire(claim, waitLimit) else {
-            Issue.record("not granted", sourceLocation: sourceLocation)
-            throw CancellationError()
-        }
-        return grant
+        try #require(try await acquire(claim, waitLimit).grant, "not granted", sourceLocation: sourceLocation)
     }
 
     /// Begins to wait in another task, and returns when the request is in the queue.
@@ -54,6 +51,27 @@ extension Acquisition {
     /// The grant; `nil` if there is none.
     var grant: Grant? {
         if case .granted(let grant) = self { grant } else { nil }
+    }
+
+    /// The answer to a request that was not granted.
+    var contention: Contention? {
+        if case .unavailable(let contention) = self { contention } else { nil }
+    }
+}
+
+extension Grant {
+    /// Records the losses that the signal reports.
+    func losses() -> Recorder<LossReason> {
+        let lost = Recorder<LossReason>()
+        lossSignal?.listen { lost.add($0) }
+        return lost
+    }
+}
+
+extension LockError {
+    /// The reason of the error `storeFailed`; empty for other errors.
+    var failure: String {
+        if case .storeFailed(_, let reason) = self { reason } else { "" }
     }
 }
 

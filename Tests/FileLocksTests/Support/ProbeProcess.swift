@@ -44,12 +44,8 @@ final class ProbeProcess: Sendable {
 
     /// Waits until a line begins with `prefix`, and returns the rest of the line.
     func expect(_ prefix: String, sourceLocation: SourceLocation = #_sourceLocation) async throws -> String {
-        var found: String?
-        try await eventually("\(prefix) from process \(pid)", sourceLocation: sourceLocation) {
-            found = line(prefix)
-            return found != nil
-        }
-        return found ?? ""
+        try await eventually("\(prefix) from process \(pid)", sourceLocation: sourceLocation) { line(prefix) != nil }
+        return line(prefix) ?? ""
     }
 
     /// The rest of the first line that begins with `prefix`.
@@ -82,12 +78,5 @@ final class ProbeProcess: Sendable {
     func join() async throws -> Int32 {
         try await eventually("the end of process \(pid)", seconds: 60) { !child.isRunning }
         return child.exitStatus ?? 0
-    }
-
-    /// How much processor time it has used, in clock ticks (10 ms).
-    var ticks: Int {
-        let fields = String(decoding: Descriptors.contents("/proc/\(pid)/stat"), as: UTF8.self).split(separator: " ")
-        guard fields.count > 14, let user = Int(fields[13]), let system = Int(fields[14]) else { return 0 }
-        return user + system
     }
 }

@@ -1,38 +1,22 @@
+import Foundation
 import SystemCLibrary
 import TestSupport
 
 /// A fresh directory, removed with everything in it when the last reference goes.
 final class TemporaryDirectory: Sendable {
-    let path: String
+    private let folder: TemporaryFolder
 
-    init(in parent: String = "/tmp") throws {
-        var template = Array("\(parent)/filestore-test-XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { throw Failure(code: errno) }
-        path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    init() throws {
+        folder = try TemporaryFolder()
     }
 
-    deinit {
-        Self.remove(path)
-    }
-
-    struct Failure: Error {
-        let code: Int32
-    }
+    var path: String { folder.path }
 
     /// The entries of a directory below this one.
     func entries(_ name: String = "") -> [String] { Self.entries(path + "/" + name) }
 
     static func entries(_ path: String) -> [String] {
-        guard let stream = opendir(path) else { return [] }
-        defer { closedir(stream) }
-        var names: [String] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        return names.sorted()
+        ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()
     }
 
     static func remove(_ path: String) {
