@@ -29,13 +29,7 @@ package enum BadServer: CaseIterable, Sendable {
                 }
             }
             .bind(host: address, port: port).get()
-        do {
-            try await body()
-        } catch {
-            try? await listener.close().get()
-            throw error
-        }
-        try await listener.close().get()
+        try await withCleanup({ try await listener.close().get() }, body)
     }
 }
 

@@ -7,14 +7,6 @@ import Synchronization
 /// process number. The guard reads from a socket whose other end only this process has. When this process dies, however
 /// it dies, the guard reads the end of the stream, and kills the program.
 package final class ChildProgram: Sendable {
-    package struct Failure: Error, CustomStringConvertible {
-        package let description: String
-
-        package init(description: String) {
-            self.description = description
-        }
-    }
-
     /// The process number of the program.
     package let pid: Int32
     private let lifeline: Int32
@@ -34,7 +26,7 @@ package final class ChildProgram: Sendable {
     ///   - input: A descriptor to read from; nothing if `nil`.
     ///   - output: The descriptor for its output.
     ///   - errors: The descriptor for its error messages.
-    /// - Throws: ``Failure`` if there are no more descriptors or processes.
+    /// - Throws: ``TestFailure`` if there are no more descriptors or processes.
     package init(_ words: [String], input: Int32? = nil, output: Int32, errors: Int32) throws {
         let ends = try Descriptors.pair()
         defer { close(ends.theirs) }
@@ -78,7 +70,7 @@ package final class ChildProgram: Sendable {
         defer { for argument in arguments { free(argument) } }
         var pid = pid_t()
         let result = posix_spawn(&pid, words[0], &actions, &attributes, &arguments, environ)
-        guard result == 0 else { throw Failure(description: "posix_spawn \(words): errno \(result)") }
+        guard result == 0 else { throw TestFailure("posix_spawn \(words): errno \(result)") }
         return pid
     }
 
@@ -144,7 +136,7 @@ package final class ChildProgram: Sendable {
     /// Runs a program to its end. Blocks for that long, a minute at most.
     ///
     /// - Parameter words: The program and its arguments.
-    /// - Throws: ``Failure``, with what it has written, if it does not end well.
+    /// - Throws: ``TestFailure``, with what it has written, if it does not end well.
     package static func run(_ words: [String]) throws {
         let folder = try TemporaryFolder()
         let output = try Descriptors.appending(to: folder.file("output"))
@@ -152,7 +144,7 @@ package final class ChildProgram: Sendable {
         let child = try ChildProgram(words, output: output, errors: output)
         for _ in 0..<60_000 where child.isRunning { usleep(1_000) }
         guard child.exitStatus == 0 else {
-            throw Failure(description: "\(words.joined(separator: " ")):\n\(folder.text("output"))")
+            throw TestFailure("\(words.joined(separator: " ")):\n\(folder.text("output"))")
         }
     }
 }

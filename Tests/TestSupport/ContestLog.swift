@@ -5,7 +5,7 @@ import HistoryChecking
 /// The file that all participants of a contest for one lock write into: the peers, and tasks of the test itself.
 ///
 /// Besides the times of every hold there is a check that needs no clock: only one process at a time can have made the
-/// file `inside`. A process that is killed while it holds the lock leaves that file behind; see ``forgetDead()``.
+/// file `inside`. A process that is killed while it holds the lock leaves that file behind.
 package final class ContestLog: Sendable {
     package struct Hold: Sendable {
         /// When the lock had been taken, in nanoseconds; see ``PeerProcess/now``.
@@ -69,6 +69,12 @@ package final class ContestLog: Sendable {
     /// How often each has held the lock, by its name and process.
     package var turns: [String: Int] {
         holds.reduce(into: [:]) { $0["\($1.name) \($1.pid)", default: 0] += 1 }
+    }
+
+    /// Whether there are so many participants, and each has had so many turns at least.
+    package func hasTurns(_ count: Int, for participants: Int) -> Bool {
+        let turns = turns
+        return turns.count == participants && turns.values.allSatisfy { $0 >= count }
     }
 
     /// How often the lock went from one to another.
@@ -150,44 +156,16 @@ package final class ContestLog: Sendable {
         try await body()
     }
 
-    /// Ends the contest as soon as a condition holds, so that it lasts for as long as it has to on a busy machine, and
-    /// no longer.
-    ///
-    /// - Parameters:
-    ///   - shortest: How long it lasts in any case.
-    ///   - longest: How long it lasts at most.
-    ///   - condition: What is to have happened, such as a turn for each participant.
-    /// - Throws: A cancellation.
-    package func end(after shortest: Duration, within longest: Duration, when condition: () -> Bool) async throws {
-        let (clock, start) = (ContinuousClock(), ContinuousClock.now)
-        try await clock.sleep(for: shortest)
-        while !condition(), clock.now - start < longest { try await clock.sleep(for: .milliseconds(200)) }
-        close(open(endPath, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600))
-    }
+    /// Ends the contest, for all that take part.
+    func end() { close(open(endPath, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)) }
 
     /// Whether the contest has ended, for all that take part.
     package var hasEnded: Bool { access(endPath, F_OK) == 0 }
 
     private var endPath: String { path + ".ended" }
 
-    /// To be called when a killed process can no longer hold the lock, and before another one can.
-    package func forgetDead() {
-        unlink(path + ".inside")
-    }
-
     private func write(_ line: String) {
         let bytes = Array("\(line)\n".utf8)
         _ = Glibc.write(file, bytes, bytes.count)
-    }
-}
-
-extension LockEvent.Kind {
-    /// The order of events of the same time: a hold that ends when the next one begins ends before.
-    fileprivate var rank: Int {
-        switch self {
-        case .releasing: 0
-        case .asked: 1
-        default: 2
-        }
     }
 }

@@ -3,18 +3,10 @@ import Glibc
 
 /// Files and loopback connections as plain descriptors. Everything here blocks, and no child inherits anything.
 package enum Descriptors {
-    package struct Failure: Error, CustomStringConvertible {
-        package let description: String
-
-        package init(description: String) {
-            self.description = description
-        }
-    }
-
     /// A file to append to, made if there is none.
     package static func appending(to path: String) throws -> Int32 {
         let descriptor = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Failure(description: "\(path): errno \(errno)") }
+        guard descriptor >= 0 else { throw TestFailure("\(path): errno \(errno)") }
         return descriptor
     }
 
@@ -35,7 +27,7 @@ package enum Descriptors {
     package static func pair() throws -> (ours: Int32, theirs: Int32) {
         var ends: [Int32] = [-1, -1]
         guard socketpair(AF_UNIX, streaming, 0, &ends) == 0 else {
-            throw Failure(description: "socketpair: errno \(errno)")
+            throw TestFailure("socketpair: errno \(errno)")
         }
         return (ends[0], ends[1])
     }
@@ -97,7 +89,7 @@ package enum Descriptors {
             guard let descriptor = try? connect(port) else { return port }
             close(descriptor)
         }
-        throw Failure(description: "no free port on the loopback interface")
+        throw TestFailure("no free port on the loopback interface")
     }
 
     /// Listens at a port of the loopback interface, or of another one.
@@ -108,9 +100,26 @@ package enum Descriptors {
         let bound = withAddress(port, host) { bind(descriptor, $0, $1) }
         guard bound == 0, Glibc.listen(descriptor, 256) == 0 else {
             defer { close(descriptor) }
-            throw Failure(description: "\(host), port \(port): errno \(errno)")
+            throw TestFailure("\(host), port \(port): errno \(errno)")
         }
         return descriptor
+    }
+
+    /// Accepts connections on a thread of its own until the listener is shut down, and closes the listener then.
+    package static func acceptAll(_ listener: Int32, _ adopt: @escaping @Sendable (Int32) -> Void) {
+        Thread.detachNewThread {
+            defer { close(listener) }
+            while true {
+                let client = accept(listener, nil, nil)
+                guard client >= 0 else {
+                    if errno == EINTR || errno == ECONNABORTED { continue }
+                    return
+                }
+                _ = fcntl(client, F_SETFD, FD_CLOEXEC)
+                sendAtOnce(client)
+                adopt(client)
+            }
+        }
     }
 
     /// Connects to a port of the loopback interface.
@@ -119,14 +128,14 @@ package enum Descriptors {
     ///   - port: The port.
     ///   - waitLimit: How many seconds one `receive` waits at most; for ever if it is 0.
     /// - Returns: The descriptor.
-    /// - Throws: ``Failure`` if no server listens there.
+    /// - Throws: ``TestFailure`` if no server listens there.
     package static func connect(_ port: Int, waitLimit: Int = 0) throws -> Int32 {
         let descriptor = try socket()
         var time = timeval(tv_sec: waitLimit, tv_usec: 0)
         setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &time, socklen_t(MemoryLayout<timeval>.size))
         guard withAddress(port, "127.0.0.1", { Glibc.connect(descriptor, $0, $1) }) == 0 else {
             defer { close(descriptor) }
-            throw Failure(description: "connecting to port \(port): errno \(errno)")
+            throw TestFailure("connecting to port \(port): errno \(errno)")
         }
         sendAtOnce(descriptor)
         return descriptor
@@ -167,7 +176,7 @@ package enum Descriptors {
 
     private static func socket() throws -> Int32 {
         let descriptor = Glibc.socket(AF_INET, streaming, 0)
-        guard descriptor >= 0 else { throw Failure(description: "socket: errno \(errno)") }
+        guard descriptor >= 0 else { throw TestFailure("socket: errno \(errno)") }
         return descriptor
     }
 

@@ -16,7 +16,7 @@ package enum InheritedDescriptors {
         let status = try await probe.expect("ran ")
         let lines = probe.lines("").map { $0.joined(separator: " ") }
         guard status == ["0"], lines.contains(where: { $0.contains(" 1 -> ") }) else {
-            throw Descriptors.Failure(description: "ls lists no descriptors, and ends with \(status): \(lines)")
+            throw TestFailure("ls lists no descriptors, and ends with \(status): \(lines)")
         }
         return Descriptors.listed(lines)
     }
@@ -41,11 +41,11 @@ package enum InheritedDescriptors {
         defer { close(nothing) }
         let child = try ChildProgram(["sleep", "60"], input: copied.first, output: nothing, errors: nothing)
         guard copied.count == 1, !Descriptors.hasEnded(peer) else {
-            throw Descriptors.Failure(description: "the connection has ended before the store is closed")
+            throw TestFailure("the connection has ended before the store is closed")
         }
         await store.close()
         try await waitUntil("the end of the connection") { Descriptors.hasEnded(peer) }
-        guard child.isRunning else { throw Descriptors.Failure(description: "the child has ended with its copy") }
+        guard child.isRunning else { throw TestFailure("the child has ended with its copy") }
         _ = await request.result
         try await blocking { child.end(.now) }
     }

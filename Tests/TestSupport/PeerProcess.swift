@@ -30,6 +30,7 @@ package final class PeerProcess: Sendable {
     }
 
     deinit {
+        child.end(.now)
         close(input)
     }
 
@@ -71,7 +72,7 @@ package final class PeerProcess: Sendable {
     }
 
     /// The complete lines that it has written.
-    private var lines: [Substring] {
+    var lines: [Substring] {
         let text = output
         let lines = text.split(separator: "\n")
         return text.hasSuffix("\n") ? lines : lines.dropLast()
@@ -93,13 +94,18 @@ package final class PeerProcess: Sendable {
     /// Waits until it ends by itself.
     ///
     /// - Parameter limit: How long.
-    /// - Throws: ``TimedOut``; ``ChildProgram/Failure`` if it ends with an error.
+    /// - Throws: ``TimedOut``; ``TestFailure`` if it ends with an error.
     package func finished(within limit: Duration = .seconds(60)) async throws {
         let details = { "; it wrote \"\(self.output)\" and \"\(self.errors)\"" }
         try await waitUntil("the end of process \(pid)", within: limit, details: details) { !child.isRunning }
         guard child.exitStatus == 0 else {
-            throw ChildProgram.Failure(description: "process \(pid) ended with \(child.exitStatus ?? 0)\(details())")
+            throw TestFailure("process \(pid) ended with \(child.exitStatus ?? 0)\(details())")
         }
+    }
+
+    /// Stops it (`SIGSTOP`), and waits until it has stopped.
+    package func pause() async throws {
+        try await blocking { [child] in child.pause() }
     }
 
     package func signal(_ number: Int32) {

@@ -14,7 +14,7 @@ enum ReservedPorts {
     /// Reserves a port for this process, until it ends.
     ///
     /// - Returns: `false` if the port is reserved already.
-    /// - Throws: `Descriptors.Failure` if the common file cannot be opened.
+    /// - Throws: `TestFailure` if the common file cannot be opened.
     static func reserve(_ port: Int) throws -> Bool {
         try state.withLock { state in
             // Never closed: that would give all locks of the process back.
@@ -33,7 +33,7 @@ enum ReservedPorts {
 
     private static func openFile() throws -> Int32 {
         let file = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard file >= 0 else { throw Descriptors.Failure(description: "\(path): errno \(errno)") }
+        guard file >= 0 else { throw TestFailure("\(path): errno \(errno)") }
         return file
     }
 }

@@ -53,6 +53,9 @@ package final class TestCertificates: Sendable {
         try await blocking { try TestCertificates(names, flaw) }
     }
 
+    /// The options of a URL with which a client trusts the authority, and shows its certificate.
+    package var query: String { "ca=\(authority.certificate)&cert=\(client.certificate)&key=\(client.key)" }
+
     /// Puts other certificates into the files of these.
     package func replace(by others: TestCertificates) throws {
         for (old, new) in [(authority, others.authority), (server, others.server), (client, others.client)] {
@@ -65,7 +68,7 @@ package final class TestCertificates: Sendable {
     private func replace(_ path: String, by other: String) throws {
         let fresh = "\(path).new"
         try FileManager.default.copyItem(atPath: other, toPath: fresh)
-        guard rename(fresh, path) == 0 else { throw ChildProgram.Failure(description: "cannot replace \(path)") }
+        guard rename(fresh, path) == 0 else { throw TestFailure("cannot replace \(path)") }
     }
 
     private func makeServer(_ names: [String], _ flaw: Flaw, _ issued: [String]) throws {

@@ -56,7 +56,7 @@ struct RedisChaosFaults {
                 try await server.command(["CONFIG", "SET", "maxmemory", "0"])
             },
             ChaosFault("a replica for a while, which refuses writes") { duration in
-                try await server.command(["REPLICAOF", "127.0.0.1", "1"])
+                try await server.follow(1)
                 try await Task.sleep(for: duration)
                 try await server.promote()
             },

@@ -17,42 +17,24 @@ import Testing
         if kind == .redis7 { start.clock = try await blocking { try FakeClock() } }
         start.disk = try SmallDisk(megabytes: 64)
         try await TestRedisServer.with(kind, start) { [options] server in
-            try await FaultProxy.with(server) { first in
-                try await FaultProxy.with(server) { second in
-                    let passwords = try TemporaryFolder()
-                    let file = try passwords.file("password", "p0\n")
-                    let service = LockService(try RedisStore("redis://127.0.0.1:\(server.port)"))
-                    let faults = RedisChaosFaults(
-                        server: server,
-                        passwords: passwords,
-                        service: service,
-                        names: options.allNames
-                    )
-                    let settings = "password-file=\(file)&timeout=1s&connect-timeout=1s"
-                    let urls = [first.port, second.port, server.port, server.port].map {
-                        "redis://alice@127.0.0.1:\($0)?\(settings)"
-                    }
-                    var places = urls.map { ChaosPlace($0) }
-                    // Some processes run on another machine, where that can be had.
-                    let machine = try await blocking { NetworkNamespace() }
-                    let road = try machine.map { try StreamProxy(to: server.port, at: $0.address) }
-                    defer { road?.end() }
-                    if let machine, let road {
-                        let url = "redis://alice@\(machine.address):\(road.port)?\(settings)"
-                        places.append(ChaosPlace(url, on: machine))
-                    }
-                    let commands = try ChaosPeers(commandsAt: urls[0], "z", for: options.duration)
-                    let report = try await ChaosRun.run(
-                        at: places,
-                        options,
-                        faults: faults.all + first.faults("some processes") + second.faults("some processes")
-                            + (machine?.faults ?? []),
-                        peers: try Self.peers(on: server, options.duration) + [commands],
-                        remains: { try await server.remainsOfLocks() }
-                    )
-                    await service.close()
-                    Self.check(report)
-                }
+            let passwords = try TemporaryFolder()
+            let file = try passwords.file("password", "p0\n")
+            try await closing(LockService(try RedisStore(server.url))) { service in
+                let faults = RedisChaosFaults(
+                    server: server,
+                    passwords: passwords,
+                    service: service,
+                    names: options.allNames
+                )
+                try await ChaosRun.run(
+                    ProxiedRedis.self,
+                    ports: [server.port],
+                    options,
+                    url: { "redis://alice@\($0)?password-file=\(file)&timeout=1s&connect-timeout=1s" },
+                    faults: faults.all,
+                    peers: try Self.peers(on: server, options.duration),
+                    remains: { try await server.remainsOfLocks() }
+                ).check()
             }
         }
     }
@@ -71,7 +53,7 @@ import Testing
                 isBroken: true
             )
             let report = try await ChaosRun.run(
-                at: [ChaosPlace("redis://127.0.0.1:\(server.port)")],
+                at: [ChaosPlace(server.url)],
                 options,
                 faults: [],
                 peers: [ChaosPeers("x", log, [peer])],
@@ -94,12 +76,6 @@ import Testing
         }
     }
 
-    private static func check(_ report: ChaosReport) {
-        print("\n\(report)\n")
-        #expect(report.violations.isEmpty, "\(report.violations.prefix(20).joined(separator: "\n"))")
-        #expect(report.grants > 50, "nothing happened that is worth to be checked")
-    }
-
     @Test func `A primary and its replica, with replicas=1`() async throws {
         var options = ChaosOptions()
         options.names = ["x", "y", "z"]
@@ -115,7 +91,7 @@ import Testing
                 peers: [try ChaosPeers(commandsAt: urls[0], "z", for: options.duration)],
                 remains: { try await pair.primary.remainsOfLocks() }
             )
-            Self.check(report)
+            report.check()
         }
     }
 }

@@ -12,9 +12,7 @@ final class RedisPair: Sendable {
 
     /// Runs a pair as long as the body runs, however that ends.
     static func with(_ body: (RedisPair) async throws -> Void) async throws {
-        try await TestRedisServer.with { primary in
-            try await primary.withReplica { replica in try await body(RedisPair(primary, replica)) }
-        }
+        try await TestRedisServer.withPair { try await body(RedisPair($0, $1)) }
     }
 
     var primary: TestRedisServer { places.withLock { $0.primary } }
@@ -29,7 +27,7 @@ final class RedisPair: Sendable {
 
     /// What was the primary becomes the replica of what is the primary now.
     private func follow() async throws {
-        try await replica.command(["REPLICAOF", "127.0.0.1", "\(primary.port)"])
+        try await replica.follow(primary.port)
         try await replica.waitForPrimary()
     }
 

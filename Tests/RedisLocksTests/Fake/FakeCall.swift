@@ -7,8 +7,7 @@ struct FakeCall {
     let connection: FakeConnection
     let isInScript: Bool
 
-    /// The database of the client.
-    var keyspace: FakeKeyspace { instance.databases[connection.database] }
+    var keyspace: FakeKeyspace { instance.keyspace }
 
     /// The first argument, which is mostly a key.
     var key: [UInt8] { words[1] }
@@ -42,14 +41,6 @@ struct FakeCall {
 
     func hash(_ key: [UInt8]) throws -> (value: FakeHash, expiry: Int64?)? {
         try value(key) { if case .hash(let hash) = $0 { hash } else { nil } }
-    }
-
-    func list(_ key: [UInt8]) throws -> (value: [[UInt8]], expiry: Int64?)? {
-        try value(key) { if case .list(let items) = $0 { items } else { nil } }
-    }
-
-    func set(_ key: [UInt8]) throws -> (value: [[UInt8]], expiry: Int64?)? {
-        try value(key) { if case .set(let items) = $0 { items } else { nil } }
     }
 
     func sortedSet(_ key: [UInt8]) throws -> (value: FakeSortedSet, expiry: Int64?)? {

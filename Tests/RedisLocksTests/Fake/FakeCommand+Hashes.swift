@@ -9,17 +9,11 @@ extension FakeCommand {
                 let hash = try call.hash(call.key)?.value
                 return .array(call.words.dropFirst(2).map { name in hash?[name].map { .bulk($0) } ?? .null })
             },
-            FakeCommand("hgetall", 2, .reads, .first) { call in
-                .map(try call.hash(call.key)?.value.fields.flatMap { [.bulk($0.name), .bulk($0.value)] } ?? [])
-            },
             FakeCommand("hkeys", 2, .reads, .first) { call in
                 .words(try call.hash(call.key)?.value.fields.map(\.name) ?? [])
             },
             FakeCommand("hlen", 2, .reads, .first) { call in
                 .integer(Int64(try call.hash(call.key)?.value.count ?? 0))
-            },
-            FakeCommand("hexists", 3, .reads, .first) { call in
-                .integer(try call.hash(call.key)?.value[call.words[2]] == nil ? 0 : 1)
             },
             FakeCommand("hset", -4, [.writes, .grows], .first) { call in
                 guard call.words.count.isMultiple(of: 2) else {
@@ -33,14 +27,6 @@ extension FakeCommand {
                 }
                 call.put(call.key, .hash(hash), expiry: old?.expiry)
                 return .integer(added)
-            },
-            FakeCommand("hsetnx", 4, [.writes, .grows], .first) { call in
-                let old = try call.hash(call.key)
-                var hash = old?.value ?? FakeHash()
-                guard hash[call.words[2]] == nil else { return .integer(0) }
-                _ = hash.set(call.words[2], call.words[3])
-                call.put(call.key, .hash(hash), expiry: old?.expiry)
-                return .integer(1)
             },
             FakeCommand("hdel", -3, .writes, .first) { call in
                 guard let old = try call.hash(call.key) else { return .integer(0) }

@@ -5,62 +5,34 @@ extension FakeCommand {
             FakeCommand("exists", -2, .reads, .all) { call in
                 .integer(Int64(call.words.dropFirst().count { call.keyspace[$0] != nil }))
             },
-            FakeCommand("del", -2, .writes, .all) { call in remove(call) },
-            FakeCommand("unlink", -2, .writes, .all) { call in remove(call) },
             FakeCommand("type", 2, .reads, .first) { call in
                 .status(call.keyspace[call.key]?.value.typeName ?? "none")
             },
-            FakeCommand("pttl", 2, .reads, .first) { call in .integer(remaining(call)) },
-            FakeCommand("ttl", 2, .reads, .first) { call in
-                let left = remaining(call)
-                return .integer(left < 0 ? left : (left + 500) / 1_000)
+            FakeCommand("del", -2, .writes, .all) { call in
+                .integer(Int64(call.words.dropFirst().count { call.keyspace.remove($0) }))
             },
-            FakeCommand("pexpire", 3, .writes, .first) { call in try expire(call, unit: 1) },
-            FakeCommand("expire", 3, .writes, .first) { call in try expire(call, unit: 1_000) },
-            FakeCommand("pexpireat", 3, .writes, .first) { call in
+            FakeCommand("pttl", 2, .reads, .first) { call in
+                guard let entry = call.keyspace[call.key] else { return .integer(-2) }
+                return .integer(entry.expiry.map { max(0, $0 - call.keyspace.now) } ?? -1)
+            },
+            FakeCommand("pexpire", 3, .writes, .first) { call in
                 let time = try call.integer(2)
-                guard var entry = call.keyspace[call.key] else { return .integer(0) }
-                if time <= call.keyspace.now {
-                    call.keyspace.remove(call.key)
-                } else {
-                    entry.expiry = time
-                    call.keyspace.put(call.key, entry)
+                guard abs(time) < Int64.max / 2 else {
+                    throw FakeRefusal("ERR invalid expire time in 'pexpire' command")
                 }
-                return .integer(1)
+                return expire(call, at: call.keyspace.now + time)
             },
-            FakeCommand("persist", 2, .writes, .first) { call in
-                guard var entry = call.keyspace[call.key], entry.expiry != nil else { return .integer(0) }
-                entry.expiry = nil
-                call.keyspace.put(call.key, entry)
-                return .integer(1)
-            },
-            FakeCommand("keys", 2, .reads) { call in
-                .words(call.keyspace.keys.filter { FakePattern(call.words[1]).matches($0) })
-            },
-            FakeCommand("dbsize", 1, .reads) { call in .integer(Int64(call.keyspace.keys.count)) },
+            FakeCommand("pexpireat", 3, .writes, .first) { call in expire(call, at: try call.integer(2)) },
             FakeCommand("scan", -2, .reads) { call in try scan(call) },
         ]
     }
 
-    private static func remove(_ call: FakeCall) -> FakeReply {
-        .integer(Int64(call.words.dropFirst().count { call.keyspace.remove($0) }))
-    }
-
-    private static func remaining(_ call: FakeCall) -> Int64 {
-        guard let entry = call.keyspace[call.key] else { return -2 }
-        return entry.expiry.map { max(0, $0 - call.keyspace.now) } ?? -1
-    }
-
-    private static func expire(_ call: FakeCall, unit: Int64) throws -> FakeReply {
-        let time = try call.integer(2)
-        guard abs(time) < Int64.max / unit / 2 else {
-            throw FakeRefusal("ERR invalid expire time in '\(call.option(0))' command")
-        }
+    private static func expire(_ call: FakeCall, at time: Int64) -> FakeReply {
         guard var entry = call.keyspace[call.key] else { return .integer(0) }
-        if time <= 0 {
+        if time <= call.keyspace.now {
             call.keyspace.remove(call.key)
         } else {
-            entry.expiry = call.keyspace.now + time * unit
+            entry.expiry = time
             call.keyspace.put(call.key, entry)
         }
         return .integer(1)

@@ -2,29 +2,19 @@ extension FakeCommand {
     /// Scripts.
     static var scripts: [FakeCommand] {
         [
-            FakeCommand("eval", -3, [.whileStale, .notInScripts], .counted) { call in
+            FakeCommand("eval", -3, .notInScripts) { call in
                 try check(call)
                 let sha = try call.instance.load(call.words[1])
                 return try run(sha, call)
             },
-            FakeCommand("evalsha", -3, [.whileStale, .notInScripts], .counted) { call in
+            FakeCommand("evalsha", -3, .notInScripts) { call in
                 try check(call)
                 return try run(call.option(1), call)
             },
             FakeCommand("script", -2, [.notInScripts]) { call in
-                switch call.option(1) {
-                case "load" where call.words.count == 3: return .text(try call.instance.load(call.words[2]))
-                case "exists":
-                    return .array(
-                        call.words.dropFirst(2).map { sha in
-                            .integer(call.instance.knows(sha.keyword) ? 1 : 0)
-                        }
-                    )
-                case "flush":
-                    call.instance.forgetScripts()
-                    return .ok
-                default: throw FakeRefusal("ERR unknown subcommand '\(call.words[1].wordText)'. Try SCRIPT HELP.")
-                }
+                guard call.option(1) == "flush" else { throw FakeRefusal.syntax }
+                call.instance.forgetScripts()
+                return .ok
             },
         ]
     }

@@ -1,14 +1,12 @@
 extension FakeCommand {
     /// Commands about the server.
     static var servers: [FakeCommand] {
-        let always: Traits = [.whileLoading, .whileStale]
-        return [
-            FakeCommand("time", 1, always) { call in
+        [
+            FakeCommand("time", 1, .whileLoading) { call in
                 let time = call.instance.wallMicroseconds
                 return .array([.text("\(time / 1_000_000)"), .text("\(time % 1_000_000)")])
             },
-            FakeCommand("info", -1, always) { call in .text(call.instance.information) },
-            FakeCommand("role", 1, always) { call in call.instance.roleReply },
+            FakeCommand("info", -1, .whileLoading) { call in .text(call.instance.information) },
             FakeCommand("wait", 3, [.whileBusy, .notInScripts]) { call in
                 guard call.instance.primary == nil else {
                     throw FakeRefusal("ERR WAIT cannot be used with replica instances.")
@@ -19,11 +17,6 @@ extension FakeCommand {
             },
             FakeCommand("flushall", -1, .writes) { call in
                 call.instance.flushAll()
-                return .ok
-            },
-            FakeCommand("replicaof", 3, [.whileStale, .notInScripts]) { call in
-                guard call.option(1) == "no", call.option(2) == "one" else { throw FakeRefusal.syntax }
-                call.instance.promote()
                 return .ok
             },
         ]

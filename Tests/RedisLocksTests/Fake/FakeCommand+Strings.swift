@@ -4,28 +4,7 @@ extension FakeCommand {
         [
             FakeCommand("get", 2, .reads, .first) { call in try call.string(call.key).map { .bulk($0.value) } ?? .null
             },
-            FakeCommand("mget", -2, .reads, .all) { call in
-                .array(
-                    call.words.dropFirst().map { key in
-                        guard case .string(let bytes)? = call.keyspace[key]?.value else { return .null }
-                        return .bulk(bytes)
-                    }
-                )
-            },
             FakeCommand("set", -3, [.writes, .grows], .first) { call in try set(call) },
-            FakeCommand("setnx", 3, [.writes, .grows], .first) { call in
-                guard call.keyspace[call.key] == nil else { return .integer(0) }
-                call.put(call.key, .string(call.words[2]))
-                return .integer(1)
-            },
-            FakeCommand("getdel", 2, .writes, .first) { call in
-                guard let found = try call.string(call.key) else { return .null }
-                call.keyspace.remove(call.key)
-                return .bulk(found.value)
-            },
-            FakeCommand("strlen", 2, .reads, .first) { call in
-                .integer(Int64(try call.string(call.key)?.value.count ?? 0))
-            },
             FakeCommand("getrange", 4, .reads, .first) { call in
                 let (start, end) = (try call.integer(2), try call.integer(3))
                 let value = try call.string(call.key)?.value ?? []
@@ -45,74 +24,35 @@ extension FakeCommand {
                 call.put(call.key, .string(value), expiry: old?.expiry)
                 return .integer(Int64(value.count))
             },
-            FakeCommand("append", 3, [.writes, .grows], .first) { call in
-                let old = try call.string(call.key)
-                let new = (old?.value ?? []) + call.words[2]
-                call.put(call.key, .string(new), expiry: old?.expiry)
-                return .integer(Int64(new.count))
-            },
-            FakeCommand("incr", 2, [.writes, .grows], .first) { call in try add(1, call) },
-            FakeCommand("decr", 2, [.writes, .grows], .first) { call in try add(-1, call) },
-            FakeCommand("incrby", 3, [.writes, .grows], .first) { call in try add(try call.integer(2), call) },
+            FakeCommand("incr", 2, [.writes, .grows], .first) { call in try increment(call) },
         ]
     }
 
-    private static func add(_ difference: Int64, _ call: FakeCall) throws -> FakeReply {
+    private static func increment(_ call: FakeCall) throws -> FakeReply {
         let old = try call.string(call.key)
         guard let number = old.map({ $0.value.wordNumber }) ?? 0 else { throw FakeRefusal.notInteger }
-        let (sum, isTooLarge) = number.addingReportingOverflow(difference)
+        let (sum, isTooLarge) = number.addingReportingOverflow(1)
         guard !isTooLarge else { throw FakeRefusal("ERR increment or decrement would overflow") }
         call.put(call.key, .string(.init(word: "\(sum)")), expiry: old?.expiry)
         return .integer(sum)
     }
 
-    /// The options of SET.
-    private struct SetOptions {
-        var isNew = false
-        var isOld = false
-        var getsOld = false
-        var keepsExpiry = false
-        /// The options PX and EX, and their milliseconds.
-        private var time: (index: Int, unit: Int64)?
-        var expiry: Int64?
-
-        init(_ call: FakeCall) throws {
-            var index = 3
-            while index < call.words.count {
-                switch call.option(index) {
-                case "nx" where !isOld: isNew = true
-                case "xx" where !isNew: isOld = true
-                case "get": getsOld = true
-                case "keepttl" where time == nil: keepsExpiry = true
-                case "px" where (time?.unit ?? 1) == 1 && !keepsExpiry && index + 1 < call.words.count:
-                    time = (index + 1, 1)
-                    index += 1
-                case "ex" where (time?.unit ?? 1_000) == 1_000 && !keepsExpiry && index + 1 < call.words.count:
-                    time = (index + 1, 1_000)
-                    index += 1
-                default: throw FakeRefusal.syntax
-                }
-                index += 1
-            }
-            expiry = try time.map { try Self.time(call, $0.index, unit: $0.unit) }
-        }
-
-        private static func time(_ call: FakeCall, _ index: Int, unit: Int64) throws -> Int64 {
-            let time = try call.integer(index)
-            guard time > 0, time < Int64.max / unit / 2 else {
-                throw FakeRefusal("ERR invalid expire time in 'set' command")
-            }
-            return call.keyspace.now + time * unit
-        }
-    }
-
+    /// SET, with the options NX, PX and GET, in this order.
     private static func set(_ call: FakeCall) throws -> FakeReply {
-        let options = try SetOptions(call)
-        let old = call.keyspace[call.key]
-        let former: FakeReply = options.getsOld ? try call.string(call.key).map { .bulk($0.value) } ?? .null : .null
-        guard options.isNew ? old == nil : options.isOld ? old != nil : true else { return former }
-        let expiry = options.keepsExpiry ? old?.expiry : options.expiry
+        let isNew = call.option(3) == "nx"
+        var index = isNew ? 4 : 3
+        var expiry: Int64?
+        if call.option(index) == "px" {
+            let time = try call.integer(index + 1)
+            guard time > 0, time < Int64.max / 2 else { throw FakeRefusal("ERR invalid expire time in 'set' command") }
+            expiry = call.keyspace.now + time
+            index += 2
+        }
+        let getsOld = call.option(index) == "get"
+        guard call.words.count == index + (getsOld ? 1 : 0) else { throw FakeRefusal.syntax }
+        let old: FakeReply = getsOld ? try call.string(call.key).map { .bulk($0.value) } ?? .null : .null
+        guard call.keyspace[call.key] == nil || !isNew else { return old }
         call.put(call.key, .string(call.words[2]), expiry: expiry)
-        return options.getsOld ? former : .ok
+        return getsOld ? old : .ok
     }
 }

@@ -11,7 +11,7 @@ import Testing
     func `The store passes each check of the conformance suite on the fake server`(_ check: ConformanceCheck)
         async throws
     {
-        try await FakeRedisServer.with { server in
+        try await LoopbackServers.with(count: 1, { FakeRedis() }) { server in
             let address = server.addresses
             var fixture = StoreFixture { try RedisStore("redis://\(address)") }
             fixture.shortTTL = .seconds(1)

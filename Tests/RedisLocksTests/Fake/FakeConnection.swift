@@ -1,4 +1,5 @@
 import NIOCore
+import TestSupport
 
 /// A connection of a client, as its server knows it.
 final class FakeConnection {
@@ -8,21 +9,14 @@ final class FakeConnection {
     /// The version of the protocol.
     var version = 2
     var name = ""
-    /// The name of the user; `nil` if the client has to authenticate.
-    var user: String?
-    var database = 0
     var channels: Set<[UInt8]> = []
     var patterns: Set<[UInt8]> = []
-    /// How the client wants to hear of changed keys; `nil` if it does not.
-    var tracking: FakeTracking.Mode?
-    /// Whether the next command's keys are to be remembered (`CLIENT CACHING`).
-    var isCaching: Bool?
+    /// Whether the client wants to hear of changed keys (`CLIENT TRACKING ON OPTIN`).
+    var isTracking = false
+    /// Whether the next command's keys are to be remembered (`CLIENT CACHING YES`).
+    var isCaching = false
     /// How many commands were read from the client.
     var commands = 0
-    /// The commands since `MULTI`; `nil` outside of a transaction.
-    var transaction: [[[UInt8]]]?
-    /// Whether a command of the transaction was refused.
-    var isTransactionBroken = false
     /// What has arrived and was not understood yet.
     var input = ByteBuffer()
     /// Until when, and for how many replicas, `WAIT` waits.

@@ -10,16 +10,12 @@ struct FakeFault {
     }
 
     let action: Action
-    /// A text that is part of the command: its name, or the SHA-1 of a script; `nil` for any.
-    var text: String?
-    /// The connection; `nil` for any.
-    var connection: Int?
+    /// A text that is part of the command: its name, or the SHA-1 of a script.
+    let text: String
 
     /// Whether it happens to a command.
-    func fits(_ words: [[UInt8]], _ connection: Int) -> Bool {
-        guard self.connection == nil || self.connection == connection else { return false }
-        guard let text else { return true }
-        return words.prefix(2).contains { $0.keyword == text }
+    func fits(_ words: [[UInt8]]) -> Bool {
+        words.prefix(2).contains { $0.keyword == text }
     }
 }
 
@@ -31,10 +27,6 @@ struct FakeTroubles {
     var isBusy = false
     /// It has no memory.
     var isFull = false
-    /// It is a replica that has lost its primary, and does not serve old data.
-    var isStale = false
     /// Why it refuses writes, with the code (`MISCONF …`); `nil` if it does not.
     var writeRefusal: String?
-    /// The commands that it does not know, in small letters.
-    var unknownCommands: Set<String> = []
 }

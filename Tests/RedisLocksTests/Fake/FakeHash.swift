@@ -1,5 +1,5 @@
 /// The value of a hash: fields in the order in which they were first set.
-struct FakeHash: Hashable {
+struct FakeHash {
     private(set) var fields: [(name: [UInt8], value: [UInt8])] = []
 
     var count: Int { fields.count }
@@ -29,10 +29,4 @@ struct FakeHash: Hashable {
     }
 
     private func index(_ name: [UInt8]) -> Int? { fields.firstIndex { $0.name == name } }
-
-    static func == (left: FakeHash, right: FakeHash) -> Bool {
-        left.fields.elementsEqual(right.fields) { $0 == $1 }
-    }
-
-    func hash(into hasher: inout Hasher) { hasher.combine(fields.count) }
 }

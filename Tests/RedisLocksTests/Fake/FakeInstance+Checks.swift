@@ -3,9 +3,9 @@ extension FakeInstance {
     ///
     /// - Returns: The command.
     /// - Throws: ``FakeRefusal`` if it may not.
-    func checked(_ words: [[UInt8]], _ connection: FakeConnection) throws(FakeRefusal) -> FakeCommand {
+    func checked(_ words: [[UInt8]]) throws(FakeRefusal) -> FakeCommand {
         let name = words[0].keyword
-        guard let command = commands[name], !troubles.unknownCommands.contains(name) else {
+        guard let command = commands[name] else {
             let arguments = words.dropFirst().prefix(20).map { "'\($0.wordText.prefix(128))' " }.joined()
             throw FakeRefusal(
                 "ERR unknown command '\(words[0].wordText.prefix(128))', with args beginning with: \(arguments)"
@@ -14,10 +14,6 @@ extension FakeInstance {
         guard command.fits(words.count) else {
             throw FakeRefusal("ERR wrong number of arguments for '\(name)' command")
         }
-        if !command.traits.contains(.isFree) {
-            guard let user = connection.user else { throw FakeRefusal("NOAUTH Authentication required.") }
-            if let objection = users[user]?.objection(to: command, words, name: user) { throw FakeRefusal(objection) }
-        }
         if troubles.isFull, command.traits.contains(.grows) { throw FakeRefusal(Self.fullText) }
         if command.traits.contains(.writes) { try checkWriting() }
         try checkState(command)
@@ -25,11 +21,6 @@ extension FakeInstance {
     }
 
     private func checkState(_ command: FakeCommand) throws(FakeRefusal) {
-        if troubles.isStale, primary != nil, !command.traits.contains(.whileStale) || command.keyPlaces == .counted {
-            throw FakeRefusal(
-                "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
-            )
-        }
         if troubles.isLoading, !command.traits.contains(.whileLoading) {
             throw FakeRefusal("LOADING Redis is loading the dataset in memory")
         }
@@ -52,7 +43,7 @@ extension FakeInstance {
         guard let connection = running.connection, let name = words.first?.keyword else {
             return .error("ERR no client")
         }
-        guard let command = commands[name], !troubles.unknownCommands.contains(name) else {
+        guard let command = commands[name] else {
             return .error("ERR Unknown Redis command called from script")
         }
         guard command.fits(words.count) else {
@@ -60,9 +51,6 @@ extension FakeInstance {
         }
         if command.traits.contains(.notInScripts) {
             return .error("ERR This Redis command is not allowed from script")
-        }
-        if let user = connection.user, let objection = users[user]?.objection(to: command, words, name: user) {
-            return .error("ERR ACL failure in script: \(objection.dropFirst("NOPERM ".count))")
         }
         running.steps += 1
         do throws(FakeRefusal) {

@@ -11,9 +11,6 @@ extension FakeInstance {
         return sha
     }
 
-    /// Whether a script is known.
-    func knows(_ sha: String) -> Bool { functions[sha] != nil }
-
     /// Forgets all scripts.
     func forgetScripts() { functions = [:] }
 

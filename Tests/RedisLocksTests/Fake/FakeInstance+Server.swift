@@ -1,15 +1,6 @@
-extension FakeInstance {
-    /// Checks a password.
-    ///
-    /// - Returns: The name of the user.
-    /// - Throws: ``FakeRefusal`` if it is wrong.
-    func authenticated(_ name: [UInt8], _ password: [UInt8]) throws -> String {
-        guard let user = users[name.wordText], user.isEnabled,
-            user.password.map({ .init(word: $0) == password }) ?? true
-        else { throw FakeRefusal("WRONGPASS invalid username-password pair or user is disabled.") }
-        return name.wordText
-    }
+import TestSupport
 
+extension FakeInstance {
     /// The reply to HELLO.
     func introduction(of connection: FakeConnection) -> FakeReply {
         .map([
@@ -30,28 +21,10 @@ extension FakeInstance {
         ].joined(separator: "\r\n")
     }
 
-    /// The reply to ROLE.
-    var roleReply: FakeReply {
-        let offset = FakeReply.integer(Int64(redis.offset(of: self)))
-        if let primary {
-            return .array([.text("slave"), .text("s\(primary)"), .integer(6379), .text("connected"), offset])
-        }
-        let replicas = redis.replicas(of: self).map { replica in
-            FakeReply.words([
-                .init(word: "s\(replica.index)"), .init(word: "6379"), .init(word: "\(redis.offset(of: replica))"),
-            ])
-        }
-        return .array([.text("master"), offset, .array(replicas)])
-    }
-
-    /// Removes all keys of all databases.
+    /// Removes all keys.
     func flushAll() {
-        for (number, database) in databases.enumerated() {
-            for key in database.keys {
-                running.changes.append(.init(database: number, change: .init(key: key, entry: nil, isUnasked: true)))
-            }
-            database.replaceAll()
-        }
+        running.changes += keyspace.keys.map { FakeKeyspace.Change(key: $0, entry: nil) }
+        keyspace.replaceAll()
         changes += 1
         invalidateAll()
     }
@@ -59,7 +32,7 @@ extension FakeInstance {
     /// Removes a key for lack of memory.
     func evict(_ key: [UInt8]) {
         setClock()
-        for database in databases { database.drop(key) }
+        keyspace.drop(key)
         finish(nil)
     }
 
@@ -67,17 +40,14 @@ extension FakeInstance {
     func dropExpired() {
         guard isRunning, !isStalled, primary == nil else { return }
         setClock()
-        for database in databases { database.dropExpired() }
+        keyspace.dropExpired()
         finish(nil)
     }
-
-    /// Becomes a primary, with what it has.
-    func promote() { redis.promote(index) }
 
     /// Waits for the replicas to have what the client has written.
     func wait(for count: Int64, timeout: Int64, _ connection: FakeConnection) -> FakeReply {
         let confirmed = redis.confirmations(of: connection.writeOffset, self)
-        if confirmed >= count || connection.transaction != nil { return .integer(confirmed) }
+        if confirmed >= count { return .integer(confirmed) }
         let end = timeout == 0 ? nil : redis.now + timeout * 1_000_000
         connection.wait = (count, connection.writeOffset, end)
         return .nothing

@@ -1,34 +1,25 @@
+import TestSupport
+
 extension FakeInstance {
     /// A client has read keys, and may want to hear of their next change.
     func remember(_ keys: [[UInt8]], _ connection: FakeConnection) {
-        guard let mode = connection.tracking, mode.prefixes == nil else { return }
-        if mode.isOptIn, connection.isCaching != true { return }
-        if mode.isOptOut, connection.isCaching == false { return }
+        guard connection.isCaching else { return }
         for key in keys { tracking.note(key, readBy: connection.number) }
     }
 
     /// A key has changed.
-    func changed(_ change: FakeKeyspace.Change, database: Int) {
+    func changed(_ change: FakeKeyspace.Change) {
         changes += 1
-        running.changes.append(FakeBatch.Change(database: database, change: change))
-        let actor = change.isUnasked ? nil : running.connection
+        running.changes.append(change)
         for number in tracking.take(change.key) {
-            guard let reader = connections[number], let mode = reader.tracking else { continue }
-            if reader === actor, mode.isNoLoop { continue }
-            invalidate(.words([change.key]), reader)
-        }
-        for (_, listener) in connections.sorted(by: { $0.key < $1.key }) {
-            guard let mode = listener.tracking, let prefixes = mode.prefixes else { continue }
-            if listener === actor, mode.isNoLoop { continue }
-            guard prefixes.isEmpty || prefixes.contains(where: { change.key.starts(with: $0) }) else { continue }
-            invalidate(.words([change.key]), listener)
+            if let reader = connections[number] { invalidate(.words([change.key]), reader) }
         }
     }
 
     /// All keys are gone: reports that to all connections with tracking.
     func invalidateAll() {
         tracking.clear()
-        for (_, connection) in connections.sorted(by: { $0.key < $1.key }) where connection.tracking != nil {
+        for (_, connection) in connections.sorted(by: { $0.key < $1.key }) where connection.isTracking {
             invalidate(.null, connection)
         }
     }

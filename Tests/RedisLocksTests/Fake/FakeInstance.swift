@@ -1,15 +1,15 @@
 import DistributedLocksTesting
 import NIOCore
+import TestSupport
 
 /// One server process.
 final class FakeInstance {
     /// The number of the server, from 0.
     let index: Int
     unowned let redis: FakeRedis
-    let databases: [FakeKeyspace]
+    let keyspace = FakeKeyspace()
     let commands: [String: FakeCommand]
     var connections: [Int: FakeConnection] = [:]
-    var users = ["default": FakeUser()]
     var troubles = FakeTroubles()
     var tracking = FakeTracking()
     /// Whether the process exists.
@@ -40,17 +40,14 @@ final class FakeInstance {
         /// Messages to the client itself, which come after the reply.
         var laterPushes: [FakeReply] = []
         /// What has changed, for the replicas.
-        var changes: [FakeBatch.Change] = []
+        var changes: [FakeKeyspace.Change] = []
     }
 
     init(_ redis: FakeRedis, index: Int) {
         self.redis = redis
         self.index = index
         commands = redis.commands
-        databases = (0..<redis.options.databases).map { _ in FakeKeyspace() }
-        for (number, database) in databases.enumerated() {
-            database.onChange = { [unowned self] change in changed(change, database: number) }
-        }
+        keyspace.onChange = { [unowned self] change in changed(change) }
         lua.command = { [unowned self] words in carryOutInScript(words) }
     }
 
@@ -59,10 +56,8 @@ final class FakeInstance {
 
     /// Sets what keys expire by.
     func setClock() {
-        for database in databases {
-            database.now = wallMicroseconds / 1_000
-            database.isFollowing = primary != nil
-        }
+        keyspace.now = wallMicroseconds / 1_000
+        keyspace.isFollowing = primary != nil
     }
 
     // MARK: Connections
@@ -76,13 +71,8 @@ final class FakeInstance {
     /// Carries out what has arrived.
     func process(_ connection: FakeConnection) {
         while isRunning, !isStalled, connection.wait == nil, connections[connection.number] === connection {
-            switch FakeRequestReader.next(&connection.input) {
-            case .incomplete: return
-            case .malformed(let text):
-                send(.error(text), to: connection)
-                close(connection)
-            case .words(let words): if !words.isEmpty { serve(words, connection) }
-            }
+            guard let words = connection.input.readCommand() else { return }
+            serve(words, connection)
         }
     }
 
@@ -110,7 +100,7 @@ final class FakeInstance {
 
     private func serve(_ words: [[UInt8]], _ connection: FakeConnection) {
         let cut = redis.cuts.next()
-        let fault = redis.takeFault(words, connection.number)
+        let fault = redis.takeFault(words)
         guard fault?.action != .cutBefore, cut != .beforeDelivery else { return close(connection) }
         setClock()
         connection.commands += 1
@@ -140,28 +130,18 @@ final class FakeInstance {
         if !changes.isEmpty { connection?.writeOffset = redis.replicate(changes, from: self) }
     }
 
-    /// Checks a command as a server does, and carries it out or queues it.
+    /// Checks a command as a server does, and carries it out.
     private func answer(_ words: [[UInt8]], _ connection: FakeConnection) -> FakeReply {
         do throws(FakeRefusal) {
-            let command = try checked(words, connection)
-            defer { if command.name != "client", connection.transaction == nil { connection.isCaching = nil } }
-            if connection.transaction != nil, !command.traits.contains(.notQueued) {
-                connection.transaction?.append(words)
-                return .status("QUEUED")
-            }
-            return carryOut(words, connection)
+            let command = try checked(words)
+            defer { if command.name != "client" { connection.isCaching = false } }
+            return carryOut(command, FakeCall(words: words, instance: self, connection: connection, isInScript: false))
         } catch {
-            if connection.transaction != nil { connection.isTransactionBroken = true }
             return error.reply
         }
     }
 
     /// Carries out a command that has been checked.
-    func carryOut(_ words: [[UInt8]], _ connection: FakeConnection) -> FakeReply {
-        guard let command = commands[words[0].keyword] else { return .nothing }
-        return carryOut(command, FakeCall(words: words, instance: self, connection: connection, isInScript: false))
-    }
-
     func carryOut(_ command: FakeCommand, _ call: FakeCall) -> FakeReply {
         // Also keys of another type count as read.
         defer { if command.traits.contains(.reads) { remember(command.keys(call.words), call.connection) } }

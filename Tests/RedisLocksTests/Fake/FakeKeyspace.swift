@@ -1,12 +1,10 @@
-/// The keys of one database of a server.
+/// The keys of a server.
 final class FakeKeyspace {
     /// Something that happened to a key.
     struct Change {
         let key: [UInt8]
         /// What the key holds now; `nil` if it is gone.
         let entry: FakeEntry?
-        /// Whether nobody asked for it: the key has expired, or was evicted.
-        let isUnasked: Bool
     }
 
     private var entries: [[UInt8]: FakeEntry] = [:] {
@@ -56,7 +54,7 @@ final class FakeKeyspace {
             return
         }
         entries[key] = entry
-        onChange(Change(key: key, entry: entry, isUnasked: false))
+        onChange(Change(key: key, entry: entry))
     }
 
     /// Removes a key.
@@ -66,14 +64,14 @@ final class FakeKeyspace {
     func remove(_ key: [UInt8]) -> Bool {
         guard self[key] != nil else { return false }
         entries[key] = nil
-        onChange(Change(key: key, entry: nil, isUnasked: false))
+        onChange(Change(key: key, entry: nil))
         return true
     }
 
     /// Removes a key that nobody asked to remove.
     func drop(_ key: [UInt8]) {
         guard entries.removeValue(forKey: key) != nil else { return }
-        onChange(Change(key: key, entry: nil, isUnasked: true))
+        onChange(Change(key: key, entry: nil))
     }
 
     /// Removes the keys that have expired.

@@ -1,5 +1,6 @@
 import CLua51
 import NIOCore
+import TestSupport
 
 /// Lua 5.1 with the functions that scripts of Redis have.
 final class FakeLua {
@@ -24,7 +25,7 @@ final class FakeLua {
         host.pointee.sha1 = { context, text, length in
             guard let context else { return }
             let bytes = Array(UnsafeRawBufferPointer(start: text, count: length))
-            Unmanaged<FakeLua>.fromOpaque(context).takeUnretainedValue().reply(Array(FakeSHA1.hexadecimal(bytes).utf8))
+            Unmanaged<FakeLua>.fromOpaque(context).takeUnretainedValue().reply(Array(SHA1.hexadecimal(bytes).utf8))
         }
     }
 

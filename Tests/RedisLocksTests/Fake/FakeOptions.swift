@@ -2,8 +2,6 @@
 struct FakeOptions {
     /// How many servers there are; the others are replicas of the first.
     var servers = 1
-    /// How many databases each server has.
-    var databases = 16
     /// What the servers say that they are.
     var version = "7.0.15"
     /// Whether a message to the client whose command is carried out comes after the reply.

@@ -36,7 +36,7 @@ extension FakeRedis {
     /// Sends what a command has changed to the replicas.
     ///
     /// - Returns: The offset after it.
-    func replicate(_ changes: [FakeBatch.Change], from primary: FakeInstance) -> Int {
+    func replicate(_ changes: [FakeKeyspace.Change], from primary: FakeInstance) -> Int {
         replication[primary.index].offset += 1
         for replica in replicas(of: primary) where replica.isRunning {
             replication[replica.index].pending.append(FakeBatch(changes: changes, time: now))
@@ -67,7 +67,7 @@ extension FakeRedis {
         for instance in instances where instance.isRunning && !instance.isStalled {
             while let due = nextBatch(of: instance), due <= now {
                 let batch = replication[instance.index].pending.removeFirst()
-                for change in batch.changes { instance.databases[change.database].apply(change.change) }
+                for change in batch.changes { instance.keyspace.apply(change) }
                 replication[instance.index].offset += 1
             }
         }
@@ -98,7 +98,7 @@ extension FakeRedis {
 
     private func synchronize(_ instance: FakeInstance, with primary: FakeInstance) {
         instance.changes += 1
-        for (own, other) in zip(instance.databases, primary.databases) { own.replaceAll(with: other) }
+        instance.keyspace.replaceAll(with: primary.keyspace)
         replication[instance.index].pending = []
         replication[instance.index].offset = replication[primary.index].offset
         instance.setClock()
@@ -126,7 +126,7 @@ extension FakeRedis {
             synchronize(instance, with: instances[primary])
         } else if !keepingData {
             instance.changes += 1
-            for database in instance.databases { database.replaceAll() }
+            instance.keyspace.replaceAll()
             instance.history = FakeReplicationHistory(current: makeHistory())
             for replica in replicas(of: instance) {
                 replica.history = instance.history

@@ -51,13 +51,13 @@ final class FakeRedis {
     /// The identifier of a history that no server has had.
     func makeHistory() -> String {
         lastHistory += 1
-        return FakeSHA1.hexadecimal(.init(word: "history \(lastHistory)"))
+        return SHA1.hexadecimal(.init(word: "history \(lastHistory)"))
     }
 
     /// The SHA-1 of a script; computed once for all simulations.
     func sha1(of source: [UInt8]) -> String {
         if let known = Self.hashes.withLock({ $0[source] }) { return known }
-        let sha = FakeSHA1.hexadecimal(source)
+        let sha = SHA1.hexadecimal(source)
         Self.hashes.withLock { $0[source] = sha }
         return sha
     }
@@ -77,8 +77,8 @@ final class FakeRedis {
         outputs.append(SimulatedOutput(connection: connection.number, kind: .closed))
     }
 
-    func takeFault(_ words: [[UInt8]], _ connection: Int) -> FakeFault? {
-        guard let index = faults.firstIndex(where: { $0.fits(words, connection) }) else { return nil }
+    func takeFault(_ words: [[UInt8]]) -> FakeFault? {
+        guard let index = faults.firstIndex(where: { $0.fits(words) }) else { return nil }
         return faults.remove(at: index)
     }
 
@@ -117,10 +117,7 @@ final class FakeRedis {
 
     /// Keys go in the next tenth of a second of the server after they have expired, if no client asks for them before.
     private func nextExpiry(_ instance: FakeInstance) -> Int64? {
-        guard instance.primary == nil else { return nil }
-        var next = Int64.max
-        for database in instance.databases { next = min(next, database.nextExpiry ?? .max) }
-        guard next < .max else { return nil }
+        guard instance.primary == nil, let next = instance.keyspace.nextExpiry else { return nil }
         let time = (next * 1_000 - instance.clockError - options.start) * 1_000
         let turn: Int64 = 100_000_000
         return (max(0, time) + turn - 1) / turn * turn
@@ -134,8 +131,6 @@ extension FakeRedis: SimulatedServers {
         guard instances.indices.contains(server), instances[server].isRunning else { return nil }
         lastConnection += 1
         let connection = FakeConnection(number: lastConnection, server: server)
-        let defaultUser = instances[server].users["default"]
-        connection.user = defaultUser?.password == nil && defaultUser?.isEnabled == true ? "default" : nil
         connections[lastConnection] = connection
         instances[server].connections[lastConnection] = connection
         return lastConnection

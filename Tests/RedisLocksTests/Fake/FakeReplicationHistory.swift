@@ -8,12 +8,7 @@ struct FakeReplicationHistory {
 
 /// What one command has changed, on its way to the replicas: all of it, or nothing.
 struct FakeBatch {
-    struct Change {
-        let database: Int
-        let change: FakeKeyspace.Change
-    }
-
-    let changes: [Change]
+    let changes: [FakeKeyspace.Change]
     /// When it was sent, in nanoseconds.
     let time: Int64
 }

@@ -9,13 +9,9 @@ indirect enum FakeReply: Hashable {
     case double(Double)
     case bulk([UInt8])
     case null
-    /// A list that does not exist: as ``null`` in version 3 of the protocol.
-    case nullArray
     case array([FakeReply])
     /// Keys and values in turn; a list in version 2.
     case map([FakeReply])
-    /// A list in version 2.
-    case set([FakeReply])
     /// A message; a list in version 2.
     case push([FakeReply])
     /// No reply, since the messages that were sent are the reply.
@@ -28,11 +24,6 @@ indirect enum FakeReply: Hashable {
 
     /// A list of byte strings.
     static func words(_ words: [[UInt8]]) -> FakeReply { .array(words.map { .bulk($0) }) }
-
-    /// Whether it is an error.
-    var isError: Bool {
-        if case .error = self { true } else { false }
-    }
 
     /// Writes the bytes.
     ///
@@ -52,13 +43,11 @@ indirect enum FakeReply: Hashable {
             buffer.writeBytes(bytes)
             buffer.writeString("\r\n")
         case .null: buffer.writeString(version == 3 ? "_\r\n" : "$-1\r\n")
-        case .nullArray: buffer.writeString(version == 3 ? "_\r\n" : "*-1\r\n")
         case .array(let items): Self.write("*", items, items.count, version, &buffer)
         case .map(let items):
             version == 3
                 ? Self.write("%", items, items.count / 2, version, &buffer)
                 : Self.write("*", items, items.count, version, &buffer)
-        case .set(let items): Self.write(version == 3 ? "~" : "*", items, items.count, version, &buffer)
         case .push(let items): Self.write(version == 3 ? ">" : "*", items, items.count, version, &buffer)
         case .nothing: break
         }
@@ -99,7 +88,7 @@ extension FakeReply {
             defer { position += count + 2 }
             return .bulk(Array(bytes[position..<position + count]))
         default:
-            guard let count = Int(line.wordText), count >= 0 else { return .nullArray }
+            guard let count = Int(line.wordText), count >= 0 else { return .null }
             return .array((0..<count).map { _ in read(bytes, &position) })
         }
     }

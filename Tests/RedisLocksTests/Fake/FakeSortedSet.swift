@@ -1,5 +1,5 @@
 /// The value of a sorted set: members by their scores, and by their bytes where the scores are equal.
-struct FakeSortedSet: Hashable {
+struct FakeSortedSet {
     struct Member: Hashable, Comparable {
         let score: Double
         let name: [UInt8]

@@ -1,18 +1,5 @@
 /// Which clients want to hear of the next change of which keys.
 struct FakeTracking {
-    /// How a client wants to hear of changes.
-    struct Mode {
-        /// Only of keys of commands that come after `CLIENT CACHING YES`.
-        var isOptIn = false
-        /// Of all keys but those of commands that come after `CLIENT CACHING NO`.
-        var isOptOut = false
-        /// Not of what the client does itself.
-        var isNoLoop = false
-        /// Of all keys with these prefixes, whether the client has read them or not; `nil` for the keys that it has
-        /// read.
-        var prefixes: [[UInt8]]?
-    }
-
     private var readers: [[UInt8]: Set<Int>] = [:]
 
     /// A client has read a key.

@@ -1,10 +1,7 @@
 /// The value of a key.
-enum FakeValue: Hashable {
+enum FakeValue {
     case string([UInt8])
     case hash(FakeHash)
-    case list([[UInt8]])
-    /// In the order of their bytes.
-    case set([[UInt8]])
     case sortedSet(FakeSortedSet)
 
     /// What `TYPE` says.
@@ -12,8 +9,6 @@ enum FakeValue: Hashable {
         switch self {
         case .string: "string"
         case .hash: "hash"
-        case .list: "list"
-        case .set: "set"
         case .sortedSet: "zset"
         }
     }
@@ -23,14 +18,13 @@ enum FakeValue: Hashable {
         switch self {
         case .string: false
         case .hash(let hash): hash.count == 0
-        case .list(let items), .set(let items): items.isEmpty
         case .sortedSet(let set): set.count == 0
         }
     }
 }
 
 /// A value, and when it expires.
-struct FakeEntry: Hashable {
+struct FakeEntry {
     var value: FakeValue
     /// In milliseconds of the server's wall clock since 1970; `nil` for never.
     var expiry: Int64?

@@ -6,23 +6,36 @@ import Testing
 @testable import RedisLocks
 
 @Suite struct DeniedTests {
-    /// The error of a user that asks a server with access rules for a lock.
-    private func refusal(
+    private func makeStore(_ server: TestRedisServer, _ credentials: RedisCredentials?, prefix: String = "") throws
+        -> RedisStore
+    {
+        var configuration = try RedisConfiguration(url: server.url)
+        (configuration.credentials, configuration.keyPrefix) = (credentials, prefix)
+        return try RedisStore(configuration)
+    }
+
+    /// Runs a server, and a service of `alice` on it. No lock may remain.
+    private func with(
         _ options: TestRedisServer.Options,
-        _ credentials: RedisCredentials?
-    ) async throws -> LockError? {
+        prefix: String = "",
+        _ body: (TestRedisServer, LockService) async throws -> Void
+    ) async throws {
         try await TestRedisServer.with(.redis7, options) { server in
-            let store = try FaultScene.makeStore(port: server.port) {
-                $0.credentials = credentials
-                $0.requestTimeout = .seconds(5)
-                $0.connectTimeout = .seconds(5)
+            try await closing(FaultScene.makeService(try makeStore(server, Self.alice, prefix: prefix))) { service in
+                try await body(server, service)
+                try await waitUntil("an empty server") { try await server.remainsOfLocks().isEmpty }
             }
-            let error = await #expect(throws: LockError.self) {
-                _ = try await store.acquire(FaultScene.request(.none))
-            }
+        }
+    }
+
+    /// Why a user that asks a server with access rules for a lock is denied.
+    private func refusal(_ options: TestRedisServer.Options, _ credentials: RedisCredentials?) async throws -> String {
+        try await TestRedisServer.with(.redis7, options) { server in
+            let store = try makeStore(server, credentials)
+            let reason = await expectError("denied") { try await store.acquire(FaultScene.request(.none)) }
             #expect(try await server.remainsOfLocks().isEmpty)
             await store.close()
-            return error
+            return reason
         }
     }
 
@@ -38,21 +51,13 @@ import Testing
     private static let alice = RedisCredentials(user: "alice", password: "secret")
 
     @Test func `A server that wants a password denies a client without one`() async throws {
-        let error = try await refusal(.init(password: "secret"), nil)
-        guard case .denied(_, let reason)? = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
+        let reason = try await refusal(.init(password: "secret"), nil)
         #expect(reason.contains("user or password") && reason.contains("password-file"))
     }
 
     @Test(arguments: [(nil, "letmein"), ("alice", "secret")])
     func `A wrong password or user name is denied`(_ user: String?, _ password: String) async throws {
-        let error = try await refusal(.init(password: "secret"), RedisCredentials(user: user, password: password))
-        guard case .denied(_, let reason)? = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
+        let reason = try await refusal(.init(password: "secret"), RedisCredentials(user: user, password: password))
         #expect(reason.contains("password is wrong") && !reason.contains(password))
     }
 
@@ -65,11 +70,7 @@ import Testing
     )
     func `A user without a right is denied, and the error names the right`(_ rules: String, _ word: String) async throws
     {
-        let error = try await refusal(Self.rules(rules), Self.alice)
-        guard case .denied(_, let reason)? = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
+        let reason = try await refusal(Self.rules(rules), Self.alice)
         #expect(reason.contains(word) && reason.contains("see the access rules"), "\(reason)")
     }
 
@@ -84,99 +85,56 @@ import Testing
     @Test func `The rights in the documentation suffice, with and without client-side caching`() async throws {
         for omission in ["", " +client|tracking +client|caching"] {
             let rules = try Self.recommended().replacingOccurrences(of: omission, with: "")
-            try await TestRedisServer.with(.redis7, Self.rules(rules)) { server in
-                let store = try FaultScene.makeStore(port: server.port) {
-                    $0.credentials = Self.alice
-                    $0.keyPrefix = "app:"
-                    $0.requestTimeout = .seconds(5)
-                    $0.connectTimeout = .seconds(5)
-                }
-                let service = FaultScene.makeService(store)
+            try await with(Self.rules(rules), prefix: "app:") { server, service in
                 let lease = try await service.lock(FaultScene.name).acquire()
-                let waiter = Task { try await service.lock(FaultScene.name).acquire(timeout: .seconds(10)) }
+                let waiter = try await service.lock(FaultScene.name).queue(timeout: .seconds(10))
                 let keys = try LockKeys(LockName(FaultScene.name), prefix: "app:")
-                try await waitUntil("a waiter") { try await server.command(["ZCARD", keys.queue]).number == 1 }
                 #expect(try await service.list().map(\.name.text) == [FaultScene.name])
                 #expect(await lease.release() == .released)
-                let next = try await waiter.value
-                #expect(next.fencingToken > lease.fencingToken)
+                let next = try await waiter.value(after: lease)
                 try await server.command(["DEL", keys.lock.text])
                 // Without client-side caching the next renewal notices.
-                try await waitUntil("the loss") { next.state.lossReason == .removed }
+                try await waitUntil("the loss") { next.loss == .removed }
                 #expect(try await service.forceRelease(FaultScene.name).isEmpty)
-                await service.close()
             }
         }
     }
 
     @Test func `The rights in the documentation suffice for readers and permits`() async throws {
-        try await TestRedisServer.with(.redis7, Self.rules(try Self.recommended())) { server in
-            let store = try FaultScene.makeStore(port: server.port) {
-                $0.credentials = Self.alice
-                $0.keyPrefix = "app:"
-                $0.requestTimeout = .seconds(5)
-                $0.connectTimeout = .seconds(5)
-            }
-            let service = FaultScene.makeService(store)
-            let (document, pool) = (
-                try service.readWriteLock("document"), try service.semaphore("pool", permits: 2).permit
-            )
+        try await with(Self.rules(try Self.recommended()), prefix: "app:") { server, service in
+            let document = try service.readWriteLock("document")
+            let pool = try service.semaphore("pool", permits: 2).permit
             let readers = [try await document.read.acquire(), try await document.read.acquire()]
             let permits = [try await pool.acquire(), try await pool.acquire()]
-            let writer = Task { try await document.write.acquire(timeout: .seconds(10)) }
-            let next = Task { try await pool.acquire(timeout: .seconds(10)) }
-            for name in ["document", "pool"] {
-                try await waitUntil("a waiter for \(name)") { try await service.status(of: name).waiters.count == 1 }
-            }
+            let writer = try await document.write.queue(timeout: .seconds(10))
+            let next = try await pool.queue(timeout: .seconds(10))
             // They are renewed as well.
-            for lease in readers + permits {
-                let end = lease.validUntil
-                try await waitUntil("a renewal") { lease.validUntil != end && lease.state == .held }
-            }
+            for lease in readers + permits { try await lease.waitForRenewal() }
             for lease in readers + permits { #expect(await lease.release() == .released) }
             for lease in [try await writer.value, try await next.value] { #expect(await lease.release() == .released) }
-            try await waitUntil("an empty server") { try await server.remainsOfLocks().isEmpty }
-            await service.close()
         }
     }
 
     @Test func `A right that a holder and a waiter lose is denied, and works again once it is given back`() async throws
     {
-        try await TestRedisServer.with(.redis7, Self.rules("~* &* +@all")) { server in
-            let store = try FaultScene.makeStore(port: server.port) {
-                $0.credentials = Self.alice
-                $0.requestTimeout = .seconds(5)
-                $0.connectTimeout = .seconds(5)
-            }
-            let service = FaultScene.makeService(store)
+        try await with(Self.rules("~* &* +@all")) { server, service in
             let lease = try await service.lock(FaultScene.name).acquire()
             try await server.command(["ACL", "SETUSER", "alice", "-evalsha"])
-            #expect(await LockError.thrown(by: { try await service.lock("b").acquire() })?.kind == "denied")
+            await expectError("denied") { try await service.lock("b").acquire() }
             // The lease ends here before it ends there.
-            try await waitUntil("the loss") { lease.state.lossReason != nil }
-            guard case .denied(let reason)? = lease.state.lossReason else {
-                Issue.record("\(lease.state)")
-                return
-            }
-            #expect(reason.contains("evalsha"))
+            try await waitUntil("the loss") { lease.loss != nil }
+            #expect(lease.loss?.denial?.contains("evalsha") == true, "\(lease.state)")
             try await server.command(["ACL", "SETUSER", "alice", "+evalsha"])
             let next = try await service.lock(FaultScene.name).acquire(timeout: .seconds(10))
             #expect(next.fencingToken > lease.fencingToken)
             #expect(await next.release() == .released)
-            try await waitUntil("an empty server") { try await server.remainsOfLocks().isEmpty }
-            await service.close()
         }
     }
 }
 
-extension LockError {
-    /// What a body throws, if it is one of these.
-    static func thrown<Value>(by body: () async throws -> Value) async -> LockError? {
-        do {
-            _ = try await body()
-            return nil
-        } catch {
-            return error as? LockError
-        }
+extension LossReason {
+    /// What the server has denied, if that is the reason.
+    var denial: String? {
+        if case .denied(let reason) = self { reason } else { nil }
     }
 }

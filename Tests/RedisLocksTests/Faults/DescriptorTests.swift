@@ -7,14 +7,13 @@ import Testing
 @Suite struct DescriptorTests {
     @Test func `A program that is started inherits nothing of ours`() async throws {
         try await TestRedisServer.with { server async throws in
-            let url = "redis://127.0.0.1:\(server.port)"
-            #expect(try await InheritedDescriptors.ofProgram(startedWithStoreAt: url).isEmpty)
+            #expect(try await InheritedDescriptors.ofProgram(startedWithStoreAt: server.url).isEmpty)
         }
     }
 
     @Test func `A closed store has shut its connection down, also if a child has a copy of it`() async throws {
         try await InheritedDescriptors.closeWithCopy { port in
-            try FaultScene.makeStore(port: port) { $0.connectTimeout = .seconds(60) }
+            try FaultScene.makeStore(port: port, timeout: .seconds(60))
         }
     }
 }

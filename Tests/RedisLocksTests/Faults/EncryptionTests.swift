@@ -5,21 +5,10 @@ import Testing
 @testable import RedisLocks
 
 @Suite struct EncryptionTests {
-    /// The result of a request for a lock.
-    private static func outcome(_ url: String) async throws -> Result<Acquisition, any Error> {
+    /// Asks for a lock without waiting.
+    private static func acquire(at url: String) async throws -> Acquisition {
         let store = try RedisStore(url)
-        let result: Result<Acquisition, any Error>
-        do {
-            result = .success(try await store.acquire(FaultScene.request(.none)))
-        } catch {
-            result = .failure(error)
-        }
-        await store.close()
-        return result
-    }
-
-    private static func reason(_ result: Result<Acquisition, any Error>) -> String {
-        if case .failure(LockError.unreachable(_, let reason)) = result { reason } else { "\(result)" }
+        return try await withCleanup({ await store.close() }) { try await store.acquire(FaultScene.request(.none)) }
     }
 
     @Test func `Locks work with TLS, and certificates that do not fit are refused with the reason`() async throws {
@@ -27,20 +16,18 @@ import Testing
         let strangers = try await TestCertificates.make()
         let options = TestRedisServer.Options(tls: .init(certificates: ours, clients: .must))
         try await TestRedisServer.with(.redis7, options) { server in
-            let port = try #require(server.tlsPort)
+            let url = "rediss://localhost:\(try #require(server.tlsPort))"
             let client = "cert=\(ours.client.certificate)&key=\(ours.client.key)"
-            let good = try await Self.outcome("rediss://localhost:\(port)?ca=\(ours.authority.certificate)&\(client)")
-            guard case .success(.granted) = good else {
-                Issue.record("\(good)")
-                return
+            #expect(try await Self.acquire(at: "\(url)?\(ours.query)").grant != nil)
+            for (query, reason) in [
+                ("ca=\(strangers.authority.certificate)&\(client)", "its certificate is not trusted"),
+                ("ca=\(ours.authority.certificate)", "client certificate"),
+            ] {
+                let text = await expectError("unreachable", saying: reason) {
+                    try await Self.acquire(at: "\(url)?\(query)")
+                }
+                #expect(!text.contains(".cc:"))
             }
-            let untrusted = try await Self.outcome(
-                "rediss://localhost:\(port)?ca=\(strangers.authority.certificate)&\(client)"
-            )
-            #expect(Self.reason(untrusted).contains("its certificate is not trusted"), "\(untrusted)")
-            let anonymous = try await Self.outcome("rediss://localhost:\(port)?ca=\(ours.authority.certificate)")
-            #expect(Self.reason(anonymous).contains("client certificate"), "\(anonymous)")
-            for result in [untrusted, anonymous] { #expect(!Self.reason(result).contains(".cc:"), "\(result)") }
         }
     }
 }

@@ -13,14 +13,7 @@ enum FakeServer {
     static func with(reply: String, _ body: (Int) async throws -> Void) async throws {
         let port = try Descriptors.freePort()
         let listener = try Descriptors.listen(port)
-        Thread.detachNewThread {
-            while true {
-                let client = accept(listener, nil, nil)
-                guard client >= 0 else { break }
-                Thread.detachNewThread { serve(client, reply) }
-            }
-            close(listener)
-        }
+        Descriptors.acceptAll(listener) { client in Thread.detachNewThread { serve(client, reply) } }
         defer { shutdown(listener, Int32(SHUT_RDWR)) }
         try await body(port)
     }

@@ -6,28 +6,27 @@ import Testing
 @testable import RedisLocks
 
 @Suite struct ForgottenWaiterTests {
-    /// Makes the server forget the waiters.
-    private func forgetWaiters(_ scene: FaultScene) async throws {
-        let keys = try LockKeys(LockName(FaultScene.name), prefix: "")
-        try await scene.server.command(["DEL", keys.clients, keys.queue])
-    }
+    private let keys: LockKeys
+
+    init() throws { keys = try LockKeys(LockName(FaultScene.name), prefix: "") }
 
     /// Lets one client hold the lock and another one wait for it, with heartbeats more than once a second.
-    private func holdAndWait(_ scene: FaultScene) async throws -> (Lease, Task<Lease, any Error>, LockKeys) {
-        let holder = try await scene.otherLock.acquire()
-        let service = FaultScene.makeService(scene.store, ttl: .seconds(2))
-        let waiter = Task { try await service.lock(FaultScene.name).acquire(timeout: .seconds(60)) }
-        try await scene.waitUntilQueued(1)
-        return (holder, waiter, try LockKeys(LockName(FaultScene.name), prefix: ""))
+    private func holdAndWait(_ meanwhile: (TestRedisServer) async throws -> Void) async throws {
+        try await FaultScene.with(ttl: .seconds(2)) { scene in
+            let holder = try await scene.otherLock.acquire()
+            let waiter = try await scene.lock.queue()
+            try await meanwhile(scene.server)
+            #expect(await holder.release() == .released)
+            try await waiter.turn(after: holder)
+        }
     }
 
     @Test func `A waiter that asks again and is granted the lock twice keeps it`() async throws {
-        try await FaultScene.with { scene in
+        try await FaultScene.with(ttl: .seconds(20)) { scene in
             try await scene.server.command(["SET", FaultScene.name, "theirs"])
-            let service = FaultScene.makeService(scene.store, ttl: .seconds(20))
-            let waiter = Task { try await service.lock(FaultScene.name).acquire(timeout: .seconds(10)) }
-            try await scene.waitUntilQueued(1)
-            try await forgetWaiters(scene)
+            let waiter = try await scene.lock.queue(timeout: .seconds(10))
+            // The server forgets the waiters.
+            try await scene.server.command(["DEL", keys.clients, keys.queue])
             try await scene.server.command(["DEL", FaultScene.name])
             let lease = try await waiter.value
             for _ in 0..<50 {
@@ -37,49 +36,40 @@ import Testing
             }
             #expect(try await scene.otherLock.tryAcquire() == nil)
             #expect(lease.state == .held)
-            #expect(await lease.release() == .released)
-            try await scene.expectHealthy(after: lease.fencingToken)
+            try await scene.finish(lease)
         }
     }
 
     @Test func `A waiter of which only the place in the queue is left joins again, and nothing stays for ever`()
         async throws
     {
-        try await FaultScene.with { scene in
-            let (holder, waiter, keys) = try await holdAndWait(scene)
-            try await scene.server.command(["DEL", keys.clients])
+        try await holdAndWait { server in
+            try await server.command(["DEL", keys.clients])
             // What the waiter wants, and its heartbeat.
             try await waitUntil("the next heartbeat") {
-                try await scene.server.command(["HLEN", keys.clients]).number == 2
+                try await server.command(["HLEN", keys.clients]).number == 2
             }
-            #expect(try await scene.server.command(["PTTL", keys.clients]).number ?? 0 > 0)
-            #expect(await holder.release() == .released)
-            let lease = try await waiter.value
-            #expect(await lease.release() == .released)
+            #expect(try await server.command(["PTTL", keys.clients]).number ?? 0 > 0)
         }
     }
 
     @Test func `The queue lasts as long as its waiters confirm that they wait, also if no other one joins`()
         async throws
     {
-        try await FaultScene.with { scene in
-            let (holder, waiter, keys) = try await holdAndWait(scene)
+        try await holdAndWait { server in
             // As if the waiter had joined some seconds ago; the keys outlast this test.
-            for key in [keys.queue, keys.clients] { try await scene.server.command(["PEXPIRE", key, "50000"]) }
+            for key in [keys.queue, keys.clients] { try await server.command(["PEXPIRE", key, "50000"]) }
             try await waitUntil("the next heartbeat") {
                 for key in [keys.queue, keys.clients] {
-                    guard try await scene.server.command(["PTTL", key]).number ?? 0 > 55_000 else { return false }
+                    guard try await server.command(["PTTL", key]).number ?? 0 > 55_000 else { return false }
                 }
                 return true
             }
-            #expect(await holder.release() == .released)
-            #expect(await (try await waiter.value).release() == .released)
         }
     }
 
     @Test func `Many waiters that ask again get the lock one after the other, each alone`() async throws {
-        try await FaultScene.with { scene in
-            let service = FaultScene.makeService(scene.store, ttl: .seconds(20))
+        try await FaultScene.with(ttl: .seconds(20)) { scene in
             let history = LockHistory()
             for round in 0..<5 {
                 let obstacle = try await scene.otherLock.acquire()
@@ -87,7 +77,7 @@ import Testing
                     for _ in 0..<12 {
                         group.addTask {
                             let id = history.ask(process: "p", name: FaultScene.name)
-                            try await service.lock(FaultScene.name).withLock(timeout: .seconds(10)) { lease in
+                            try await scene.lock.withLock(timeout: .seconds(10)) { lease in
                                 history.grant(id, lease)
                                 await Task.yield()
                                 #expect(lease.state == .held, "round \(round)")
@@ -98,7 +88,7 @@ import Testing
                     }
                     try await scene.waitUntilQueued(12)
                     try await scene.server.command(["FLUSHALL"])
-                    try await waitUntil("the loss") { obstacle.state.lossReason != nil }
+                    try await waitUntil("the loss") { obstacle.loss != nil }
                     try await group.waitForAll()
                 }
                 await obstacle.release()

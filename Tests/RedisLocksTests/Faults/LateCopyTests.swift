@@ -11,23 +11,24 @@ import Testing
     private static let ttl = Duration.seconds(20)
 
     /// Puts a copy of an acquire that `start` sends into a network that holds it back, while the client goes on with
-    /// another connection; then runs `body`, and lets the copy go.
+    /// another connection; then runs `meanwhile`, and lets the copy go.
     private func scene(
-        start: @escaping @Sendable (LockService) async throws -> Void,
-        before: (FaultScene) async throws -> Void = { _ in },
-        body: (FaultScene, Task<Void, any Error>) async throws -> Void
+        isBusy: Bool,
+        start: @escaping @Sendable (DistributedLock) async throws -> Void,
+        meanwhile: (FaultScene, Task<Void, any Error>) async throws -> Void = { _, _ in }
     ) async throws {
-        try await FaultScene.with(requestTimeout: FaultScene.shortTimeout) { scene in
-            let service = FaultScene.makeService(scene.store, ttl: Self.ttl)
-            try await before(scene)
+        try await FaultScene.with(requestTimeout: NetworkFault.shortTimeout, ttl: Self.ttl) { scene in
+            let obstacle = isBusy ? try await scene.otherLock.acquire() : nil
             let rule = scene.proxy.when(.holdRequest) { $0.runs(.status) }
             // The silence after this one ends the connection, before the time for the acquire is up.
-            let first = Task { try await service.status(of: FaultScene.name) }
+            let first = Task { try await scene.service.status(of: FaultScene.name) }
             try await rule.happened()
-            try await Task.sleep(for: FaultScene.shortTimeout * 3 / 2)
+            try await Task.sleep(for: NetworkFault.shortTimeout * 3 / 2)
             scene.proxy.forget()
-            let task = Task { try await start(service) }
-            try await body(scene, task)
+            let task = Task { try await start(scene.lock) }
+            try await meanwhile(scene, task)
+            try await task.value
+            await obstacle?.release()
             _ = await first.result
             rule.letGo()
             try await waitUntil("the end of the first connection") { scene.proxy.connectionCount == 1 }
@@ -39,66 +40,25 @@ import Testing
     }
 
     @Test func `A late request for a lock that has been released changes nothing`() async throws {
-        try await scene { service async throws in
-            let lease = try await service.lock(FaultScene.name).acquire()
-            #expect(await lease.release() == .released)
-        } body: { _, task in
-            try await task.value
-        }
+        try await scene(isBusy: false) { lock async throws in #expect(try await lock.acquire().release() == .released) }
     }
 
     @Test func `A late request for a lock that was busy changes nothing`() async throws {
-        let obstacle = Holding()
-        try await scene { service async throws in
-            #expect(try await service.lock(FaultScene.name).tryAcquire() == nil)
-        } before: { scene in
-            try await obstacle.acquire(scene.otherLock)
-        } body: { _, task in
-            try await task.value
-            await obstacle.release()
-        }
+        try await scene(isBusy: true) { lock async throws in #expect(try await lock.tryAcquire() == nil) }
     }
 
     @Test func `A late request of a waiter that has expired changes nothing`() async throws {
-        let obstacle = Holding()
-        try await scene { service async throws in
-            let error = await #expect(throws: LockError.self) {
-                try await service.lock(FaultScene.name).acquire(timeout: .seconds(2))
-            }
-            #expect(error?.kind == "timedOut")
-        } before: { scene in
-            try await obstacle.acquire(scene.otherLock)
-        } body: { _, task in
-            try await task.value
-            await obstacle.release()
+        try await scene(isBusy: true) { lock in
+            await expectError("timedOut") { try await lock.acquire(timeout: .seconds(2)) }
         }
     }
 
     @Test func `A late request of a waiter that was cancelled changes nothing`() async throws {
-        let obstacle = Holding()
-        try await scene { service async throws in
-            await #expect(throws: CancellationError.self) { try await service.lock(FaultScene.name).acquire() }
-        } before: { scene in
-            try await obstacle.acquire(scene.otherLock)
-        } body: { scene, task in
+        try await scene(isBusy: true) { lock in
+            await #expect(throws: CancellationError.self) { try await lock.acquire() }
+        } meanwhile: { scene, task in
             try await scene.waitUntilQueued(1)
             task.cancel()
-            try await task.value
-            await obstacle.release()
         }
-    }
-}
-
-/// A lease, kept for later.
-private actor Holding {
-    private var lease: Lease?
-
-    func acquire(_ lock: DistributedLock) async throws {
-        lease = try await lock.acquire()
-    }
-
-    func release() async {
-        await lease?.release()
-        lease = nil
     }
 }

@@ -11,11 +11,10 @@ import Testing
     @Test(arguments: [true, false])
     func `A waiter leaves a server that does not answer within two seconds`(_ isCancelled: Bool) async throws {
         try await TestRedisServer.with { server in
-            let service = LockService(try RedisStore("redis://127.0.0.1:\(server.port)"))
-            let obstacle = LockService(try RedisStore("redis://127.0.0.1:\(server.port)"))
+            let service = LockService(try RedisStore(server.url))
+            let obstacle = LockService(try RedisStore(server.url))
             let held = try await obstacle.lock("job").acquire()
-            let waiter = Task { try await service.lock("job").acquire(timeout: isCancelled ? nil : .seconds(2)) }
-            try await waitUntil("a waiter") { try await server.waiterCount("job") == 1 }
+            let waiter = try await service.lock("job").queue(timeout: isCancelled ? nil : .seconds(2))
             try await server.pause()
             if !isCancelled { try await Task.sleep(for: .seconds(2)) }
             let start = ContinuousClock.now
@@ -32,7 +31,7 @@ import Testing
 
     @Test func `A claim for which nothing was ever sent needs no withdrawal`() async throws {
         try await TestRedisServer.with { server in
-            let store = try RedisStore("redis://127.0.0.1:\(server.port)")
+            let store = try RedisStore(server.url)
             let service = LockService(store)
             await (try await service.lock("job").acquire()).release()
             try await server.stop()
@@ -49,7 +48,7 @@ import Testing
     func `A server that knows no scripts says so in a sentence, within a second`(_ command: String) async throws {
         let options = TestRedisServer.Options(arguments: ["--rename-command", command, ""])
         try await TestRedisServer.with(.redis7, options) { server in
-            let store = try RedisStore("redis://127.0.0.1:\(server.port)")
+            let store = try RedisStore(server.url)
             let service = LockService(store)
             let start = ContinuousClock.now
             let error = await LockError.thrown { try await service.lock("job").tryAcquire() }
@@ -67,7 +66,7 @@ import Testing
     @Test func `A server that wants replicas says so within a second`() async throws {
         let options = TestRedisServer.Options(arguments: ["--min-replicas-to-write", "1"])
         try await TestRedisServer.with(.redis7, options) { server in
-            let service = LockService(try RedisStore("redis://127.0.0.1:\(server.port)"))
+            let service = LockService(try RedisStore(server.url))
             let start = ContinuousClock.now
             let error = await LockError.thrown { try await service.lock("job").acquire() }
             await service.close()
@@ -79,25 +78,15 @@ import Testing
 
     @Test func `A password that is changed ends waits, and is the reason that a loss names`() async throws {
         try await TestRedisServer.with(.redis7, .init(password: "old")) { server in
-            let store = try FaultScene.makeStore(port: server.port) {
-                $0.credentials = RedisCredentials(password: "old")
-                $0.requestTimeout = .seconds(5)
-                $0.connectTimeout = .seconds(5)
-            }
-            let service = FaultScene.makeService(store, ttl: .seconds(4))
+            let service = FaultScene.makeService(try RedisStore("redis://:old@\(server.address)"), ttl: .seconds(4))
             let lease = try await service.lock("job").acquire()
-            let waiter = Task { try await service.lock("job").acquire() }
-            try await waitUntil("a waiter") { try await server.waiterCount("job") == 1 }
+            let waiter = try await service.lock("job").queue(timeout: nil)
             let admin = try await server.connect()
             try await admin.command(["CONFIG", "SET", "requirepass", "new"])
             try await admin.command(["CLIENT", "KILL", "TYPE", "pubsub", "SKIPME", "yes"])
-            #expect(await LockError.thrown { try await waiter.value }?.kind == "denied")
-            try await waitUntil("the loss") { lease.state.lossReason != nil }
-            guard case .denied(let reason)? = lease.state.lossReason else {
-                Issue.record("\(lease.state)")
-                return
-            }
-            #expect(reason.contains("password is wrong"), "\(reason)")
+            await expectError("denied") { try await waiter.value }
+            try await waitUntil("the loss") { lease.loss != nil }
+            #expect(lease.loss?.denial?.contains("password is wrong") == true, "\(lease.state)")
             try await admin.command(["CONFIG", "SET", "requirepass", "old"])
             await service.close()
         }

@@ -1,6 +1,5 @@
 import DistributedLocks
 import DistributedLocksTesting
-import Foundation
 import HistoryChecking
 import TestSupport
 import Testing
@@ -10,10 +9,7 @@ import Testing
 @Suite struct RandomScheduleTests {
     private static let ttl = Duration.milliseconds(400)
     private static let runsPerChunk = 40
-    private static let chunks: Range<UInt64> = {
-        let asked = ProcessInfo.processInfo.environment["DLOCK_SEEDS"].flatMap(UInt64.init) ?? 0
-        return 0..<max(6, asked / 1_000)
-    }()
+    private static let chunks = 0..<max(6, SimulationSeeds.asked / 1_000)
 
     @Test(arguments: chunks)
     func `Random schedules on a broken network never give two holders, and leave nothing behind`(_ chunk: UInt64)
@@ -40,16 +36,17 @@ import Testing
         let services = try (0..<3).map { _ in
             FaultScene.makeService(try FaultScene.makeStore(port: proxy.port), ttl: ttl)
         }
-        await withTaskGroup { group in
+        try await withThrowingTaskGroup(of: Void.self) { group in
             for task in 0..<9 {
                 var random = SeededGenerator(seed: random.next())
                 let service = services[task % services.count]
-                group.addTask { await participate(service, names, history, &random) }
+                group.addTask { try await participate(service, names, history, &random) }
             }
             for _ in 0..<Int.random(in: 0...3, using: &random) {
                 try? await Task.sleep(for: .milliseconds(Int.random(in: 1...60, using: &random)))
                 proxy.cut()
             }
+            try await group.waitForAll()
         }
         try await expectRest(seed, names, server, services, history)
         for service in services { await service.close() }
@@ -61,36 +58,15 @@ import Testing
         _ names: [String],
         _ history: LockHistory,
         _ random: inout SeededGenerator
-    ) async {
+    ) async throws {
         for _ in 0..<4 {
             let name = names[Int.random(in: 0..<names.count, using: &random)]
-            guard let lock = try? service.lock(name) else {
-                Issue.record("no lock")
-                return
-            }
             let kind = Int.random(in: 0..<4, using: &random)
             let waitLimit = Duration.milliseconds(Int.random(in: 1...150, using: &random))
             let hold = Duration.milliseconds(Int.random(in: 0...15, using: &random))
-            let id = history.ask(process: "p", name: name, kind == 0 ? .none : .limited)
-            let task = Task {
-                let lease =
-                    switch kind {
-                    case 0: try await lock.tryAcquire()
-                    case 1: try await lock.acquire(timeout: waitLimit)
-                    default: try await lock.acquire(timeout: .seconds(5))
-                    }
-                guard let lease else { return history.record(.denied(id, reason: "busy")) }
-                guard history.grant(id, lease) else { return }
-                try? await Task.sleep(for: hold)
-                history.release(id)
-                await lease.release()
-                history.record(.released(id))
-            }
-            if kind == 3 {
-                try? await Task.sleep(for: waitLimit / 2)
-                task.cancel()
-            }
-            if case .failure(let error) = await task.result { history.record(.denied(id, reason: "\(error)")) }
+            let limit = kind == 0 ? .zero : kind == 1 ? waitLimit : .seconds(5)
+            let cancellation = kind == 3 ? waitLimit / 2 : nil
+            await history.takeTurn(try service.lock(name), waitLimit: limit, hold: hold, cancelledAfter: cancellation)
         }
     }
 
@@ -109,11 +85,8 @@ import Testing
         #expect(history.violations.isEmpty, "seed \(seed):\n\(history.timeline)")
         for (index, service) in services.enumerated() {
             let name = names[index % names.count]
-            try await waitUntil("a client that goes on after seed \(seed)") {
-                guard let lease = try? await service.lock(name).acquire(timeout: .seconds(5)) else { return false }
-                if let last = history.lastToken(of: name) { #expect(lease.fencingToken > last, "seed \(seed)") }
-                return await lease.release() == .released
-            }
+            let token = try await service.lock(name).waitForTurn()
+            if let last = history.lastToken(of: name) { #expect(token > last, "seed \(seed)") }
         }
         try await server.command(["FLUSHALL"])
     }

@@ -16,19 +16,16 @@ import Testing
         _ configuration: LockConfiguration = LockConfiguration(),
         _ body: (LockService) async throws -> Void
     ) async throws {
-        let service = LockService(try RedisStore(url), configuration: configuration)
-        do { try await body(service) } catch {
-            await service.close()
-            throw error
-        }
-        await service.close()
+        try await closing(LockService(try RedisStore(url), configuration: configuration), body)
     }
 
-    private static func expectRefusal(_ error: LockError?, _ servers: TestRedisServer...) {
-        #expect(error?.kind == "invalid", "\(error as Any)")
-        let text = "\(error as Any)"
-        for server in servers { #expect(text.contains("127.0.0.1:\(server.port)"), "\(text)") }
-        #expect(text.contains("are primaries of two different replication groups"), "\(text)")
+    private static func expectRefusal<Value>(
+        of first: TestRedisServer,
+        _ second: TestRedisServer,
+        _ body: () async throws -> Value
+    ) async {
+        let reason = "are primaries of two different replication groups"
+        await expectError("invalid", saying: first.address, second.address, reason, from: body)
     }
 
     @Test func `Two independent primaries in one URL are refused at once, and no lock is written to either`()
@@ -38,17 +35,11 @@ import Testing
             try await TestRedisServer.with { second in
                 try await Self.withService(Self.url(first, second)) { service in
                     let start = ContinuousClock.now
-                    Self.expectRefusal(
-                        await LockError.thrown { try await service.lock("job").acquire(timeout: .seconds(60)) },
-                        first,
-                        second
-                    )
-                    Self.expectRefusal(
-                        await LockError.thrown { try await service.lock("job").tryAcquire() },
-                        first,
-                        second
-                    )
-                    Self.expectRefusal(await LockError.thrown { try await service.status(of: "job") }, first, second)
+                    await Self.expectRefusal(of: first, second) {
+                        try await service.lock("job").acquire(timeout: .seconds(60))
+                    }
+                    await Self.expectRefusal(of: first, second) { try await service.lock("job").tryAcquire() }
+                    await Self.expectRefusal(of: first, second) { try await service.status(of: "job") }
                     #expect(ContinuousClock.now - start < .seconds(20))
                 }
                 for server in [first, second] { #expect(try await server.command(["DBSIZE"]).number == 0) }
@@ -58,49 +49,39 @@ import Testing
 
     @Test(arguments: [true, false])
     func `A primary and its replica are accepted in either order`(_ isPrimaryFirst: Bool) async throws {
-        try await TestRedisServer.with { primary in
-            try await primary.withReplica { replica in
-                let url = isPrimaryFirst ? Self.url(primary, replica) : Self.url(replica, primary)
-                try await Self.withService(url) { service in
-                    let lease = try #require(try await service.lock("job").tryAcquire())
-                    #expect(await lease.release() == .released)
-                }
+        try await TestRedisServer.withPair { primary, replica in
+            let url = isPrimaryFirst ? Self.url(primary, replica) : Self.url(replica, primary)
+            try await Self.withService(url) { service in
+                try await service.lock("job").expectFree()
             }
         }
     }
 
     @Test func `An old primary beside the replica that has taken over is accepted`() async throws {
-        try await TestRedisServer.with { primary in
-            try await primary.withReplica { replica in
-                try await replica.promote()
-                try await Self.withService(Self.url(primary, replica)) { service in
-                    let lease = try #require(try await service.lock("job").tryAcquire())
-                    #expect(await lease.release() == .released)
-                }
+        try await TestRedisServer.withPair { primary, replica in
+            try await replica.promote()
+            try await Self.withService(Self.url(primary, replica)) { service in
+                try await service.lock("job").expectFree()
             }
         }
     }
 
     @Test func `An old primary that comes back without data is waited for until it is a replica`() async throws {
-        try await TestRedisServer.with { primary in
-            try await primary.withReplica { replica in
-                try await Self.withService(Self.url(primary, replica)) { service in
-                    let lease = try await service.lock("job").acquire(timeout: .seconds(20))
-                    try await replica.waitUntilCaughtUp(with: primary)
-                    try await primary.kill()
-                    try await replica.promote()
-                    try await primary.restart(keepingData: false)
-                    try await Self.withService(Self.url(primary, replica)) { newcomer in
-                        let error = await LockError.thrown { try await newcomer.lock("job").tryAcquire() }
-                        #expect(error?.kind == "unreachable", "\(error as Any)")
-                        #expect("\(error as Any)".contains("a failover may be in progress"), "\(error as Any)")
-                        let waiter = Task { try await newcomer.lock("job").acquire(timeout: .seconds(60)) }
-                        try await primary.command(["REPLICAOF", "127.0.0.1", "\(replica.port)"])
-                        #expect(await lease.release() == .released)
-                        let next = try await waiter.value
-                        #expect(next.fencingToken > lease.fencingToken)
-                        #expect(await next.release() == .released)
+        try await TestRedisServer.withPair { primary, replica in
+            try await Self.withService(Self.url(primary, replica)) { service in
+                let lease = try await service.lock("job").acquire(timeout: .seconds(20))
+                try await replica.waitUntilCaughtUp(with: primary)
+                try await primary.kill()
+                try await replica.promote()
+                try await primary.restart(keepingData: false)
+                try await Self.withService(Self.url(primary, replica)) { newcomer in
+                    await expectError("unreachable", saying: "a failover may be in progress") {
+                        try await newcomer.lock("job").tryAcquire()
                     }
+                    let waiter = Task { try await newcomer.lock("job").acquire(timeout: .seconds(60)) }
+                    try await primary.follow(replica.port)
+                    #expect(await lease.release() == .released)
+                    try await waiter.turn(after: lease)
                 }
             }
         }
@@ -120,11 +101,7 @@ import Testing
                     try await waitUntil("the refusal") {
                         await LockError.thrown { try await service.lock("other").tryAcquire() }?.kind == "invalid"
                     }
-                    Self.expectRefusal(
-                        await LockError.thrown { try await service.lock("job").tryAcquire() },
-                        first,
-                        second
-                    )
+                    await Self.expectRefusal(of: first, second) { try await service.lock("job").tryAcquire() }
                     // Without the other server the lease is still there to be given back.
                     try await second.stop()
                     #expect(await lease.release() == .released)
@@ -139,8 +116,7 @@ import Testing
         try await TestRedisServer.with(.redis7, options) { first in
             try await TestRedisServer.with(.redis7, options) { second in
                 try await Self.withService(Self.url(first, second, "alice:secret@")) { service in
-                    let lease = try #require(try await service.lock("job").tryAcquire())
-                    #expect(await lease.release() == .released)
+                    try await service.lock("job").expectFree()
                 }
             }
         }
@@ -156,14 +132,12 @@ import Testing
     private static func withSilentReplica(
         _ body: (_ url: String, _ primary: FaultProxy, _ replica: FaultProxy, TestRedisServer) async throws -> Void
     ) async throws {
-        try await TestRedisServer.with { server in
-            try await server.withReplica { replica in
-                try await FaultProxy.with(server) { first in
-                    try await FaultProxy.with(replica) { second in
-                        second.stall()
-                        let url = "redis://\(first.address),\(second.address)?connect-timeout=\(silence)s"
-                        try await body(url, first, second, server)
-                    }
+        try await TestRedisServer.withPair { server, replica in
+            try await FaultProxy.with(server) { first in
+                try await FaultProxy.with(replica) { second in
+                    second.stall()
+                    let url = "redis://\(first.address),\(second.address)?connect-timeout=\(silence)s"
+                    try await body(url, first, second, server)
                 }
             }
         }
@@ -204,8 +178,7 @@ import Testing
                 try await waitUntil("the comparison") { replica.acceptedCount >= 1 }
                 request.cancel()
                 if let lease = try? await request.value { await lease.release() }
-                let lease = try #require(try await service.lock("job").tryAcquire())
-                #expect(await lease.release() == .released)
+                try await service.lock("job").expectFree()
             }
             #expect(try await server.remainsOfLocks().isEmpty)
         }

@@ -12,36 +12,11 @@ import Testing
         accessRules: ["user default off", "user admin on >admin ~* &* +@all", "user alice on >one ~* &* +@all"]
     )
 
-    private static func service(_ url: String) throws -> LockService {
-        LockService(try RedisStore(url))
-    }
-
-    /// A lock that one client holds and another one waits for, while `rotate` runs and all connections are made anew.
-    private static func hold(
-        _ url: String,
-        _ server: TestRedisServer,
-        rotate: () async throws -> Void
-    ) async throws {
-        let services = [try service(url), try service(url)]
-        let lease = try await services[0].lock("job").acquire()
-        let waiter = Task { try await services[1].lock("job").acquire() }
-        try await waitUntil("a waiter") { try await services[0].status(of: "job").waiters.count == 1 }
-        try await rotate()
-        // Both are needed for this: the holder's to release, the waiter's for its grant.
-        try await waitUntil("the waiter's connection") { try await services[1].status(of: "job").waiters.count == 1 }
-        try await lease.waitUntilConfirmed()
-        #expect(await lease.release() == .released)
-        let next = try await waiter.value
-        #expect(next.fencingToken > lease.fencingToken)
-        #expect(await next.release() == .released)
-        for service in services { await service.close() }
-    }
-
     @Test func `A holder and a waiter go on with a password file that was rewritten`() async throws {
         let folder = try TemporaryFolder()
         let file = try folder.file("password", "one\n")
         try await TestRedisServer.with(.redis7, Self.rules) { server in
-            try await Self.hold("redis://alice@127.0.0.1:\(server.port)?password-file=\(file)", server) {
+            try await expectHandOver(of: { try RedisStore("redis://alice@\(server.address)?password-file=\(file)") }) {
                 _ = try folder.file("password", "two\n")
                 try await server.command(["ACL", "SETUSER", "alice", "resetpass", ">two"])
                 let before = try await Self.connections(server)
@@ -61,34 +36,27 @@ import Testing
         let file = try folder.file("password", "one\n")
         try await TestRedisServer.with(.redis7, Self.rules) { server in
             let url = "redis://alice@127.0.0.1:\(server.port)?password-file=\(file)"
-            let service = try Self.service(url)
+            let service = LockService(try RedisStore(url))
             let lease = try await service.lock("job").acquire()
             #expect(await lease.release() == .released)
             try await server.command(["ACL", "SETUSER", "alice", "resetpass", ">two"])
             try await server.command(["CLIENT", "KILL", "USER", "alice"])
-            let error = await LockError.thrown(by: { try await service.lock("job").acquire(timeout: .seconds(30)) })
-            #expect(error?.kind == "denied", "\(String(describing: error))")
-            #expect(error?.description.contains("password is wrong") == true)
+            await expectError("denied", saying: "password is wrong") {
+                try await service.lock("job").acquire(timeout: .seconds(30))
+            }
             // The file catches up.
             _ = try folder.file("password", "two\n")
-            try await waitUntil("access") {
-                guard let lease = try? await service.lock("job").acquire(timeout: .seconds(5)) else { return false }
-                return await lease.release() == .released
-            }
+            try await service.lock("job").waitForTurn()
             await service.close()
         }
     }
 
     @Test func `A holder and a waiter go on with another authority, and other certificates and keys`() async throws {
         let (old, new) = (try await TestCertificates.make(), try await TestCertificates.make())
-        let options = TestRedisServer.Options(
-            persistence: .appendOnly,
-            tls: .init(certificates: old, clients: .must)
-        )
+        let options = TestRedisServer.Options(persistence: .appendOnly, tls: .init(certificates: old, clients: .must))
         try await TestRedisServer.with(.redis7, options) { server in
             let port = try #require(server.tlsPort)
-            let query = "ca=\(old.authority.certificate)&cert=\(old.client.certificate)&key=\(old.client.key)"
-            try await Self.hold("rediss://localhost:\(port)?\(query)", server) {
+            try await expectHandOver(of: { try RedisStore("rediss://localhost:\(port)?\(old.query)") }) {
                 try old.replace(by: new)
                 try await server.restart(keepingData: true)
             }
@@ -108,13 +76,11 @@ import Testing
             let certificate = try folder.file("cert", Descriptors.contents(client.certificate))
             let key = try folder.file("key", Descriptors.contents(client.key))
             let query = "ca=\(certificates.authority.certificate)&cert=\(certificate)&key=\(key)"
-            let service = try Self.service("rediss://localhost:\(port)?\(query)")
+            let service = LockService(try RedisStore("rediss://localhost:\(port)?\(query)"))
             let lease = try await service.lock("job").acquire()
             _ = try folder.file("key", "half of a k")
             try await server.restart(keepingData: true)
-            let error = await LockError.thrown(by: { try await service.status(of: "job") })
-            #expect(error?.kind == "unreachable", "\(String(describing: error))")
-            #expect(error?.description.contains("key file (key) \(key)") == true, "\(String(describing: error))")
+            await expectError("unreachable", saying: "key file (key) \(key)") { try await service.status(of: "job") }
             _ = try folder.file("key", Descriptors.contents(client.key))
             try await waitUntil("the connection") { (try? await service.status(of: "job"))?.holders.count == 1 }
             try await lease.waitUntilConfirmed()

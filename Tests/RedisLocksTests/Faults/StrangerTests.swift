@@ -17,22 +17,21 @@ import Testing
     func `A holder learns at once that another client has removed its lock`(_ deed: [String], _ kind: ServerKind)
         async throws
     {
-        try await FaultScene.with(kind) { scene in
+        try await FaultScene.with(kind, ttl: .seconds(60)) { scene in
             // Nothing else can show it: the first renewal is far away.
-            let service = FaultScene.makeService(scene.store, ttl: .seconds(60))
-            let lease = try await service.lock(FaultScene.name).acquire()
-            try await waitUntil("a watch") { scene.proxy.commands.contains { $0.runs(.renew) } }
+            let lease = try await scene.lock.acquire()
+            try await scene.waitFor(.renew)
             // The reply to this one comes after that to the watch.
-            _ = try await service.status(of: "other")
+            _ = try await scene.service.status(of: "other")
             try await scene.server.command(deed)
             if deed[0] == "APPEND" {
                 // It has been touched, and is still ours.
-                try await waitUntil("another look") { scene.proxy.commands.count { $0.runs(.renew) } >= 2 }
-                _ = try await service.status(of: "other")
+                try await scene.waitFor(.renew, times: 2)
+                _ = try await scene.service.status(of: "other")
                 #expect(lease.state == .held)
                 #expect(await lease.release() == .released)
             } else {
-                try await waitUntil("the loss") { lease.state.lossReason == .removed }
+                try await waitUntil("the loss") { lease.loss == .removed }
                 #expect(await lease.release() == .alreadyLost(.removed))
             }
             try await scene.server.command(["DEL", FaultScene.name, "elsewhere"])
@@ -41,16 +40,15 @@ import Testing
     }
 
     @Test func `A holder learns of the eviction of its key`() async throws {
-        try await FaultScene.with { scene in
-            let service = FaultScene.makeService(scene.store, ttl: .seconds(60))
-            let lease = try await service.lock(FaultScene.name).acquire()
-            try await waitUntil("a watch") { scene.proxy.commands.contains { $0.runs(.renew) } }
-            _ = try await service.status(of: "other")
+        try await FaultScene.with(ttl: .seconds(60)) { scene in
+            let lease = try await scene.lock.acquire()
+            try await scene.waitFor(.renew)
+            _ = try await scene.service.status(of: "other")
             try await scene.server.command(["CONFIG", "SET", "maxmemory-policy", "allkeys-random"])
             try await scene.server.command(["CONFIG", "SET", "maxmemory", "1"])
             try await scene.server.command(["GET", "anything"])
             try await scene.server.command(["CONFIG", "SET", "maxmemory", "0"])
-            try await waitUntil("the loss") { lease.state.lossReason == .removed }
+            try await waitUntil("the loss") { lease.loss == .removed }
             await lease.release()
             try await scene.expectHealthy(after: lease.fencingToken)
         }
@@ -59,15 +57,12 @@ import Testing
     @Test(arguments: ServerKind.allCases)
     func `The first waiter gets the lock after all keys were deleted`(_ kind: ServerKind) async throws {
         try await FaultScene.with(kind) { scene in
-            let lock = try scene.lock
             let obstacle = try await scene.otherLock.acquire()
-            let first = Task { try await lock.acquire(timeout: .seconds(10)) }
-            try await scene.waitUntilQueued(1)
-            let second = Task { try await lock.acquire(timeout: .seconds(10)) }
-            try await scene.waitUntilQueued(2)
+            let first = try await scene.lock.queue(timeout: .seconds(10))
+            let second = try await scene.lock.queue(timeout: .seconds(10))
             try await scene.server.command(["FLUSHALL"])
             let one = try await first.value
-            try await waitUntil("the loss") { obstacle.state.lossReason != nil }
+            try await waitUntil("the loss") { obstacle.loss != nil }
             try await scene.waitUntilQueued(1)
             #expect(await one.release() == .released)
             let two = try await second.value
@@ -92,10 +87,7 @@ import Testing
             try await scene.server.command(["DEL", FaultScene.name])
             let end = scene.stores[2].clock.now.advanced(by: .seconds(1))
             let arriving = try StoreScene.request(waitLimit: mayWait ? .until(end) : .none)
-            guard case .unavailable(let contention) = try await scene.stores[2].acquire(arriving) else {
-                Issue.record("it has got the lock before the waiter")
-                return
-            }
+            let contention = try #require(try await scene.stores[2].acquire(arriving).contention)
             #expect(contention.holders.map(\.label) == ["second"])
             let next = try await waiter.value
             #expect(next.token > grant.token)
@@ -108,14 +100,14 @@ import Testing
         try await FaultScene.with { scene in
             try await scene.server.command(["HSET", FaultScene.name, "a", "1"])
             #expect(try await scene.lock.tryAcquire() == nil)
-            let error = await LockError.thrown { try await scene.lock.acquire(timeout: .milliseconds(300)) }
-            #expect(error?.kind == "timedOut" && "\(error as Any)".contains("a key of type hash"), "\(error as Any)")
+            await expectError("timedOut", saying: "a key of type hash") {
+                try await scene.lock.acquire(timeout: .milliseconds(300))
+            }
             let status = try await scene.service.status(of: FaultScene.name)
             #expect(status.holders.first?.holder.label == "a key of type hash" && status.waiters.isEmpty)
             #expect(try await scene.remains() == [FaultScene.name])
             #expect(try await scene.server.command(["HGET", FaultScene.name, "a"]).number == 1)
-            let waiter = Task { try await scene.lock.acquire(timeout: .seconds(10)) }
-            try await scene.waitUntilQueued(1)
+            let waiter = try await scene.lock.queue(timeout: .seconds(10))
             try await scene.server.command(["DEL", FaultScene.name])
             #expect(await (try waiter.value).release() == .released)
             try await scene.expectHealthy()
@@ -128,8 +120,7 @@ import Testing
     func `A waiter notices the end of another program's lock, with an expiry or without`(_ expires: Bool) async throws {
         try await FaultScene.with { scene in
             try await scene.server.command(["SET", FaultScene.name, "theirs"] + (expires ? ["PX", "700"] : []))
-            let waiter = Task { try await scene.lock.acquire(timeout: .seconds(10)) }
-            try await scene.waitUntilQueued(1)
+            let waiter = try await scene.lock.queue(timeout: .seconds(10))
             let status = try await scene.service.status(of: FaultScene.name)
             #expect(status.holders.first?.holder.label == "another program's lock" && status.waiters.count == 1)
             #expect((status.holders.first?.remaining == nil) == !expires)
@@ -140,23 +131,20 @@ import Testing
     }
 
     @Test func `A holder and a waiter go on after their connection was killed`() async throws {
-        try await FaultScene.with { scene in
-            let service = FaultScene.makeService(scene.store, ttl: .seconds(20))
-            let lease = try await service.lock("held").acquire()
+        try await FaultScene.with(ttl: .seconds(20)) { scene in
+            let lease = try await scene.service.lock("held").acquire()
             let obstacle = try await scene.otherLock.acquire()
-            let waiter = Task { try await service.lock(FaultScene.name).acquire(timeout: .seconds(20)) }
-            try await scene.waitUntilQueued(1)
+            let waiter = try await scene.lock.queue(timeout: .seconds(20))
             for _ in 0..<3 {
                 let count = scene.proxy.acceptedCount
                 scene.proxy.cut()
                 try await waitUntil("another connection") { scene.proxy.acceptedCount > count }
             }
             try await scene.server.command(["CLIENT", "KILL", "TYPE", "pubsub"])
-            _ = try await service.status(of: "other")
+            _ = try await scene.service.status(of: "other")
             try await lease.waitUntilConfirmed()
             await obstacle.release()
-            let next = try await waiter.value
-            #expect(next.fencingToken > obstacle.fencingToken)
+            let next = try await waiter.value(after: obstacle)
             #expect(await next.release() == .released)
             #expect(await lease.release() == .released)
             try await scene.expectHealthy(after: next.fencingToken)
@@ -164,14 +152,13 @@ import Testing
     }
 
     @Test func `A holder notices after the reconnect that its key was deleted meanwhile`() async throws {
-        try await FaultScene.with { scene in
-            let service = FaultScene.makeService(scene.store, ttl: .seconds(60))
-            let lease = try await service.lock(FaultScene.name).acquire()
+        try await FaultScene.with(ttl: .seconds(60)) { scene in
+            let lease = try await scene.lock.acquire()
             scene.proxy.refuse()
             scene.proxy.cut()
             try await scene.server.command(["DEL", FaultScene.name])
             try scene.proxy.accept()
-            try await waitUntil("the loss") { lease.state.lossReason == .removed }
+            try await waitUntil("the loss") { lease.loss == .removed }
             await lease.release()
             try await scene.expectHealthy(after: lease.fencingToken)
         }
@@ -185,8 +172,7 @@ import Testing
             let flush = ["SCRIPT", "FLUSH"]
             try await scene.server.command(flush)
             let lease = try await scene.lock.acquire()
-            let waiter = Task { try await scene.otherLock.acquire(timeout: .seconds(10)) }
-            try await scene.waitUntilQueued(1)
+            let waiter = try await scene.otherLock.queue(timeout: .seconds(10))
             for _ in 0..<5 {
                 // First: a renewal may come right after the flush.
                 scene.proxy.forget()
@@ -194,7 +180,7 @@ import Testing
                 try await waitUntil("a renewal") { scene.proxy.commands.contains { $0.name == "EVAL" } }
                 #expect(try await scene.service.status(of: FaultScene.name).waiters.count == 1)
             }
-            #expect(lease.state.lossReason == nil)
+            #expect(lease.loss == nil)
             try await scene.server.command(flush)
             #expect(await lease.release() == .released)
             #expect(await (try waiter.value).release() == .released)

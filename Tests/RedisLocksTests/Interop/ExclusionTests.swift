@@ -18,10 +18,7 @@ struct ExclusionTests {
             try await foreign.put(at: OwnStore.key, besides: claim.owner, on: own.server)
             let before = try await own.snapshot()
             for waitLimit in [WaitLimit.none, .until(own.store.clock.now.advanced(by: .milliseconds(150)))] {
-                guard case .unavailable(let contention) = try await own.acquire(claim, waitLimit: waitLimit) else {
-                    Issue.record("it was taken")
-                    continue
-                }
+                let contention = try #require(try await own.acquire(claim, waitLimit: waitLimit).contention)
                 #expect(contention.holders.count == 1)
             }
             let renewals = await own.store.renew([RenewalRequest(claim: claim, ttl: .seconds(600))])
@@ -97,7 +94,7 @@ struct ExclusionTests {
                 try await late.finished()
                 // redlock-ng does not mind.
                 #expect(program == .redlockNG)
-            } catch is ChildProgram.Failure {
+            } catch is TestFailure {
                 #expect(program != .redlockNG)
             }
             // Our client may have renewed it meanwhile.
@@ -133,11 +130,10 @@ struct ExclusionTests {
                 try await service.status(of: OwnStore.key).holders.map(\.holder.label) == ["another program's lock"]
             )
             #expect(try await service.list().isEmpty, "no client of ours wants it")
-            let waiter = Task { try await lock.acquire(timeout: .seconds(25)).release() }
-            try await waitUntil("a waiter") { try await service.status(of: OwnStore.key).waiters.count == 1 }
+            let waiter = try await lock.queue(timeout: .seconds(25))
             #expect(try await before.isKept(by: own.snapshot()))
             try await server.command(["DEL", OwnStore.key])
-            #expect(try await waiter.value == .released)
+            #expect(try await waiter.value.release() == .released)
         }
     }
 }

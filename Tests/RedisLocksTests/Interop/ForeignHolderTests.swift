@@ -1,5 +1,6 @@
 import DistributedLocks
 import RedisLocks
+import TestSupport
 import Testing
 
 /// Without a message, the first waiter looks again after a third of its lease of 30 s: after 9 s and more.
@@ -47,11 +48,9 @@ struct ForeignHolderTests {
         try await OwnStore.with { own in
             // The holder is another client: the server reports changes to that one, not to the waiter.
             try await own.withAnother { other in
-                guard case .granted = try await other.acquire(other.makeClaim(), ttl: .seconds(1), waitLimit: .none)
-                else {
-                    Issue.record("a free lock is busy")
-                    return
-                }
+                try #require(
+                    try await other.acquire(other.makeClaim(), ttl: .seconds(1), waitLimit: .none).grant != nil
+                )
                 let waiter = try await own.wait(own.makeClaim())
                 try await own.server.command(["SET", OwnStore.key, "token", "PX", "60000"])
                 // By then the waiter has looked whether the lease of the first holder has ended.

@@ -1,4 +1,5 @@
 import DistributedLocks
+import TestSupport
 
 /// A value that another program can have set in the place of a lock of our client.
 enum ForeignLock: String, CaseIterable, Sendable {
@@ -35,7 +36,7 @@ enum ForeignLock: String, CaseIterable, Sendable {
         for command in commands(key, owner) { try await connection.command(command) }
         let reply = try await connection.command(["EXEC"])
         guard case .array(let results) = reply, !results.contains(where: \.isError) else {
-            throw TestRedisServer.Failure(description: "\(self): \(reply)")
+            throw TestFailure("\(self): \(reply)")
         }
     }
 

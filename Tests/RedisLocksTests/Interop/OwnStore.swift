@@ -23,13 +23,9 @@ struct OwnStore {
     }
 
     private static func with(_ server: TestRedisServer, _ body: (OwnStore) async throws -> Void) async throws {
-        let store = try RedisStore("redis://127.0.0.1:\(server.port)")
-        do {
+        let store = try RedisStore(server.url)
+        try await withCleanup({ await store.close() }) {
             try await body(OwnStore(server: server, store: store, name: LockName(key)))
-            await store.close()
-        } catch {
-            await store.close()
-            throw error
         }
     }
 
@@ -56,9 +52,7 @@ struct OwnStore {
     func wait(_ claim: LockClaim) async throws -> Task<LeaseClock.Instant, any Error> {
         let task = Task {
             let end = store.clock.now.advanced(by: .seconds(25))
-            guard case .granted(let grant) = try await acquire(claim, waitLimit: .until(end)) else {
-                throw TimedOut(what: "the lock")
-            }
+            let grant = try #require(try await acquire(claim, waitLimit: .until(end)).grant)
             let time = store.clock.now
             #expect(grant.claim == claim)
             return time

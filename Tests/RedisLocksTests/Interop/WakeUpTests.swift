@@ -1,4 +1,5 @@
 import DistributedLocks
+import RedisLocks
 import TestSupport
 import Testing
 
@@ -6,20 +7,24 @@ import Testing
 struct WakeUpTests {
     private static let key = "lock:x"
 
+    private func withClient(_ body: (TestRedisServer, LockService) async throws -> Void) async throws {
+        try await TestRedisServer.with { server in
+            try await closing(LockService(try RedisStore(server.url))) { try await body(server, $0) }
+        }
+    }
+
     @Test(
         arguments: [PeerProcess.Program.redisPy, .classic]
     )
     func `Our waiter gets the lock as soon as another program releases it`(_ program: PeerProcess.Program) async throws
     {
-        try await TestRedisServer.with { server in
-            try await OwnClients.with(1, on: server) { services in
-                var delays: [Double] = []
-                for _ in 0..<9 { delays.append(try await delay(of: services[0], after: program, on: server)) }
-                delays.sort()
-                print("\(program): ours had the lock so many ms after the release:", delays)
-                // The machine may be busy; a waiter that polls or waits for the end of a lease is never so quick.
-                #expect(delays[2] < 50)
-            }
+        try await withClient { server, service in
+            var delays: [Double] = []
+            for _ in 0..<9 { delays.append(try await delay(of: service, after: program, on: server)) }
+            delays.sort()
+            print("\(program): ours had the lock so many ms after the release:", delays)
+            // The machine may be busy; a waiter that polls or waits for the end of a lease is never so quick.
+            #expect(delays[2] < 50)
         }
     }
 
@@ -60,19 +65,17 @@ struct WakeUpTests {
         arguments: [PeerProcess.Program.redisPy, .redlockNG, .classic]
     )
     func `A program that polls gets the lock when our client releases it`(_ program: PeerProcess.Program) async throws {
-        try await TestRedisServer.with { server in
-            try await OwnClients.with(1, on: server, ttl: .seconds(120)) { services in
-                let lease = try await services[0].lock(Self.key).acquire()
-                let waiter = try PeerProcess.wait(program, port: server.port, key: Self.key)
-                try await waitForStranger(on: server)
-                #expect(waiter.output == "")
-                let released = PeerProcess.now
-                await lease.release()
-                let acquired = try await waiter.time("acquired")
-                try await waiter.finished()
-                print("\(program): had the lock \(Double((acquired - released) / 1_000) / 1_000) ms after our release")
-                #expect(released < acquired)
-            }
+        try await withClient { server, service in
+            let lease = try await service.acquire(Self.key, ttl: .seconds(120))
+            let waiter = try PeerProcess.wait(program, port: server.port, key: Self.key)
+            try await waitForStranger(on: server)
+            #expect(waiter.output == "")
+            let released = PeerProcess.now
+            await lease.release()
+            let acquired = try await waiter.time("acquired")
+            try await waiter.finished()
+            print("\(program): had the lock \(Double((acquired - released) / 1_000) / 1_000) ms after our release")
+            #expect(released < acquired)
         }
     }
 
@@ -82,20 +85,18 @@ struct WakeUpTests {
     @Test func `A waiter of python-redis-lock sleeps through our release, until its signal or the end of its sleep`()
         async throws
     {
-        try await TestRedisServer.with { server in
-            try await OwnClients.with(1, on: server, ttl: .seconds(120)) { services in
-                let lease = try await services[0].lock(Self.key).acquire()
-                let waiter = try PeerProcess.wait(.pythonRedisLock, port: server.port, key: Self.key)
-                try await waitForStranger(on: server, doing: ["blpop"])
-                await lease.release()
-                try await Task.sleep(for: .seconds(1))
-                #expect(waiter.output == "")
-                #expect(try await server.command(["EXISTS", Self.key, "lock-signal:x"]) == .integer(0))
-                let signalled = PeerProcess.now
-                try await server.command(["LPUSH", "lock-signal:x", "1"])
-                #expect(signalled < (try await waiter.time("acquired")))
-                try await waiter.finished()
-            }
+        try await withClient { server, service in
+            let lease = try await service.acquire(Self.key, ttl: .seconds(120))
+            let waiter = try PeerProcess.wait(.pythonRedisLock, port: server.port, key: Self.key)
+            try await waitForStranger(on: server, doing: ["blpop"])
+            await lease.release()
+            try await Task.sleep(for: .seconds(1))
+            #expect(waiter.output == "")
+            #expect(try await server.command(["EXISTS", Self.key, "lock-signal:x"]) == .integer(0))
+            let signalled = PeerProcess.now
+            try await server.command(["LPUSH", "lock-signal:x", "1"])
+            #expect(signalled < (try await waiter.time("acquired")))
+            try await waiter.finished()
         }
     }
 

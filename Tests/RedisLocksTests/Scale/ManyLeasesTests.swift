@@ -24,9 +24,9 @@ extension ScaleTests {
         @Test(arguments: [load])
         func `Thousands of leases are renewed in time by one process`(_ load: Load) async throws {
             try await TestRedisServer.with { server in
-                try await Party.with(1, at: server.port) { parties in
+                try await closing(all: makeClients(1, at: server.port)) { clients in
                     let before = ProcessUse.now
-                    let leases = try await acquire(load, parties[0])
+                    let leases = try await acquire(load, clients[0])
                     let start = ProcessUse.now
                     let serverStart = try await serverUse(server)
                     try await ContinuousClock().sleep(for: load.time)
@@ -51,41 +51,39 @@ extension ScaleTests {
                     #expect(leases.allSatisfy { $0.state == .released })
                 }
                 #expect(try await server.command(["KEYS", "lease/*"]).items.isEmpty)
-                try await server.expectNothingForEver()
+                try await server.expectClean([])
             }
         }
 
         @Test func `A waiter costs its client a few kilobytes, and its task`() async throws {
             let count = Self.soaks ? 10_000 : 1_000
-            try await TestRedisServer.with { server in
-                try await Party.with(1, at: server.port) { parties in
-                    let holder = try await parties[0].acquire("x", ttl: .seconds(30))
-                    let queued = Shared(0)
-                    let before = ProcessUse.now.memory
-                    let tasks = (0..<count).map { _ in
-                        Task {
-                            try await parties[0].locks.lock("x").acquire { _ in queued.withLock { $0 += 1 } }
-                        }
+            try await TestRedisServer.withClients(1) { server, clients in
+                let holder = try await clients[0].acquire("x", ttl: .seconds(30))
+                let queued = Shared(0)
+                let before = ProcessUse.now.memory
+                let tasks = (0..<count).map { _ in
+                    Task {
+                        try await clients[0].lock("x").acquire { _ in queued.withLock { $0 += 1 } }
                     }
-                    try await waitUntil("all to queue", within: .seconds(60)) { queued.withLock { $0 } == count }
-                    let each = (ProcessUse.now.memory - before) / count
-                    print("\(count) waiters for one name: \(each) bytes each")
-                    #expect(each < 50_000)
-                    for task in tasks { task.cancel() }
-                    for task in tasks { _ = await task.result }
-                    #expect(await holder.release() == .released)
                 }
+                try await waitUntil("all to queue", within: .seconds(60)) { queued.withLock { $0 } == count }
+                let each = (ProcessUse.now.memory - before) / count
+                print("\(count) waiters for one name: \(each) bytes each")
+                #expect(each < 50_000)
+                for task in tasks { task.cancel() }
+                for task in tasks { _ = await task.result }
+                #expect(await holder.release() == .released)
             }
         }
 
         private static func rounded(_ number: Double) -> Double { (number * 10).rounded() / 10 }
 
-        private func acquire(_ load: Load, _ party: Party) async throws -> [Lease] {
+        private func acquire(_ load: Load, _ client: LockService) async throws -> [Lease] {
             try await withThrowingTaskGroup(of: Lease.self) { group in
                 var leases: [Lease] = []
                 for number in 0..<load.count {
                     if number >= 100, let lease = try await group.next() { leases.append(lease) }
-                    group.addTask { try await party.acquire("lease/\(number)", ttl: load.ttl) }
+                    group.addTask { try await client.acquire("lease/\(number)", ttl: load.ttl) }
                 }
                 for try await lease in group { leases.append(lease) }
                 return leases

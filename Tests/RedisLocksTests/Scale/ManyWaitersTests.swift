@@ -11,28 +11,24 @@ extension ScaleTests {
         @Test func `A thousand waiters of ten clients are served in their order, with one message for each release`()
             async throws
         {
-            try await TestRedisServer.with { server in
-                try await Party.with(11, at: server.port) { parties in
-                    let holder = try await parties[10].acquire("job", ttl: Self.ttl)
-                    let line = ServingLine("job")
-                    let before = try await Counts(server)
-                    try await line.rush(Array(parties.dropLast()), each: 100, ttl: Self.ttl)
-                    let start = MachineTime.now
-                    await holder.release()
-                    let turns = try await line.finish()
-                    let time = MachineTime.now - start
-                    #expect(turns.map(\.number) == Array(0..<1_000))
-                    let counts = try await Counts(server) - before
-                    print("1,000 hand-overs in \(time / 1_000) ms: \(counts)")
-                    // Each client says hello to itself once, when it connects.
-                    #expect(counts.messages <= 1_000 + 10)
-                    #expect(counts.messages >= 1_000)
-                    // Each waiter asks once and releases once; some confirm their places, a hundred in one command.
-                    #expect(counts.scripts >= 2_000)
-                    #expect(counts.scripts <= 2_300)
-                }
-                try await server.expectFree("job")
-                try await server.expectNothingForEver()
+            try await TestRedisServer.withClients(11) { server, clients in
+                let holder = try await clients[10].acquire("job", ttl: Self.ttl)
+                let line = ServingLine("job")
+                let before = try await Counts(server)
+                try await line.rush(Array(clients.dropLast()), each: 100, ttl: Self.ttl)
+                let start = MachineTime.now
+                await holder.release()
+                let turns = try await line.finish()
+                let time = MachineTime.now - start
+                #expect(turns.map(\.number) == Array(0..<1_000))
+                let counts = try await Counts(server) - before
+                print("1,000 hand-overs in \(time / 1_000) ms: \(counts)")
+                // Each client says hello to itself once, when it connects.
+                #expect(counts.messages <= 1_000 + 10)
+                #expect(counts.messages >= 1_000)
+                // Each waiter asks once and releases once; some confirm their places, a hundred in one command.
+                #expect(counts.scripts >= 2_000)
+                #expect(counts.scripts <= 2_300)
             }
         }
 
@@ -75,30 +71,26 @@ extension ScaleTests {
         func `After an outage all waiters are served in their order, and the server is idle`(_ outage: Outage)
             async throws
         {
-            try await TestRedisServer.with { server in
-                try await Party.with(outage.clients + 1, at: server.port) { parties in
-                    let holder = try await parties[outage.clients].acquire("job", ttl: .seconds(90))
-                    let line = ServingLine("job", timeout: .seconds(180))
-                    try await line.rush(Array(parties.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
-                    let count = outage.clients * outage.waitersEach
-                    await holder.release()
-                    try await waitUntil("a third of the turns") { line.count > count / 3 }
-                    try await server.pause()
-                    try await ContinuousClock().sleep(for: outage.time)
-                    #expect(line.count < count)
-                    let start = MachineTime.now
-                    server.resume()
-                    let turns = try await line.finish()
-                    print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
-                    #expect(turns.map(\.number) == Array(0..<count))
-                    try await waitUntil("an idle server") {
-                        let before = try await Counts(server)
-                        try await ContinuousClock().sleep(for: .milliseconds(300))
-                        return try await (Counts(server) - before).scripts == 0
-                    }
+            try await TestRedisServer.withClients(outage.clients + 1) { server, clients in
+                let holder = try await clients[outage.clients].acquire("job", ttl: .seconds(90))
+                let line = ServingLine("job", timeout: .seconds(180))
+                try await line.rush(Array(clients.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
+                let count = outage.clients * outage.waitersEach
+                await holder.release()
+                try await waitUntil("a third of the turns") { line.count > count / 3 }
+                try await server.pause()
+                try await ContinuousClock().sleep(for: outage.time)
+                #expect(line.count < count)
+                let start = MachineTime.now
+                server.resume()
+                let turns = try await line.finish()
+                print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
+                #expect(turns.map(\.number) == Array(0..<count))
+                try await waitUntil("an idle server") {
+                    let before = try await Counts(server)
+                    try await ContinuousClock().sleep(for: .milliseconds(300))
+                    return try await (Counts(server) - before).scripts == 0
                 }
-                try await server.expectFree("job")
-                try await server.expectNothingForEver()
             }
         }
 
@@ -113,28 +105,25 @@ extension ScaleTests {
             async throws
         {
             let ttl = Duration.seconds(2)
-            try await TestRedisServer.with { server in
-                let probe = try await StoreProbe(at: server.port)
-                try await Party.with(9, at: server.port) { parties in
-                    let holder = try await parties[8].acquire("job", ttl: Self.ttl)
-                    let line = ServingLine("job")
-                    try await line.rush(Array(parties[0..<4]), each: 100, ttl: ttl)
-                    probe.send("crowd 200 job 2000")
-                    try await waitUntil("the crowd") { try await server.waiterCount("job") == 600 }
-                    try await line.rush(Array(parties[4..<8]), each: 100, ttl: ttl)
-                    if fate == .killed { try await probe.kill() } else { try await probe.pause() }
-                    await holder.release()
-                    let turns = try await line.finish()
-                    #expect(turns.map(\.number) == Array(0..<400) + Array(600..<1_000))
-                    let times = turns.map { MachineTime.of($0.token) }
-                    let gaps = zip(times, times.dropFirst()).map { $1 - $0 }
-                    let long = gaps.filter { $0 > 1_000_000 }
-                    print("200 of 1,000 \(fate): the others waited \((gaps.max() ?? 0) / 1_000) ms at the most")
-                    #expect(long.count <= 1, "the dead cost one lease in total: \(long)")
-                    #expect((gaps.max() ?? 0) < 4_500_000)
-                }
+            try await TestRedisServer.withClients(9, freeing: []) { server, clients in
+                let probe = try await ProbeProcess(server.url)
+                let holder = try await clients[8].acquire("job", ttl: Self.ttl)
+                let line = ServingLine("job")
+                try await line.rush(Array(clients[0..<4]), each: 100, ttl: ttl)
+                probe.send("crowd 200 job 2000")
+                try await waitUntil("the crowd") { try await server.waiterCount("job") == 600 }
+                try await line.rush(Array(clients[4..<8]), each: 100, ttl: ttl)
+                if fate == .killed { try await probe.kill() } else { try await probe.pause() }
+                await holder.release()
+                let turns = try await line.finish()
+                #expect(turns.map(\.number) == Array(0..<400) + Array(600..<1_000))
+                let times = turns.map { MachineTime.of($0.token) }
+                let gaps = zip(times, times.dropFirst()).map { $1 - $0 }
+                let long = gaps.filter { $0 > 1_000_000 }
+                print("200 of 1,000 \(fate): the others waited \((gaps.max() ?? 0) / 1_000) ms at the most")
+                #expect(long.count <= 1, "the dead cost one lease in total: \(long)")
+                #expect((gaps.max() ?? 0) < 4_500_000)
                 try await probe.kill()
-                try await server.expectNothingForEver()
             }
         }
     }

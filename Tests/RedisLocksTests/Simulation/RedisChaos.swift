@@ -5,11 +5,7 @@ import TestSupport
 
 /// Makes what goes wrong with the servers.
 struct RedisChaos {
-    private let simulation: RedisSimulation
-
-    init(_ simulation: RedisSimulation) {
-        self.simulation = simulation
-    }
+    let simulation: RedisSimulation
 
     func make(_ trouble: RedisTrouble) {
         switch trouble {

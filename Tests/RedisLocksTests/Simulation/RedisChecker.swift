@@ -47,7 +47,7 @@ final class RedisChecker: SimulationChecker {
     /// What a server knows of the holders of a lock.
     private func holders(of name: String, on server: FakeInstance) -> [Seen] {
         server.setClock()
-        let keyspace = server.databases[0]
+        let keyspace = server.keyspace
         switch keyspace.peek(.init(word: name))?.value {
         case nil: return []
         case .string(let value): return [Seen(value: value.wordText)]
@@ -59,7 +59,7 @@ final class RedisChecker: SimulationChecker {
     /// The readers, or the holders of permits, that are written down: each expires by itself, and is removed by the
     /// next script.
     private func sharers(of name: String, on server: FakeInstance) -> [(lock: Seen, hasExpired: Bool)] {
-        guard case .sortedSet(let set)? = server.databases[0].peek(.init(word: name))?.value else { return [] }
+        guard case .sortedSet(let set)? = server.keyspace.peek(.init(word: name))?.value else { return [] }
         let texts = texts(of: name, on: server)
         return set.members.map { member in
             let text = texts?[.init(word: "held:") + member.name]?.wordText ?? member.name.wordText
@@ -68,7 +68,7 @@ final class RedisChecker: SimulationChecker {
     }
 
     private func texts(of name: String, on server: FakeInstance) -> FakeHash? {
-        guard case .hash(let hash)? = server.databases[0].peek(Self.key(name, "clients"))?.value else { return nil }
+        guard case .hash(let hash)? = server.keyspace.peek(Self.key(name, "clients"))?.value else { return nil }
         return hash
     }
 
@@ -79,7 +79,7 @@ final class RedisChecker: SimulationChecker {
     /// The owners in the queue for a lock.
     private func queue(_ name: String, on server: FakeInstance) -> [String] {
         server.setClock()
-        guard case .sortedSet(let set)? = server.databases[0].peek(Self.key(name, "queue"))?.value else { return [] }
+        guard case .sortedSet(let set)? = server.keyspace.peek(Self.key(name, "queue"))?.value else { return [] }
         return set.members.map(\.name.wordText)
     }
 
@@ -182,7 +182,7 @@ final class RedisChecker: SimulationChecker {
             && server.wallMicroseconds / 1_000 < seenState.expiry && !conditions.troubles.isEmpty
         guard !isOld else { return }
         server.setClock()
-        seenState = (server.changes, server.databases[0].nextExpiry ?? .max)
+        seenState = (server.changes, server.keyspace.nextExpiry ?? .max)
         for name in conditions.names { look(at: name, on: server, isSameServer: isSameServer) }
     }
 

@@ -52,7 +52,6 @@ extension RedisConditions {
         let needsReplicas = flaw == .falseConfirmation
         let hasReplica = Int.random(in: 0..<10, using: &random) < 3 || needsReplicas
         var servers = FakeOptions(servers: hasReplica ? 2 : 1)
-        servers.databases = 1
         servers.isReplyFirst = Bool.random(using: &random)
         servers.replacements = flaw?.replacements ?? [:]
         var configuration = RedisConfiguration(addresses: Self.addresses(of: servers))
@@ -83,7 +82,6 @@ extension RedisConditions {
     /// The servers and processes of a scene.
     init(_ scene: CutScene, replicas: Int, flaw: RedisFlaw? = nil) {
         var servers = FakeOptions(servers: 1 + replicas)
-        servers.databases = 1
         servers.replacements = flaw?.replacements ?? [:]
         var configuration = RedisConfiguration(addresses: Self.addresses(of: servers))
         configuration.requestTimeout = .seconds(1)

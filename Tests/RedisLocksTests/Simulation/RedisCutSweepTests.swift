@@ -11,18 +11,11 @@ import Testing
 
     @Test(arguments: cases)
     func `No promise breaks wherever a connection is cut once or twice`(_ scene: CutScene, _ replicas: Int) {
-        let conditions = RedisConditions(scene, replicas: replicas)
-        let sweep = RedisSimulation.sweep(scene, in: conditions, reach: SimulationSeeds.areMany ? 3 : 0)
-        #expect(sweep.grants == scene.grants)
-        #expect(sweep.report.isComplete)
-        #expect(sweep.report.failures.isEmpty, "\(sweep.report)\n\(sweep.story)")
+        RedisSimulation.expectSweep(of: scene, in: RedisConditions(scene, replicas: replicas))
     }
 
     @Test(arguments: [(CutScene.uncontended, RedisFlaw.forgottenGrant), (.handOver, .unconditionalRelease)])
     func `A flaw that a scene shows only with a cut is found`(_ scene: CutScene, _ flaw: RedisFlaw) {
-        let sweep = RedisSimulation.sweep(scene, in: RedisConditions(scene, replicas: 0, flaw: flaw), flaw: flaw)
-        #expect(sweep.grants == scene.grants)
-        #expect(sweep.report.isComplete)
-        #expect(!sweep.report.failures.isEmpty)
+        RedisSimulation.expectSweep(of: scene, in: RedisConditions(scene, replicas: 0, flaw: flaw), flaw: flaw)
     }
 }

@@ -113,7 +113,7 @@ struct RedisServerTrouble {
     /// Removes a key for lack of memory.
     private func evict(_ server: FakeInstance) {
         server.setClock()
-        guard let key = simulation.choice(server.databases[0].keys) else { return }
+        guard let key = simulation.choice(server.keyspace.keys) else { return }
         simulation.note("\(key.wordText) is evicted")
         simulation.checker.forgiveAll()
         server.evict(key)
@@ -146,7 +146,7 @@ struct RedisServerTrouble {
         simulation.checker.forgiveAll()
         if let name = simulation.choice(simulation.conditions.names) {
             simulation.note("an operator deletes \(name)")
-            server.databases[0].remove(.init(word: name))
+            server.keyspace.remove(.init(word: name))
         }
         server.finish(nil)
     }

@@ -12,34 +12,19 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     var foreigners: [RedisForeigner] = []
     private lazy var ownChecker = RedisChecker(self)
 
-    init(
-        _ conditions: RedisConditions,
-        _ story: SimulatedStory,
-        _ random: SeededGenerator,
-        flaw: RedisFlaw?,
-        scene: CutScene?,
-        isTraced: Bool
-    ) {
-        self.flaw = flaw
-        self.conditions = conditions
+    init(_ plan: SimulationPlan<RedisConditions>, isTraced: Bool) {
+        flaw = plan.flaw
+        conditions = plan.conditions
         redis = FakeRedis(conditions.servers)
         redis.confirmsFalsely = flaw == .falseConfirmation
-        super.init(
-            redis,
-            conditions,
-            story,
-            random,
-            userFlaw: UserFlaw(of: flaw),
-            scene: scene,
-            isTraced: isTraced
-        )
+        super.init(redis, plan, isTraced: isTraced)
     }
 
     override var checker: RedisChecker { ownChecker }
 
     override func addProcess() { _ = RedisProcess(self) }
 
-    override func beginTroubles() { plan { RedisChaos(self).make($0) } }
+    override func beginTroubles() { plan { RedisChaos(simulation: self).make($0) } }
 
     override func repair() {
         redis.faults = []
@@ -94,9 +79,9 @@ extension FakeReply {
         case .integer(let number): "\(number)"
         case .bulk(let bytes): String(bytes.wordText.prefix(40))
         case .array(let items): "[\(items.prefix(8).map(\.summary).joined(separator: ", "))]"
-        case .null, .nullArray: "null"
+        case .null: "null"
         case .nothing: "-"
-        case .double, .map, .set, .push: "…"
+        case .double, .map, .push: "…"
         }
     }
 }

@@ -43,10 +43,10 @@ final class Scenario {
         conditions.latency = latency
         conditions.troubles = Set(troubles.map(\.rawValue))
         configure(&conditions.configuration)
+        var plan = SimulationPlan(conditions)
         // One of the seeds whose users ask for locks only.
-        var story = conditions.story(0)
-        (story.requests, story.faults) = (0, 0)
-        simulation = RedisSimulation(conditions, story, SeededGenerator(seed: 1), flaw: nil, scene: nil, isTraced: true)
+        (plan.story.seed, plan.story.requests, plan.story.faults) = (0, 0, 0)
+        simulation = RedisSimulation(plan, isTraced: true)
     }
 
     var redis: FakeRedis { simulation.redis }
@@ -141,7 +141,7 @@ final class Scenario {
             let isAwaited = simulation.users.contains { $0.stage == .acquiring && !$0.process.isDead }
             if isAwaited, let server = redis.leader {
                 server.setClock()
-                if server.databases[0].peek(.init(word: name)) == nil { meter.value += 10 }
+                if server.keyspace.peek(.init(word: name)) == nil { meter.value += 10 }
             }
             look(at: name, meter)
         }

@@ -15,11 +15,9 @@ import Testing
             for name in names { _ = try await scene.take(try StoreScene.request(name), on: 0) }
             #expect(try await scene.stores[1].list().map(\.name.bytes) == names.sorted().map(\.bytes))
             for name in names {
-                guard case .unavailable = try await scene.stores[1].acquire(StoreScene.request(name, waitLimit: .none))
-                else {
-                    Issue.record("\(name.bytes) was free")
-                    continue
-                }
+                try #require(
+                    try await scene.stores[1].acquire(StoreScene.request(name, waitLimit: .none)).contention != nil
+                )
                 #expect(try await scene.stores[1].status(of: name).holders.count == 1)
             }
             // The key is the bytes, as other programs would write them.
@@ -47,7 +45,7 @@ import Testing
 
     @Test func `With a prefix they are found as well, and what only looks so is not`() async throws {
         try await TestRedisServer.with { server in
-            var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(server.port)")
+            var configuration = try RedisConfiguration(url: server.url)
             configuration.keyPrefix = "é:"
             let store = try RedisStore(configuration)
             let name = try LockName(bytes: [0xFF, 0x2A])

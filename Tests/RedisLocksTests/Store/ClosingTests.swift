@@ -15,7 +15,7 @@ import Testing
             let task = Task { try await scene.store.acquire(FaultScene.request(.unlimited)) }
             try await acquire.happened()
             let closing = Task { await scene.store.close() }
-            try await waitUntil("the loss") { held.state.lossReason == .closed }
+            try await waitUntil("the loss") { held.loss == .closed }
             acquire.letGo()
             let ended = Shared(false)
             let watcher = Task {

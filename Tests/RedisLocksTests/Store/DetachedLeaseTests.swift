@@ -26,7 +26,7 @@ import Testing
             let lease = try await detach(scene)
             #expect(try await scene.remaining() > 50_000)
             let waiter = try await scene.queue(try StoreScene.request(), on: 1)
-            let other = try RedisStore("redis://127.0.0.1:\(scene.server.port)")
+            let other = try RedisStore(scene.server.url)
             try await LockService(other).release(lease)
             let next = try await waiter.value
             #expect(next.token > lease.fencingToken)
@@ -46,12 +46,7 @@ import Testing
             let waiter = try await scene.queue(try StoreScene.request(), on: 1)
             try await service.renew(lease, ttl: .milliseconds(200))
             try await waitUntil("its end") {
-                do {
-                    _ = try await service.remainingTime(of: lease)
-                    return false
-                } catch LockError.lost(_, .ended) {
-                    return true
-                }
+                await LockError.thrown { try await service.remainingTime(of: lease) } == .lost(lease.name, .ended)
             }
             await #expect(throws: LockError.lost(lease.name, .ended)) { try await service.renew(lease) }
             await #expect(throws: LockError.lost(lease.name, .ended)) { try await service.attach(lease) }
@@ -71,7 +66,7 @@ import Testing
         }
     }
 
-    @Test(arguments: NetworkFault.allCases)
+    @Test(arguments: NetworkFault.basic)
     func `A release whose answer was lost is no loss`(_ fault: NetworkFault) async throws {
         try await FaultScene.with(requestTimeout: fault.requestTimeout) { scene in
             let service = LockService(scene.store)

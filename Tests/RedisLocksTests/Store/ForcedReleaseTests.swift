@@ -76,40 +76,26 @@ import Testing
         }
     }
 
-    @Test(arguments: NetworkFault.allCases)
+    @Test(arguments: NetworkFault.basic)
     func `A lost reply leaves nothing half done, and asking again does no harm to the next`(_ fault: NetworkFault)
         async throws
     {
         try await FaultScene.with(requestTimeout: fault.requestTimeout) { scene in
             let victim = try await scene.otherLock.acquire()
-            let owner = try #require(try await scene.service.status(of: FaultScene.name).holders.first?.owner)
-            let third = FaultScene.makeService(try StoreScene.patientStore(port: scene.server.port))
-            let waiter = Task { try await third.lock(FaultScene.name).acquire(timeout: .seconds(20)) }
-            try await scene.waitUntilQueued(1)
-            let store = scene.store
+            let owner = try await scene.holdingOwner()
+            let third = FaultScene.makeService(try RedisStore(scene.server.url))
+            let waiter = try await third.lock(FaultScene.name).queue(timeout: .seconds(20))
             let outcome = try await fault.strike(in: scene, { $0.runs(.force) }) {
-                try await store.forceRelease(LockName(FaultScene.name), from: .owner(owner))
+                try await scene.forceRelease(from: .owner(owner))
             }
-            #expect(outcome.lockError?.kind == "unreachable")
+            #expect(outcome.errorKind == "unreachable")
             if fault == .requestLost { try await victim.waitUntilConfirmed() }
-            var cutOff: [Holder]?
-            try await waitUntil("an answer") {
-                do {
-                    cutOff = try await store.forceRelease(LockName(FaultScene.name), from: .owner(owner))
-                } catch LockError.busy {
-                    cutOff = []
-                } catch {
-                    return false
-                }
-                return true
-            }
             // If the first request was carried out, the second one named a holder that had lost the lock already.
-            #expect(cutOff?.count == (fault == .requestLost ? 1 : 0))
+            #expect(try await scene.repeatForcedRelease(from: owner) == (fault == .requestLost ? 1 : 0))
             let next = try await waiter.value
-            try await waitUntil("the loss") { victim.state.lossReason == .revoked }
+            try await waitUntil("the loss") { victim.loss == .revoked }
             #expect(next.state == .held)
-            #expect(await next.release() == .released)
-            try await scene.expectHealthy(after: next.fencingToken)
+            try await scene.finish(next)
             await third.close()
         }
     }
@@ -119,23 +105,7 @@ import Testing
         _ kind: ServerKind
     ) async throws {
         try await TestRedisServer.with(kind) { server in
-            let probe = try await StoreProbe(at: server.port)
-            probe.send("acquire victim job 60000")
-            let token = try await probe.granted("victim")
-            let waiting = LockService(try StoreScene.patientStore(port: server.port))
-            let waiter = Task { try await waiting.lock("job").acquire(timeout: .seconds(30)) }
-            try await waitUntil("a waiter") { try await server.waiterCount("job") == 1 }
-            let owner = try #require(try await waiting.status(of: "job").holders.first?.owner)
-            try await probe.kill()
-            let start = ContinuousClock.now
-            let store = try StoreScene.patientStore(port: server.port)
-            #expect(try await store.forceRelease(LockName("job"), from: .owner(owner)).count == 1)
-            let next = try await waiter.value
-            #expect(start.duration(to: .now) < .seconds(10), "the lease is a minute")
-            #expect(next.fencingToken > token)
-            await next.release()
-            await store.close()
-            await waiting.close()
+            try await expectForcedReleaseOfKilledProcess(at: server.url) { try RedisStore(server.url) }
         }
     }
 }

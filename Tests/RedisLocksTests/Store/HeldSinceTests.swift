@@ -55,21 +55,13 @@ import Testing
             #expect(holder?.token?.rawValue == UInt64(future + 1) && holder?.holder.label == "job")
             let now = try await scene.serverTime()
             #expect(abs(try #require(holder?.holder.heldSince).microseconds - now) < 60_000_000)
-            guard
-                case .unavailable(let contention) = try await scene.stores[1].acquire(
-                    StoreScene.request(waitLimit: .none)
-                )
-            else {
-                Issue.record("it was free")
-                return
-            }
+            let contention = try #require(
+                try await scene.stores[1].acquire(StoreScene.request(waitLimit: .none)).contention
+            )
             #expect(contention.holders.map(\.heldSince) == [holder?.holder.heldSince])
             // What is no number is replaced, and disturbs no holder.
             try await scene.server.command(["SET", fence, "nan", "PX", "3600000"])
-            guard case .unavailable = try await scene.stores[1].acquire(StoreScene.request(waitLimit: .none)) else {
-                Issue.record("it was free")
-                return
-            }
+            try #require(try await scene.stores[1].acquire(StoreScene.request(waitLimit: .none)).contention != nil)
         }
     }
 }

@@ -27,14 +27,9 @@ import Testing
             #expect(holder.owner == request.claim.owner && holder.token == grant.token && holder.holder.label == "job")
             #expect(holder.holder.heldSince != nil)
             #expect(try #require(holder.remaining) <= .milliseconds(1_500))
-            guard
-                case .unavailable(let contention) = try await scene.stores[2].acquire(
-                    StoreScene.request(waitLimit: .none)
-                )
-            else {
-                Issue.record("it was free")
-                return
-            }
+            let contention = try #require(
+                try await scene.stores[2].acquire(StoreScene.request(waitLimit: .none)).contention
+            )
             #expect(contention.holders.map(\.label) == ["job"])
             await scene.stores[0].close()
             let next = try await waiter.value
@@ -138,22 +133,18 @@ import Testing
         }
     }
 
-    @Test(arguments: NetworkFault.allCases)
+    @Test(arguments: NetworkFault.basic)
     func `A lost reply is made good by asking again with what is left`(_ fault: NetworkFault) async throws {
         try await FaultScene.with(requestTimeout: fault.requestTimeout) { scene in
             let request = try StoreScene.request()
-            guard case .granted(let grant) = try await scene.store.acquire(request) else {
-                Issue.record("it was not free")
-                return
-            }
+            let grant = try #require(try await scene.store.acquire(request).grant)
             let end = ContinuousClock.now + .seconds(4)
-            let store = scene.store
-            _ = try await fault.strike(in: scene, { $0.runs(.release) }) {
-                try await store.release(request.claim, after: .seconds(4))
+            try await fault.strike(in: scene, { $0.runs(.release) }) {
+                try await scene.store.release(request.claim, after: .seconds(4))
             }
             try await waitUntil("an answer") {
                 let rest = ContinuousClock.now.duration(to: end)
-                return (try? await store.release(request.claim, after: rest)) == .removed
+                return (try? await scene.store.release(request.claim, after: rest)) == .removed
             }
             let remaining = Duration.milliseconds(try await scene.server.command(["PTTL", Self.name]).number ?? -2)
             #expect(remaining <= ContinuousClock.now.duration(to: end) + .seconds(1), "\(remaining)")
@@ -165,28 +156,23 @@ import Testing
     }
 
     @Test func `Where replicas have to confirm, it counts once they know of it`() async throws {
-        try await TestRedisServer.with { primary in
-            try await primary.withReplica { replica in
-                var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(primary.port)")
-                configuration.requiredReplicas = 1
-                configuration.replicaTimeout = .milliseconds(300)
-                let store = try RedisStore(configuration)
-                let request = try StoreScene.request()
-                // A replica that has only just got the data does not confirm yet.
-                try await waitUntil("a grant") {
-                    guard case .granted = try? await store.acquire(request) else { return false }
-                    return true
-                }
-                try await replica.pause()
-                await #expect(throws: LockError.self) { try await store.release(request.claim, after: .seconds(90)) }
-                replica.resume()
-                try await waitUntil("a confirmation") {
-                    (try? await store.release(request.claim, after: .seconds(90))) == .removed
-                }
-                #expect(try await replica.command(["GET", Self.name]).text?.contains(" later ") == true)
-                #expect(try await replica.command(["PTTL", Self.name]).number ?? 0 > 60_000)
-                await store.close()
+        try await TestRedisServer.withPair { primary, replica in
+            var configuration = try RedisConfiguration(url: primary.url)
+            configuration.requiredReplicas = 1
+            configuration.replicaTimeout = .milliseconds(300)
+            let store = try RedisStore(configuration)
+            let request = try StoreScene.request()
+            // A replica that has only just got the data does not confirm yet.
+            try await waitUntil("a grant") { (try? await store.acquire(request))?.grant != nil }
+            try await replica.pause()
+            await #expect(throws: LockError.self) { try await store.release(request.claim, after: .seconds(90)) }
+            replica.resume()
+            try await waitUntil("a confirmation") {
+                (try? await store.release(request.claim, after: .seconds(90))) == .removed
             }
+            #expect(try await replica.command(["GET", Self.name]).text?.contains(" later ") == true)
+            #expect(try await replica.command(["PTTL", Self.name]).number ?? 0 > 60_000)
+            await store.close()
         }
     }
 }

@@ -15,9 +15,7 @@ import Testing
         configuration.requiredReplicas = 1
         configuration.replicaTimeout = .milliseconds(300)
         configuration.connectWait = connectWait
-        var options = LockConfiguration()
-        options.ttl = ttl
-        return LockService(try RedisStore(configuration), configuration: options)
+        return FaultScene.makeService(try RedisStore(configuration), ttl: ttl)
     }
 
     /// A replica that has only just got the data does not confirm yet.
@@ -30,36 +28,29 @@ import Testing
     }
 
     @Test func `A replica knows every grant before it is returned`() async throws {
-        try await TestRedisServer.with { primary in
-            try await primary.withReplica { replica in
-                try await Self.waitUntilConfirming(primary)
-                let service = try Self.makeService(primary.port)
-                for _ in 0..<20 {
-                    let lease = try await service.lock("job").acquire()
-                    #expect(try await replica.command(["GET", "job"]).text?.isEmpty == false)
-                    // One that is handed over is, too.
-                    let waiter = Task { try await service.lock("job").acquire() }
-                    try await waitUntil("a waiter") { try await primary.waiterCount("job") == 1 }
-                    #expect(await lease.release() == .released)
-                    let next = try await waiter.value
-                    #expect(next.fencingToken > lease.fencingToken)
-                    let token = try await replica.command(["GET", "{job}:dlock:fence"]).text
-                    #expect(token == "\(next.fencingToken)")
-                    #expect(await next.release() == .released)
-                }
-                await service.close()
+        try await TestRedisServer.withPair { primary, replica in
+            try await Self.waitUntilConfirming(primary)
+            let service = try Self.makeService(primary.port)
+            for _ in 0..<20 {
+                let lease = try await service.lock("job").acquire()
+                #expect(try await replica.command(["GET", "job"]).text?.isEmpty == false)
+                // One that is handed over is, too.
+                let waiter = try await service.lock("job").queue(timeout: nil)
+                #expect(await lease.release() == .released)
+                let next = try await waiter.value(after: lease)
+                let token = try await replica.command(["GET", "{job}:dlock:fence"]).text
+                #expect(token == "\(next.fencingToken)")
+                #expect(await next.release() == .released)
             }
+            await service.close()
         }
     }
 
     @Test func `Without a replica no lock is granted, and nothing remains`() async throws {
         try await TestRedisServer.with { primary in
             let service = try Self.makeService(primary.port, connectWait: .seconds(3))
-            do {
-                _ = try await service.lock("job").acquire()
-                Issue.record("it was granted")
-            } catch LockError.storeFailed(_, let reason) {
-                #expect(reason.contains("0 of 1 required replicas"), "\(reason)")
+            await expectError("storeFailed", saying: "0 of 1 required replicas") {
+                try await service.lock("job").acquire()
             }
             try await waitUntil("nothing") { try await primary.command(["EXISTS", "job"]).number == 0 }
             await service.close()
@@ -67,22 +58,20 @@ import Testing
     }
 
     @Test func `Renewals that no replica confirms do not count, and the lease is lost on time`() async throws {
-        try await TestRedisServer.with { primary in
-            try await primary.withReplica { replica in
-                try await Self.waitUntilConfirming(primary)
-                let service = try Self.makeService(primary.port, ttl: .seconds(2))
-                let lease = try await service.lock("job").acquire()
-                try await replica.pause()
-                try await waitUntil("doubt") {
-                    if case .unconfirmed = lease.state { true } else { false }
-                }
-                try await waitUntil("the loss") { lease.state == .lost(.expired) }
-                replica.resume()
-                await lease.release()
-                let next = try await service.lock("job").acquire(timeout: .seconds(20))
-                #expect(next.fencingToken > lease.fencingToken)
-                await service.close()
+        try await TestRedisServer.withPair { primary, replica in
+            try await Self.waitUntilConfirming(primary)
+            let service = try Self.makeService(primary.port, ttl: .seconds(2))
+            let lease = try await service.lock("job").acquire()
+            try await replica.pause()
+            try await waitUntil("doubt") {
+                if case .unconfirmed = lease.state { true } else { false }
             }
+            try await waitUntil("the loss") { lease.state == .lost(.expired) }
+            replica.resume()
+            await lease.release()
+            let next = try await service.lock("job").acquire(timeout: .seconds(20))
+            #expect(next.fencingToken > lease.fencingToken)
+            await service.close()
         }
     }
 }

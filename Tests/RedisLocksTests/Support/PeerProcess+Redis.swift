@@ -49,7 +49,7 @@ extension PeerProcess {
         private static func program(_ name: String, in folder: String) throws -> String {
             let path = "\(PackageRoot.path)/\(folder)/\(name)"
             guard FileManager.default.isExecutableFile(atPath: path) else {
-                throw ServerKind.Missing(description: "\(path) is missing: run scripts/test once")
+                throw TestFailure("\(path) is missing: run scripts/test once")
             }
             return path
         }

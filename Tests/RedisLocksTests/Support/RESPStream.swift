@@ -1,9 +1,7 @@
+import TestSupport
+
 /// Takes a stream of the Redis protocol (commands or replies, version 2 or 3) apart.
 struct RESPStream {
-    struct Malformed: Error, CustomStringConvertible {
-        let description: String
-    }
-
     /// A complete value, and the bytes it came in.
     struct Frame: Sendable {
         var value: Reply
@@ -50,7 +48,7 @@ struct RESPStream {
     }
 
     private static func number(_ text: String) throws -> Int {
-        guard let number = Int(text) else { throw Malformed(description: "not a number: \(text)") }
+        guard let number = Int(text) else { throw TestFailure("not a number: \(text)") }
         return number
     }
 

@@ -6,10 +6,6 @@ import TestSupport
 ///
 /// One thing at a time: it does not know which reply belongs to which command.
 final class RedisConnection: Sendable {
-    struct Lost: Error, CustomStringConvertible {
-        let description: String
-    }
-
     private let descriptor: Int32
     private let stream = Mutex(RESPStream())
 
@@ -31,7 +27,7 @@ final class RedisConnection: Sendable {
     /// Sends a command, without waiting for its reply.
     func send(_ words: [String]) throws {
         guard Descriptors.send(Self.encode(words), to: descriptor) else {
-            throw Lost(description: "the connection is gone before \(words)")
+            throw TestFailure("the connection is gone before \(words)")
         }
     }
 
@@ -50,7 +46,7 @@ final class RedisConnection: Sendable {
         while true {
             if let frame = try stream.withLock({ try $0.next() }) { return frame.value }
             let bytes = Descriptors.receive(from: descriptor)
-            guard !bytes.isEmpty else { throw Lost(description: "no reply: errno \(errno)") }
+            guard !bytes.isEmpty else { throw TestFailure("no reply: errno \(errno)") }
             stream.withLock { $0.append(bytes) }
         }
     }

@@ -10,10 +10,6 @@ enum ServerKind: String, CaseIterable, Sendable {
     /// Redis 8, from a Python package.
     case redis8
 
-    struct Missing: Error, CustomStringConvertible {
-        let description: String
-    }
-
     /// The path of the server's executable.
     ///
     /// It is taken from an environment variable (`DLOCK_TEST_REDIS`, `DLOCK_TEST_VALKEY`, `DLOCK_TEST_REDIS8`) or from
@@ -22,14 +18,13 @@ enum ServerKind: String, CaseIterable, Sendable {
         get throws {
             if let path = ProcessInfo.processInfo.environment[variable], !path.isEmpty {
                 guard FileManager.default.isExecutableFile(atPath: path) else {
-                    throw Missing(description: "\(variable)=\(path) is not an executable file")
+                    throw TestFailure("\(variable)=\(path) is not an executable file")
                 }
                 return path
             }
             guard let path = candidates.first(where: { FileManager.default.isExecutableFile(atPath: $0) }) else {
-                throw Missing(
-                    description:
-                        "no server for \(rawValue) tests: run scripts/test once, or set \(variable) to its path"
+                throw TestFailure(
+                    "no server for \(rawValue) tests: run scripts/test once, or set \(variable) to its path"
                 )
             }
             return path

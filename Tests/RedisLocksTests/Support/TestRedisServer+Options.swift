@@ -23,7 +23,7 @@ extension TestRedisServer {
         /// The lines of the file with users (`user alice on >secret ~lock:* +@all`).
         var accessRules: [String] = []
         /// A second port, with TLS. Only ``ServerKind/redis7`` can.
-        var tls: TLS?
+        var tls: TLSPort?
         /// The server whose replica it is.
         var primary: TestRedisServer?
         /// Its wall clock, if a test sets that.
@@ -32,25 +32,10 @@ extension TestRedisServer {
         var disk: SmallDisk?
     }
 
-    struct TLS: Sendable {
-        /// Whether clients have to show a certificate.
-        enum Clients: String, Sendable {
-            case neednot = "no"
-            case may = "optional"
-            case must = "yes"
-        }
-
-        var certificates: TestCertificates
-        var clients = Clients.neednot
-    }
-
-    /// Where its data are.
-    var dataFolder: String { options.disk?.file("data") ?? folder.file("data") }
-
     /// All arguments of the server.
     var arguments: [String] {
         var words = [
-            "--port", "\(port)", "--bind", "127.0.0.1", "--unixsocket", socketPath, "--dir", dataFolder,
+            "--port", "\(port)", "--bind", "127.0.0.1", "--unixsocket", socketPath, "--dir", process.dataFolder,
             "--daemonize", "no", "--shutdown-timeout", "0", "--repl-diskless-sync-delay", "0",
             "--enable-debug-command", "local",
         ]
@@ -71,9 +56,9 @@ extension TestRedisServer {
         return words + options.arguments
     }
 
-    private func encryption(_ tls: TLS, _ port: Int) -> [String] {
+    private func encryption(_ tls: TLSPort, _ port: Int) -> [String] {
         [
-            "--tls-port", "\(port)", "--tls-auth-clients", tls.clients.rawValue,
+            "--tls-port", "\(port)", "--tls-auth-clients", tls.clients == .must ? "yes" : "no",
             "--tls-ca-cert-file", tls.certificates.authority.certificate,
             "--tls-cert-file", tls.certificates.server.certificate, "--tls-key-file", tls.certificates.server.key,
         ]

@@ -1,20 +1,25 @@
 import TestSupport
 
 extension TestRedisServer {
+    /// Runs a primary and its replica as long as the body runs.
+    static func withPair(_ body: (_ primary: TestRedisServer, _ replica: TestRedisServer) async throws -> Void)
+        async throws
+    {
+        try await with { primary in try await primary.withReplica { try await body(primary, $0) } }
+    }
+
+    /// Makes this server the replica of the server at a port. No server listens at port 1.
+    func follow(_ port: Int) async throws {
+        try await command(["REPLICAOF", "127.0.0.1", "\(port)"])
+    }
+
     /// Runs a replica of this server, of the same kind, as long as the body runs.
     ///
-    /// - Parameters:
-    ///   - options: How to start it; its primary is this server.
-    ///   - body: Gets the replica, which has all of this server's data.
+    /// - Parameter body: Gets the replica, which has all of this server's data.
     /// - Returns: What the body returns.
     /// - Throws: What the body throws, or if the replica does not start or does not find this server.
-    func withReplica<Value>(
-        _ options: Options = Options(),
-        _ body: (TestRedisServer) async throws -> Value
-    ) async throws -> Value {
-        var options = options
-        options.primary = self
-        return try await Self.with(kind, options) { replica in
+    func withReplica<Value>(_ body: (TestRedisServer) async throws -> Value) async throws -> Value {
+        try await Self.with(kind, Options(primary: self)) { replica in
             try await replica.waitForPrimary()
             return try await body(replica)
         }
@@ -38,6 +43,6 @@ extension TestRedisServer {
     /// Makes a primary of this replica.
     func promote() async throws {
         let reply = try await command(["REPLICAOF", "NO", "ONE"])
-        guard reply == .status("OK") else { throw Failure(description: "REPLICAOF NO ONE: \(reply)") }
+        guard reply == .status("OK") else { throw TestFailure("REPLICAOF NO ONE: \(reply)") }
     }
 }

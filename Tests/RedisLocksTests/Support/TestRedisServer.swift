@@ -1,36 +1,21 @@
-import Foundation
-import Glibc
-import Synchronization
 import TestSupport
 
-/// A real server on a loopback port, in a temporary folder of its own. It dies with the test process.
+/// A real server of Redis or Valkey.
 ///
 /// ```swift
 /// try await TestRedisServer.with(.valkey9) { server in
 ///     _ = try await server.command(["SET", "x", "1"])
 /// }
 /// ```
-final class TestRedisServer: Sendable {
-    struct Failure: Error, CustomStringConvertible {
-        let description: String
-    }
-
+final class TestRedisServer: TestServer {
     let kind: ServerKind
     let options: Options
-    /// The port without TLS, which every server has.
-    let port: Int
-    /// The port with TLS, if ``Options/tls`` is set.
-    let tlsPort: Int?
-    let folder: TemporaryFolder
-    private let child = Mutex<ChildProgram?>(nil)
+    let process: ServerProcess
 
     private init(_ kind: ServerKind, _ options: Options) throws {
         self.kind = kind
         self.options = options
-        port = try Descriptors.freePort()
-        tlsPort = options.tls == nil ? nil : try Descriptors.freePort()
-        folder = try TemporaryFolder()
-        try makeDataFolder()
+        process = try ServerProcess(hasTLS: options.tls != nil, disk: options.disk)
         if !options.accessRules.isEmpty {
             try folder.write(options.accessRules.joined(separator: "\n") + "\n", to: "users.acl")
         }
@@ -49,82 +34,38 @@ final class TestRedisServer: Sendable {
         _ options: Options = Options(),
         _ body: (TestRedisServer) async throws -> Value
     ) async throws -> Value {
-        let server = try await blocking { try started(kind, options) }
-        do {
-            let value = try await body(server)
-            try await server.stop()
-            return value
-        } catch {
-            try await server.stop()
-            throw error
-        }
-    }
-
-    /// Starts one; if another program was quicker to take the port, on another port.
-    private static func started(_ kind: ServerKind, _ options: Options) throws -> TestRedisServer {
-        for _ in 0..<5 {
+        let server = try await onFreePorts {
             let server = try TestRedisServer(kind, options)
-            do {
-                try server.launch()
-                return server
-            } catch {
-                guard server.log.contains("Address already in use") else { throw error }
-            }
+            try await server.start()
+            return server
         }
-        throw Failure(description: "five ports in a row were taken by others")
+        return try await withCleanup({ try await server.stop() }) { try await body(server) }
     }
 
-    /// The output of the server so far.
-    var log: String { folder.text("log") }
+    /// The URL of a store on it.
+    var url: String { "redis://\(address)" }
 
     /// The path of its unix socket.
     var socketPath: String { folder.file("socket") }
 
-    /// The number of its process; `nil` if it does not run.
-    var pid: Int32? { child.withLock { $0?.pid } }
-
     // MARK: Life
 
     /// Starts it, and waits until it answers.
-    private func launch() throws {
-        let before = log.utf8.count
-        let output = try Descriptors.appending(to: folder.file("log"))
-        defer { close(output) }
-        let words = (options.clock?.words ?? []) + [try kind.executable] + arguments
-        let program = try ChildProgram(words, output: output, errors: output)
-        for _ in 0..<2_000 where program.isRunning {
+    private func start() async throws {
+        let before = log.count
+        try process.launch((options.clock?.words ?? []) + [try kind.executable] + arguments)
+        try await blocking { [self] in
             // The log is checked too: another server may answer at a port that was taken.
-            if log.utf8.dropFirst(before).contains("Ready to accept connections"), isReady {
-                child.withLock { $0 = program }
-                return
+            try process.wait {
+                log.dropFirst(before).contains("Ready to accept connections")
+                    && (try? connection().exchange(["PING"])) == .status("PONG")
             }
-            usleep(5_000)
         }
-        let trouble = program.isRunning ? "does not answer" : "has ended with status \(program.exitStatus ?? 0)"
-        program.end(.now)
-        throw Failure(description: "\(kind) on port \(port) \(trouble). Its log:\n\(log)")
-    }
-
-    private var isReady: Bool {
-        (try? connection().exchange(["PING"])) == .status("PONG")
     }
 
     /// Stops it as an administrator does, so that it can save its data.
     func stop() async throws {
-        try await end(.asked)
-    }
-
-    /// Kills it (`SIGKILL`).
-    func kill() async throws {
-        try await end(.now)
-    }
-
-    private func end(_ manner: ChildProgram.Manner) async throws {
-        let program = child.withLock { child in
-            defer { child = nil }
-            return child
-        }
-        try await blocking { program?.end(manner) }
+        try await blocking { [process] in process.end(.asked) }
     }
 
     /// Starts it again on the same port; stops it first, if it runs.
@@ -133,30 +74,11 @@ final class TestRedisServer: Sendable {
     /// - Throws: If it does not start.
     func restart(keepingData: Bool) async throws {
         guard !keepingData || options.persistence != .none else {
-            throw Failure(description: "a server without persistence has no data to keep: see Options.persistence")
+            throw TestFailure("a server without persistence has no data to keep: see Options.persistence")
         }
         try await stop()
-        try await blocking { [self] in
-            if !keepingData { try makeDataFolder() }
-            try launch()
-        }
-    }
-
-    /// Freezes it: it keeps its connections, and takes new ones, but does nothing.
-    func pause() async throws {
-        let program = child.withLock { $0 }
-        try await blocking { program?.pause() }
-    }
-
-    /// Lets it go on after ``pause()``.
-    func resume() {
-        child.withLock { $0?.signal(SIGCONT) }
-    }
-
-    /// Replaces the folder of the data with an empty folder.
-    private func makeDataFolder() throws {
-        try? FileManager.default.removeItem(atPath: dataFolder)
-        try FileManager.default.createDirectory(atPath: dataFolder, withIntermediateDirectories: false)
+        if !keepingData { try process.emptyDataFolder() }
+        try await start()
     }
 
     // MARK: A look inside
@@ -186,14 +108,7 @@ final class TestRedisServer: Sendable {
         let connection = try RedisConnection(port: port)
         guard let password = options.password else { return connection }
         let reply = try connection.exchange(["AUTH"] + (options.user.map { [$0] } ?? []) + [password])
-        guard reply == .status("OK") else { throw Failure(description: "AUTH: \(reply)") }
+        guard reply == .status("OK") else { throw TestFailure("AUTH: \(reply)") }
         return connection
-    }
-}
-
-extension Substring.UTF8View {
-    /// Whether a text is part of this one.
-    fileprivate func contains(_ text: String) -> Bool {
-        String(decoding: self, as: UTF8.self).contains(text)
     }
 }

@@ -144,7 +144,7 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
 
 extension LockEvent.Kind {
     /// The order of events of the same time: what ends comes before what begins.
-    fileprivate var rank: Int {
+    var rank: Int {
         switch self {
         case .releasing: 0
         case .released: 1

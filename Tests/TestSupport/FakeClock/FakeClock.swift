@@ -8,7 +8,7 @@ package final class FakeClock: Sendable {
 
     /// Makes a clock that is right. Blocks until the library is compiled.
     ///
-    /// - Throws: ``ChildProgram/Failure`` if there is no C compiler, or if the clock cannot be set.
+    /// - Throws: ``TestFailure`` if there is no C compiler, or if the clock cannot be set.
     package init() throws {
         folder = try TemporaryFolder()
         let source = "\(PackageRoot.path)/Tests/TestSupport/FakeClock/clock.c"
@@ -24,14 +24,14 @@ package final class FakeClock: Sendable {
     /// Sets the clock, at once.
     ///
     /// - Parameter time: How much it is ahead of this machine's clock from now on; negative if it is behind.
-    /// - Throws: ``ChildProgram/Failure`` if the file that says so cannot be written.
+    /// - Throws: ``TestFailure`` if the file that says so cannot be written.
     package func set(ahead time: Duration) throws {
         let file = open(folder.file("clock"), O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         defer { close(file) }
         ahead.withLock { $0 = time }
         var nanoseconds = Int64(time / .nanoseconds(1))
         guard pwrite(file, &nanoseconds, MemoryLayout<Int64>.size, 0) == MemoryLayout<Int64>.size else {
-            throw ChildProgram.Failure(description: "the clock cannot be set: errno \(errno)")
+            throw TestFailure("the clock cannot be set: errno \(errno)")
         }
     }
 

@@ -3,19 +3,7 @@ import Synchronization
 
 // What the proxy's own threads and connections use.
 extension FaultProxy {
-    func acceptAll(_ listener: Int32) {
-        while true {
-            let client = Glibc.accept(listener, nil, nil)
-            guard client >= 0 else {
-                if errno == EINTR || errno == ECONNABORTED { continue }
-                return
-            }
-            _ = fcntl(client, F_SETFD, FD_CLOEXEC)
-            adopt(client, from: listener)
-        }
-    }
-
-    private func adopt(_ client: Int32, from listener: Int32) {
+    func adopt(_ client: Int32, from listener: Int32) {
         let place: (number: Int, target: Int)? = state.withLock { state in
             guard state.listener == listener, !state.targets.isEmpty else { return nil }
             state.lastNumber += 1
@@ -26,7 +14,6 @@ extension FaultProxy {
             if place != nil { state.withLock { $0.accepted += 1 } }
             return
         }
-        Descriptors.sendAtOnce(client)
         let connection = ProxyConnection(self, number: place.number, client: client, server: server)
         let isWanted = state.withLock { state in
             connection.stall(state.stalled)

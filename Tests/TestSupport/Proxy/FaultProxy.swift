@@ -34,7 +34,8 @@ package final class FaultProxy<Wire: ProxiedProtocol>: Sendable {
     package let port: Int
     let state: Mutex<State>
 
-    private init(_ targets: [Int]) throws {
+    /// Starts a proxy before the servers at these ports. It runs until ``end()``.
+    package init(_ targets: [Int]) throws {
         port = try Descriptors.freePort()
         state = Mutex(State(targets: targets))
         try accept()
@@ -57,7 +58,15 @@ package final class FaultProxy<Wire: ProxiedProtocol>: Sendable {
         return try await body(proxy)
     }
 
-    private func end() {
+    /// Runs a proxy before real servers as long as the body runs.
+    package static func with<Value>(_ servers: any TestServer..., body: (FaultProxy) async throws -> Value) async throws
+        -> Value
+    {
+        try await with(ports: servers.map { $0.port }, body)
+    }
+
+    /// Lets go of all that is held back, cuts all connections, and takes no more.
+    package func end() {
         refuse()
         flow()
         for rule in state.withLock({ $0.rules }) { rule.letGo() }
@@ -117,16 +126,14 @@ package final class FaultProxy<Wire: ProxiedProtocol>: Sendable {
             guard state.listener == nil else { return }
             let listener = try Descriptors.listen(port)
             state.listener = listener
-            Thread.detachNewThread { [self] in
-                acceptAll(listener)
-                close(listener)
-            }
+            Descriptors.acceptAll(listener) { [self] in adopt($0, from: listener) }
         }
     }
 
-    /// Sends new connections to the servers at other ports, as after a failover.
-    package func redirect(toPorts ports: [Int]) {
-        state.withLock { $0.targets = ports }
+    /// Sends new connections to another server, as after a failover.
+    package func redirect(to server: some TestServer) {
+        let port = server.port
+        state.withLock { $0.targets = [port] }
     }
 
     /// Says what happens to a certain request.

@@ -25,7 +25,6 @@ package final class StreamProxy: Sendable {
 
     /// The port to connect to.
     package let port: Int
-    private let target: Int
     private let change: @Sendable ([UInt8]) -> [UInt8]
     private let state = Mutex(State())
 
@@ -42,13 +41,11 @@ package final class StreamProxy: Sendable {
         change: @escaping @Sendable ([UInt8]) -> [UInt8] = { $0 }
     ) throws {
         port = try Descriptors.freePort()
-        self.target = target
         self.change = change
         let listener = try Descriptors.listen(port, at: host)
         state.withLock { $0.listener = listener }
-        Thread.detachNewThread { [self] in
-            acceptAll(listener)
-            close(listener)
+        Descriptors.acceptAll(listener) { [self] client in
+            if let server = try? Descriptors.connect(target) { adopt(client, server) } else { close(client) }
         }
     }
 
@@ -62,16 +59,6 @@ package final class StreamProxy: Sendable {
         state.withLock { $0.stalled = [] }
     }
 
-    /// Cuts all connections that there are now.
-    package func cut() {
-        state.withLock { state in
-            for (client, server) in state.connections.values {
-                shutdown(client, Int32(SHUT_RDWR))
-                shutdown(server, Int32(SHUT_RDWR))
-            }
-        }
-    }
-
     /// Cuts all connections, and takes no more.
     package func end() {
         state.withLock { state in
@@ -79,28 +66,14 @@ package final class StreamProxy: Sendable {
             if let listener = state.listener { shutdown(listener, Int32(SHUT_RDWR)) }
             state.listener = nil
             state.stalled = []
+            for (client, server) in state.connections.values {
+                shutdown(client, Int32(SHUT_RDWR))
+                shutdown(server, Int32(SHUT_RDWR))
+            }
         }
-        cut()
     }
 
     // MARK: Connections
-
-    private func acceptAll(_ listener: Int32) {
-        while true {
-            let client = Glibc.accept(listener, nil, nil)
-            guard client >= 0 else {
-                if errno == EINTR || errno == ECONNABORTED { continue }
-                return
-            }
-            _ = fcntl(client, F_SETFD, FD_CLOEXEC)
-            guard let server = try? Descriptors.connect(target) else {
-                close(client)
-                continue
-            }
-            Descriptors.sendAtOnce(client)
-            adopt(client, server)
-        }
-    }
 
     private func adopt(_ client: Int32, _ server: Int32) {
         let number = state.withLock { state in

@@ -46,7 +46,7 @@ public enum CutScene: String, CaseIterable, Sendable {
 
     /// Has users do what they do.
     func begin(_ simulation: StoreSimulation) {
-        let stage = Stage(simulation)
+        let stage = Stage(simulation: simulation)
         let hold: Duration = self == .longHold ? .seconds(10) : .seconds(1)
         stage.want(0, at: .zero, for: self == .uncontended ? .milliseconds(300) : hold, isKept: self == .keptRelease)
         switch self {
@@ -85,11 +85,7 @@ public enum CutScene: String, CaseIterable, Sendable {
 
 /// Gives users their orders, at certain times.
 private struct Stage {
-    private let simulation: StoreSimulation
-
-    init(_ simulation: StoreSimulation) {
-        self.simulation = simulation
-    }
+    let simulation: StoreSimulation
 
     func at(_ time: Duration, _ number: Int, _ action: @escaping (StoreProcess) -> Void) {
         let process = simulation.storeProcesses[number]

@@ -47,14 +47,7 @@ package final class LoopbackServers<Servers: SimulatedServers & SendableMetatype
             listeners.append(try await bootstrap.bind(host: "127.0.0.1", port: 0).get())
         }
         let server = LoopbackServers(core, eventLoop, listeners)
-        do {
-            let value = try await body(server)
-            await server.end()
-            return value
-        } catch {
-            await server.end()
-            throw error
-        }
+        return try await withCleanup({ await server.end() }) { try await body(server) }
     }
 
     private func end() async {

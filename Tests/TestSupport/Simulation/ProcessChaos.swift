@@ -2,11 +2,7 @@ import DistributedLocksTesting
 
 /// Makes what goes wrong with processes and their connections.
 struct ProcessChaos {
-    private let simulation: StoreSimulation
-
-    init(_ simulation: StoreSimulation) {
-        self.simulation = simulation
-    }
+    let simulation: StoreSimulation
 
     func make(_ trouble: ProcessTrouble) {
         switch trouble {

@@ -9,15 +9,8 @@ package protocol SeededSimulation: StoreSimulation {
     /// What is wrong.
     var flaw: Conditions.Flaw? { get }
 
-    /// Makes a simulation that has not begun, with conditions that were drawn.
-    init(
-        _ conditions: Conditions,
-        _ story: SimulatedStory,
-        _ random: SeededGenerator,
-        flaw: Conditions.Flaw?,
-        scene: CutScene?,
-        isTraced: Bool
-    )
+    /// Makes a simulation that has not begun.
+    init(_ plan: SimulationPlan<Conditions>, isTraced: Bool)
 }
 
 extension SeededSimulation {
@@ -28,18 +21,12 @@ extension SeededSimulation {
     ///   - flaw: What is wrong.
     ///   - isTraced: Whether events are recorded.
     package init(seed: UInt64, flaw: Conditions.Flaw? = nil, isTraced: Bool = false) {
-        var random = SeededGenerator(seed: seed)
-        let conditions = Conditions(from: &random, flaw: flaw)
-        self.init(conditions, conditions.story(seed), random, flaw: flaw, scene: nil, isTraced: isTraced)
+        self.init(SimulationPlan(seed: seed, flaw: flaw), isTraced: isTraced)
     }
 
     /// Makes a simulation that has not begun, within limits.
     package init(_ story: SimulatedStory, flaw: Conditions.Flaw? = nil, isTraced: Bool = false) {
-        var random = SeededGenerator(seed: story.seed)
-        var conditions = Conditions(from: &random, flaw: flaw)
-        conditions.processes = story.processes
-        conditions.troubles = story.troubles
-        self.init(conditions, story, random, flaw: flaw, scene: nil, isTraced: isTraced)
+        self.init(SimulationPlan(seed: story.seed, within: story, flaw: flaw), isTraced: isTraced)
     }
 
     // MARK: Memory

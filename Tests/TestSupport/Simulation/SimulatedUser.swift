@@ -113,13 +113,7 @@ public final class SimulatedUser: CustomStringConvertible {
     }
 
     private func acquire() async throws -> Lease? {
-        let service = process.service
-        let lock =
-            switch mode {
-            case .exclusive: try service.lock(name, options: options)
-            case .shared: try service.readWriteLock(name, options: options).read
-            case .permit(let limit): try service.semaphore(name, permits: limit, options: options).permit
-            }
+        let lock = try process.service.lock(name, in: mode, options: options)
         guard waitLimit != .zero else { return try await lock.tryAcquire() }
         let me = NIOLoopBound(self, eventLoop: process.eventLoop)
         return try await lock.acquire(timeout: waitLimit) { _ in me.value.queued() }

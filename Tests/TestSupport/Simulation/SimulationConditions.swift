@@ -3,7 +3,7 @@ public import DistributedLocksTesting
 /// What a ``StoreSimulation`` is about: its servers, what its store is configured to do, and how long things last.
 public protocol SimulationConditions: CustomStringConvertible {
     /// A deliberate mistake.
-    associatedtype Flaw
+    associatedtype Flaw: RawRepresentable<String>
     /// What goes wrong besides what goes wrong with processes.
     associatedtype Trouble: SimulatedTrouble
 
@@ -36,11 +36,6 @@ extension SimulationConditions {
 
     /// Whether something goes wrong.
     package func has(_ trouble: Trouble) -> Bool { troubles.contains(trouble.rawValue) }
-
-    /// The whole run of a seed.
-    package func story(_ seed: UInt64) -> SimulatedStory {
-        SimulatedStory(seed: seed, processes: processes, troubles: troubles)
-    }
 
     /// One of several elements, drawn.
     package static func one<Element>(of elements: [Element], _ random: inout SeededGenerator) -> Element {

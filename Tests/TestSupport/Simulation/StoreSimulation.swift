@@ -12,31 +12,15 @@ open class StoreSimulation: NetworkSimulation {
     package private(set) var users: [SimulatedUser] = []
     private lazy var plainChecker = SimulationChecker(self)
 
-    /// Makes a simulation that has not begun.
-    ///
-    /// - Parameters:
-    ///   - servers: The servers.
-    ///   - settings: What the simulation is about.
-    ///   - story: The limits of the run.
-    ///   - random: The source from which the conditions were drawn.
-    ///   - userFlaw: What is wrong with users.
-    ///   - scene: What users do; `nil` if that is drawn.
-    ///   - isTraced: Whether events are recorded.
-    package init(
-        _ servers: any SimulatedServers,
-        _ settings: any SimulationConditions,
-        _ story: SimulatedStory,
-        _ random: SeededGenerator,
-        userFlaw: UserFlaw? = nil,
-        scene: CutScene? = nil,
-        isTraced: Bool
-    ) {
-        self.settings = settings
-        self.userFlaw = userFlaw
-        self.scene = scene
-        super.init(servers, seed: story.seed, isTraced: isTraced)
-        self.story = story
-        self.random = random
+    /// Makes a simulation that has not begun. If it is traced, events are recorded.
+    package init<Conditions>(_ servers: any SimulatedServers, _ plan: SimulationPlan<Conditions>, isTraced: Bool) {
+        settings = plan.conditions
+        // The mistakes of users go by the same names among the flaws of each store.
+        userFlaw = plan.flaw.flatMap { UserFlaw(rawValue: $0.rawValue) }
+        scene = plan.scene
+        super.init(servers, seed: plan.story.seed, isTraced: isTraced)
+        story = plan.story
+        random = plan.random
         latency = settings.latency / 8...settings.latency
         lateness = has(.slowness) ? .zero...settings.leaseTime / 2 : nil
         stallsTasks = has(.pauses)
@@ -89,7 +73,7 @@ open class StoreSimulation: NetworkSimulation {
             scene.begin(self)
         } else {
             SimulatedWorkload(self).begin()
-            plan { ProcessChaos(self).make($0) }
+            plan { ProcessChaos(simulation: self).make($0) }
             beginTroubles()
         }
         after(settings.storm) { self.calmDown() }

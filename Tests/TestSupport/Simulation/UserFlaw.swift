@@ -6,11 +6,4 @@ public enum UserFlaw: String {
     case carriesOn
     /// A lock is never released.
     case keepsForEver
-
-    /// The mistake of users among all that a store's simulation knows, which goes by the same name there; `nil` if that
-    /// is another one.
-    public init?(of flaw: (some RawRepresentable<String>)?) {
-        guard let flaw else { return nil }
-        self.init(rawValue: flaw.rawValue)
-    }
 }

@@ -52,7 +52,7 @@ struct ZooKeeperChaosFaults {
         for server in servers { try await server.kill() }
         try await Task.sleep(for: duration)
         for server in servers { try server.launch() }
-        for server in servers { try await blocking { try server.waitUntilItServes() } }
+        for server in servers { try await server.waitUntilItServes() }
     }
 
     private func pause(_ server: TestZooKeeperServer, for duration: Duration) async throws {

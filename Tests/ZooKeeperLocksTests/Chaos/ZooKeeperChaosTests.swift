@@ -15,43 +15,18 @@ import ZooKeeperLocks
         start.syncLimit = 5
         start.disk = try SmallDisk(megabytes: 256)
         try await TestEnsemble.with(start, isPartitionable: true) { [options] ensemble in
-            try await ZooKeeperProxy.with(ports: ensemble.servers.map(\.port)) { first in
-                try await ZooKeeperProxy.with(ports: ensemble.servers.map(\.port).reversed()) { second in
-                    let folder = SharedZooKeeper.freshPath()
-                    try await OwnClients.with(1, at: ensemble.addresses, path: folder, recipe: recipe) { services in
-                        let faults = ZooKeeperChaosFaults(
-                            ensemble: ensemble,
-                            service: services[0],
-                            names: options.allNames
-                        )
-                        let addresses = [first.address, second.address, ensemble.addresses, ensemble.addresses]
-                        let settings = "recipe=\(recipe.rawValue)&session-timeout=2s&timeout=1s"
-                        let urls = addresses.map { "zookeeper://\($0)\(folder)?\(settings)" }
-                        var places = urls.map { ChaosPlace($0) }
-                        // Some processes run on another machine, where that can be had.
-                        let machine = try await blocking { NetworkNamespace() }
-                        let roads = try machine.map { machine in
-                            try ensemble.servers.map { try StreamProxy(to: $0.port, at: machine.address) }
-                        }
-                        defer { for road in roads ?? [] { road.end() } }
-                        if let machine, let roads {
-                            let addresses = roads.map { "\(machine.address):\($0.port)" }.joined(separator: ",")
-                            places.append(ChaosPlace("zookeeper://\(addresses)\(folder)?\(settings)", on: machine))
-                        }
-                        let commands = try ChaosPeers(commandsAt: urls[0], "z", for: options.duration)
-                        let report = try await ChaosRun.run(
-                            at: places,
-                            options,
-                            faults: faults.all + first.faults("some processes") + second.faults("some processes")
-                                + (machine?.faults ?? []),
-                            peers: try await Self.peers(on: ensemble, folder, recipe, options.duration) + [commands],
-                            remains: { try await Self.remains(in: services[0]) }
-                        )
-                        print("\n\(report)\n")
-                        #expect(report.violations.isEmpty, "\(report.violations.prefix(20).joined(separator: "\n"))")
-                        #expect(report.grants > 50, "nothing happened that is worth to be checked")
-                    }
-                }
+            let folder = SharedZooKeeper.freshPath()
+            let service = try await OwnClients.connect(1, at: ensemble.addresses, path: folder, recipe: recipe)[0]
+            try await closing(service) { service in
+                try await ChaosRun.run(
+                    ProxiedZooKeeper.self,
+                    ports: ensemble.servers.map(\.port),
+                    options,
+                    url: { "zookeeper://\($0)\(folder)?recipe=\(recipe.rawValue)&session-timeout=2s&timeout=1s" },
+                    faults: ZooKeeperChaosFaults(ensemble: ensemble, service: service, names: options.allNames).all,
+                    peers: try await Self.peers(on: ensemble, folder, recipe, options.duration),
+                    remains: { try await Self.remains(in: service) }
+                ).check()
             }
         }
     }

@@ -21,18 +21,15 @@ extension EnsembleTests {
             _ recipe: ZooKeeperRecipe,
             _ body: (EnsembleScene, ZooKeeperProxy, _ own: LockService, _ other: LockService) async throws -> Void
         ) async throws {
-            let scene = try EnsembleScene(try await SharedZooKeeper.ensemble(), recipe: recipe)
-            let servers = scene.ensemble.servers.shuffled()
-            try await ZooKeeperProxy.with(servers[0]) { proxy in
-                try await scene.with(at: proxy.address, session: .seconds(10)) { own in
-                    try await scene.with(at: servers[2].address, session: .seconds(10)) { other in
-                        try await scene.warmUp(own[0])
-                        proxy.redirect(to: servers[1])
-                        proxy.forget()
-                        try await body(scene, proxy, own[0], other[0])
-                        try await scene.expectHealthy([own[0], other[0]])
-                    }
-                }
+            try await EnsembleScene(SharedZooKeeper.ensemble(), recipe: recipe).run { scene in
+                let servers = scene.ensemble.servers.shuffled()
+                let (own, proxy) = try await scene.client(behindProxyTo: servers[0], session: .seconds(10))
+                let other = try await scene.client(at: servers[2].address, session: .seconds(10))
+                try await scene.warmUp(own)
+                proxy.redirect(to: servers[1])
+                proxy.forget()
+                try await body(scene, proxy, own, other)
+                try await scene.expectHealthy([own, other])
             }
         }
 
@@ -65,17 +62,14 @@ extension EnsembleTests {
             _ cut: Cut
         ) async throws {
             try await scene(recipe) { scene, proxy, own, other in
-                let stay = try await Stay.begin(own, scene, as: "own")
-                let next = Task { try await Stay.begin(other, scene, as: "next") }
-                try await scene.waitFor(claims: 2)
+                let (stay, next) = try await scene.holdAndWait(own, other)
                 let rule = proxy.when(nil, cut.action) {
                     $0.operation == .delete || $0.operation == .multi && stay.lease.state != .held
                 }
                 #expect(try await stay.end() == .released)
                 try await rule.happened()
                 #expect(proxy.counts[.handshake] != nil)
-                let second = try await next.value
-                #expect(stay.token < second.token)
+                let second = try await next.value(after: stay)
                 #expect(Set(try await scene.nodes().map(\.czxid)) == [Int64(second.token)])
                 try await second.end()
             }
@@ -108,9 +102,7 @@ extension EnsembleTests {
 
         @Test func `A watch is set again on another server, where its node may already be gone`() async throws {
             try await scene(.curator) { scene, proxy, own, other in
-                let first = try await Stay.begin(other, scene, as: "first")
-                let next = Task { try await Stay.begin(own, scene, as: "own") }
-                try await scene.waitFor(claims: 2)
+                let (first, next) = try await scene.holdAndWait(other, own)
                 let nodes = try await scene.nodes()
                 proxy.refuse()
                 proxy.cut()

@@ -45,24 +45,18 @@ extension EnsembleTests {
         ) async throws {
             let session = Duration.seconds(3)
             try await scene(waitLimit: 20) { scene, leader, followers in
-                try await scene.with(at: followers[0].address, session: session) { own in
-                    try await scene.with(at: leader.address, session: session) { other in
-                        let stay = try await Stay.begin(own[0], scene, as: "holder")
-                        let next = Task { try await Stay.begin(other[0], scene, as: "next") }
-                        try await scene.waitFor(claims: 2)
-                        silence.begin(followers[0], leader, scene.ensemble)
-                        let end = try await settled()
-                        _ = try await stay.loss()
-                        let validUntil = try #require(stay.lease.validUntil)
-                        #expect(validUntil <= end.advanced(by: session))
-                        let second = try await next.value
-                        #expect(validUntil <= LeaseClock.continuous.now)
-                        #expect(stay.token < second.token)
-                        scene.ensemble.heal()
-                        try await second.end()
-                        try await scene.expectHealthy(own + other, after: second.token)
-                    }
-                }
+                let own = try await scene.client(at: followers[0].address, session: session)
+                let other = try await scene.client(at: leader.address, session: session)
+                let (stay, next) = try await scene.holdAndWait(own, other)
+                silence.begin(followers[0], leader, scene.ensemble)
+                let end = try await settled()
+                let validUntil = try await stay.waitForLoss()
+                #expect(validUntil <= end.advanced(by: session))
+                let second = try await next.value(after: stay)
+                #expect(validUntil <= LeaseClock.continuous.now)
+                scene.ensemble.heal()
+                try await second.end()
+                try await scene.expectHealthy([own, other], after: second.token)
             }
         }
 
@@ -71,21 +65,18 @@ extension EnsembleTests {
             _ silence: Silence
         ) async throws {
             try await scene { scene, leader, followers in
-                try await ZooKeeperProxy.with(followers[0]) { proxy in
-                    try await scene.with(at: proxy.address, session: .seconds(10)) { own in
-                        proxy.redirect(to: followers[1])
-                        proxy.forget()
-                        let stay = try await Stay.begin(own[0], scene, as: "holder")
-                        silence.begin(followers[0], leader, scene.ensemble)
-                        try await waitUntil("another connection") { proxy.counts[.handshake] != nil }
-                        try await stay.isConfirmed()
-                        #expect(try await scene.nodes().map(\.czxid) == [Int64(stay.token)])
-                        #expect(try await stay.end() == .released)
-                        try await scene.waitFor(claims: 0)
-                        scene.ensemble.heal()
-                        try await scene.expectHealthy(own, after: stay.token)
-                    }
-                }
+                let (own, proxy) = try await scene.client(behindProxyTo: followers[0], session: .seconds(10))
+                proxy.redirect(to: followers[1])
+                proxy.forget()
+                let stay = try await Stay.begin(own, scene, as: "holder")
+                silence.begin(followers[0], leader, scene.ensemble)
+                try await waitUntil("another connection") { proxy.counts[.handshake] != nil }
+                try await stay.lease.waitForRenewal()
+                #expect(try await scene.nodes().map(\.czxid) == [Int64(stay.token)])
+                #expect(try await stay.end() == .released)
+                try await scene.waitFor(claims: 0)
+                scene.ensemble.heal()
+                try await scene.expectHealthy([own], after: stay.token)
             }
         }
 
@@ -94,30 +85,24 @@ extension EnsembleTests {
             _ silence: Silence
         ) async throws {
             try await scene { scene, leader, followers in
-                try await ZooKeeperProxy.with(followers[0]) { proxy in
-                    try await scene.with(at: proxy.address, session: .seconds(10)) { own in
-                        proxy.redirect(to: followers[1])
-                        proxy.forget()
-                        try await scene.with(at: leader.address, session: .seconds(10)) { other in
-                            let stay = try await Stay.begin(other[0], scene, as: "holder")
-                            let next = Task { try await Stay.begin(own[0], scene, as: "next") }
-                            try await scene.waitFor(claims: 2)
-                            let nodes = try await scene.nodes()
-                            silence.begin(followers[0], leader, scene.ensemble)
-                            #expect(try await stay.end() == .released)
-                            let second = try await next.value
-                            #expect(Int64(second.token) == nodes.map(\.czxid).max(), "it has kept its place")
-                            // Its own server may have reported the loss in time, which is as good while the session
-                            // certainly lives.
-                            #expect(proxy.counts[.handshake] != nil || silence == .towardsLeader)
-                            try await second.isConfirmed()
-                            #expect(proxy.counts[.handshake] != nil)
-                            try await second.end()
-                            scene.ensemble.heal()
-                            try await scene.expectHealthy(own + other, after: second.token)
-                        }
-                    }
-                }
+                let (own, proxy) = try await scene.client(behindProxyTo: followers[0], session: .seconds(10))
+                proxy.redirect(to: followers[1])
+                proxy.forget()
+                let other = try await scene.client(at: leader.address, session: .seconds(10))
+                let (stay, next) = try await scene.holdAndWait(other, own)
+                let nodes = try await scene.nodes()
+                silence.begin(followers[0], leader, scene.ensemble)
+                #expect(try await stay.end() == .released)
+                let second = try await next.value
+                #expect(Int64(second.token) == nodes.map(\.czxid).max(), "it has kept its place")
+                // Its own server may have reported the loss in time, which is as good while the session
+                // certainly lives.
+                #expect(proxy.counts[.handshake] != nil || silence == .towardsLeader)
+                try await second.lease.waitForRenewal()
+                #expect(proxy.counts[.handshake] != nil)
+                try await second.end()
+                scene.ensemble.heal()
+                try await scene.expectHealthy([own, other], after: second.token)
             }
         }
 
@@ -125,47 +110,42 @@ extension EnsembleTests {
             async throws
         {
             try await scene { scene, leader, followers in
-                try await scene.with(at: followers[0].address, session: .seconds(2)) { own in
-                    try await scene.with(2, at: leader.address, session: .seconds(4)) { others in
-                        let stay = try await Stay.begin(others[0], scene, as: "holder")
-                        let late = Task { try await Stay.begin(own[0], scene, as: "late") }
-                        try await scene.waitFor(claims: 2)
-                        let next = Task { try await Stay.begin(others[1], scene, as: "next") }
-                        try await scene.waitFor(claims: 3)
-                        Silence.both.begin(followers[0], leader, scene.ensemble)
-                        #expect(try await stay.end() == .released)
-                        let second = try await next.value
-                        scene.ensemble.heal()
-                        try await scene.waitFor(claims: 2)
-                        try await second.end()
-                        let third = try await late.value
-                        #expect(stay.token < second.token && second.token < third.token)
-                        try await third.end()
-                        try await scene.expectHealthy(own + others, after: third.token)
-                    }
-                }
+                let own = try await scene.client(at: followers[0].address, session: .seconds(2))
+                let others = try await scene.clients(2, at: leader.address, session: .seconds(4))
+                let stay = try await Stay.begin(others[0], scene, as: "holder")
+                let late = Task { try await Stay.begin(own, scene, as: "late") }
+                try await scene.waitFor(claims: 2)
+                let next = Task { try await Stay.begin(others[1], scene, as: "next") }
+                try await scene.waitFor(claims: 3)
+                Silence.both.begin(followers[0], leader, scene.ensemble)
+                #expect(try await stay.end() == .released)
+                let second = try await next.value
+                scene.ensemble.heal()
+                try await scene.waitFor(claims: 2)
+                try await second.end()
+                let third = try await late.value
+                #expect(stay.token < second.token && second.token < third.token)
+                try await third.end()
+                try await scene.expectHealthy([own] + others, after: third.token)
             }
         }
 
         @Test func `A follower that is behind is passed by: the client has seen more than that one knows`() async throws
         {
             try await scene { scene, leader, followers in
-                try await ZooKeeperProxy.with(leader) { proxy in
-                    try await scene.with(at: proxy.address, session: .seconds(10)) { own in
-                        try await scene.warmUp(own[0])
-                        proxy.redirect(to: followers[0])
-                        scene.ensemble.silence(from: leader, to: followers[0])
-                        let stay = try await Stay.begin(own[0], scene, as: "holder")
-                        proxy.cut()
-                        try await waitUntil("a refusal") { followers[0].log.contains("Refusing session request") }
-                        #expect(try await scene.nodes().map(\.czxid) == [Int64(stay.token)])
-                        proxy.redirect(to: followers[1])
-                        try await stay.isConfirmed()
-                        #expect(try await stay.end() == .released)
-                        scene.ensemble.heal()
-                        try await scene.expectHealthy(own, after: stay.token)
-                    }
-                }
+                let (own, proxy) = try await scene.client(behindProxyTo: leader, session: .seconds(10))
+                try await scene.warmUp(own)
+                proxy.redirect(to: followers[0])
+                scene.ensemble.silence(from: leader, to: followers[0])
+                let stay = try await Stay.begin(own, scene, as: "holder")
+                proxy.cut()
+                try await waitUntil("a refusal") { followers[0].log.contains("Refusing session request") }
+                #expect(try await scene.nodes().map(\.czxid) == [Int64(stay.token)])
+                proxy.redirect(to: followers[1])
+                try await stay.lease.waitForRenewal()
+                #expect(try await stay.end() == .released)
+                scene.ensemble.heal()
+                try await scene.expectHealthy([own], after: stay.token)
             }
         }
 
@@ -175,27 +155,19 @@ extension EnsembleTests {
             let session = Duration.seconds(3)
             try await EnsembleScene.with(.init(syncLimit: 5, initLimit: 10), isPartitionable: true) { scene in
                 let (old, followers) = (try await scene.ensemble.leader(), try await scene.ensemble.followers())
-                try await scene.with(at: old.address, session: session) { own in
-                    try await ZooKeeperProxy.with(followers[0], followers[1]) { proxy in
-                        try await scene.with(at: proxy.address, session: session) { other in
-                            let stay = try await Stay.begin(own[0], scene, as: "holder")
-                            let next = Task { try await Stay.begin(other[0], scene, as: "next") }
-                            try await scene.waitFor(claims: 2)
-                            scene.ensemble.isolate(old)
-                            let end = try await settled()
-                            _ = try await stay.loss()
-                            let validUntil = try #require(stay.lease.validUntil)
-                            #expect(validUntil <= end.advanced(by: session))
-                            let second = try await next.value
-                            #expect(validUntil <= LeaseClock.continuous.now)
-                            #expect(stay.token < second.token)
-                            scene.ensemble.heal()
-                            try await second.end()
-                            #expect(try await scene.ensemble.followers().contains { $0 === old })
-                            try await scene.expectHealthy(own + other, after: second.token)
-                        }
-                    }
-                }
+                let own = try await scene.client(at: old.address, session: session)
+                let (other, _) = try await scene.client(behindProxyTo: followers[0], followers[1], session: session)
+                let (stay, next) = try await scene.holdAndWait(own, other)
+                scene.ensemble.isolate(old)
+                let end = try await settled()
+                let validUntil = try await stay.waitForLoss()
+                #expect(validUntil <= end.advanced(by: session))
+                let second = try await next.value(after: stay)
+                #expect(validUntil <= LeaseClock.continuous.now)
+                scene.ensemble.heal()
+                try await second.end()
+                #expect(try await scene.ensemble.followers().contains { $0 === old })
+                try await scene.expectHealthy([own, other], after: second.token)
             }
         }
 
@@ -205,29 +177,21 @@ extension EnsembleTests {
             let session = Duration.seconds(12)
             try await EnsembleScene.with(.init(syncLimit: 5, initLimit: 10), isPartitionable: true) { scene in
                 let (old, followers) = (try await scene.ensemble.leader(), try await scene.ensemble.followers())
-                try await ZooKeeperProxy.with(old) { proxy in
-                    try await scene.with(at: proxy.address, session: session) { own in
-                        try await scene.with(at: followers[0].address, session: session) { other in
-                            let stay = try await Stay.begin(own[0], scene, as: "holder")
-                            let next = Task { try await Stay.begin(other[0], scene, as: "next") }
-                            try await scene.waitFor(claims: 2)
-                            try await old.pause()
-                            scene.ensemble.isolate(old)
-                            _ = try await scene.ensemble.leader(among: followers)
-                            let replaced = LeaseClock.continuous.now
-                            proxy.forget()
-                            try await waitUntil("a handshake") { proxy.counts[.handshake] != nil }
-                            old.resume()
-                            _ = try await stay.loss()
-                            #expect(try #require(stay.lease.validUntil) <= replaced.advanced(by: session))
-                            let second = try await next.value
-                            #expect(stay.token < second.token)
-                            scene.ensemble.heal()
-                            try await second.end()
-                            try await scene.expectHealthy(own + other, after: second.token)
-                        }
-                    }
-                }
+                let (own, proxy) = try await scene.client(behindProxyTo: old, session: session)
+                let other = try await scene.client(at: followers[0].address, session: session)
+                let (stay, next) = try await scene.holdAndWait(own, other)
+                try await old.pause()
+                scene.ensemble.isolate(old)
+                _ = try await scene.ensemble.leader(among: followers)
+                let replaced = LeaseClock.continuous.now
+                proxy.forget()
+                try await waitUntil("a handshake") { proxy.counts[.handshake] != nil }
+                old.resume()
+                #expect(try await stay.waitForLoss() <= replaced.advanced(by: session))
+                let second = try await next.value(after: stay)
+                scene.ensemble.heal()
+                try await second.end()
+                try await scene.expectHealthy([own, other], after: second.token)
             }
         }
     }

@@ -16,16 +16,12 @@ extension EnsembleTests {
             try await EnsembleScene.with { scene in
                 let (leader, followers) = (try await scene.ensemble.leader(), try await scene.ensemble.followers())
                 let dead = victim == .leader ? leader : followers[0]
-                try await ZooKeeperProxy.with(dead) { proxy in
-                    try await scene.with(at: proxy.address, session: .seconds(20)) { own in
-                        proxy.redirect(to: followers[1])
-                        proxy.forget()
-                        try await scene.with(3, at: scene.ensemble.addresses, session: .seconds(20)) { others in
-                            try await survive(dead, scene, own[0], others)
-                            #expect(proxy.counts[.handshake] != nil)
-                        }
-                    }
-                }
+                let (own, proxy) = try await scene.client(behindProxyTo: dead, session: .seconds(20))
+                proxy.redirect(to: followers[1])
+                proxy.forget()
+                let others = try await scene.clients(3, session: .seconds(20))
+                try await survive(dead, scene, own, others)
+                #expect(proxy.counts[.handshake] != nil)
             }
         }
 
@@ -41,12 +37,11 @@ extension EnsembleTests {
                 try await scene.waitFor(claims: 4)
                 let before = try await scene.nodes()
                 try await dead.kill()
-                try await stay.isConfirmed()
+                try await stay.lease.waitForRenewal()
                 _ = try await scene.ensemble.leader(among: scene.ensemble.servers.filter { $0 !== dead })
                 #expect(try await scene.nodes().map(\.czxid) == before.map(\.czxid), "every claim has kept its place")
                 #expect(try await stay.end() == .released)
-                let second = try await next.value
-                #expect(stay.token < second.token)
+                let second = try await next.value(after: stay)
                 #expect(before.map(\.czxid).contains(Int64(second.token)))
                 #expect(try await second.end() == .released)
                 try await crowd.allHaveTurns()
@@ -64,64 +59,54 @@ extension EnsembleTests {
             try await EnsembleScene.with { scene in
                 let (leader, followers) = (try await scene.ensemble.leader(), try await scene.ensemble.followers())
                 let dead = victim == .leader ? [leader, followers[0]] : followers
-                try await scene.with(3, at: scene.ensemble.addresses, session: session) { services in
-                    let stay = try await Stay.begin(services[0], scene, as: "holder")
-                    let next = Task { try await Stay.begin(services[1], scene, as: "next") }
-                    try await scene.waitFor(claims: 2)
-                    for server in dead { try await server.kill() }
-                    let end = LeaseClock.continuous.now
-                    await #expect(throws: LockError.self) {
-                        try await services[2].lock(EnsembleScene.name).acquire(timeout: .milliseconds(500))
-                    }
-                    _ = try await stay.loss()
-                    // Nothing that has been sent since then can have been confirmed.
-                    #expect(try #require(stay.lease.validUntil) <= end.advanced(by: session))
-                    #expect(await stay.lease.release() != .released)
-                    for server in dead { try server.launch() }
-                    let second = try await next.value
-                    #expect(stay.token < second.token)
-                    #expect(try await second.end() == .released)
-                    #expect(try await scene.ensemble.followers().count == 2)
-                    try await scene.expectHealthy(services, after: second.token)
+                let services = try await scene.clients(3, session: session)
+                let (stay, next) = try await scene.holdAndWait(services[0], services[1])
+                for server in dead { try await server.kill() }
+                let end = LeaseClock.continuous.now
+                await #expect(throws: LockError.self) {
+                    try await services[2].lock(EnsembleScene.name).acquire(timeout: .milliseconds(500))
                 }
+                // Nothing that has been sent since then can have been confirmed.
+                #expect(try await stay.waitForLoss() <= end.advanced(by: session))
+                #expect(await stay.lease.release() != .released)
+                for server in dead { try server.launch() }
+                let second = try await next.value(after: stay)
+                #expect(try await second.end() == .released)
+                #expect(try await scene.ensemble.followers().count == 2)
+                try await scene.expectHealthy(services, after: second.token)
             }
         }
 
         @Test func `The majority stands still for a moment: the lock is kept`() async throws {
             try await EnsembleScene.with(.init(syncLimit: 100)) { scene in
                 let followers = try await scene.ensemble.followers()
-                try await scene.with(2, at: scene.ensemble.addresses, session: .seconds(12)) { services in
-                    let stay = try await Stay.begin(services[0], scene, as: "holder")
-                    let next = Task { try await Stay.begin(services[1], scene, as: "next") }
-                    try await scene.waitFor(claims: 2)
-                    for server in followers { try await server.pause() }
-                    try await Task.sleep(for: .seconds(2))
-                    for server in followers { server.resume() }
-                    try await stay.isConfirmed()
-                    #expect(try await stay.end() == .released)
-                    let second = try await next.value
-                    #expect(stay.token < second.token)
-                    #expect(try await second.end() == .released)
-                    try await scene.expectHealthy(services, after: second.token)
-                }
+                let services = try await scene.clients(2, session: .seconds(12))
+                let (stay, next) = try await scene.holdAndWait(services[0], services[1])
+                for server in followers { try await server.pause() }
+                try await Task.sleep(for: .seconds(2))
+                for server in followers { server.resume() }
+                try await stay.lease.waitForRenewal()
+                #expect(try await stay.end() == .released)
+                let second = try await next.value(after: stay)
+                #expect(try await second.end() == .released)
+                try await scene.expectHealthy(services, after: second.token)
             }
         }
 
         @Test func `All servers are restarted one after the other, and holders keep their locks`() async throws {
             try await EnsembleScene.with { scene in
-                try await scene.with(4, at: scene.ensemble.addresses, session: .seconds(20)) { services in
-                    let lease = try await services[3].lock("kept").acquire()
-                    try await Crowd.with(Array(services.dropLast()), scene) { crowd in
-                        for server in scene.ensemble.servers {
-                            try await server.restart()
-                            #expect(try await scene.ensemble.followers().count == 2)
-                            try await crowd.allHaveTurns()
-                        }
+                let services = try await scene.clients(4, session: .seconds(20))
+                let lease = try await services[3].lock("kept").acquire()
+                try await Crowd.with(Array(services.dropLast()), scene) { crowd in
+                    for server in scene.ensemble.servers {
+                        try await server.restart()
+                        #expect(try await scene.ensemble.followers().count == 2)
+                        try await crowd.allHaveTurns()
                     }
-                    try await lease.waitUntilConfirmed()
-                    #expect(await lease.release() == .released)
-                    try await scene.expectHealthy(services)
                 }
+                try await lease.waitUntilConfirmed()
+                #expect(await lease.release() == .released)
+                try await scene.expectHealthy(services)
             }
         }
     }

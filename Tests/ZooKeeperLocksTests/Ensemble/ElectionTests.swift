@@ -7,23 +7,15 @@ extension EnsembleTests {
     /// Clients that come while the servers have no leader, and refuse all clients.
     @Suite struct ElectionTests {
         /// What becomes of a client's first request, and how long that takes.
-        private static func request(
-            _ number: Int,
-            at url: String,
-            timeout: Duration
-        ) async throws -> (error: String?, time: Duration) {
-            let service = LockService(try ZooKeeperStore(url))
-            let start = ContinuousClock.now
-            var problem: String?
-            do {
-                let lease = try await service.lock("job-\(number)").acquire(timeout: timeout)
-                await lease.release()
-            } catch {
-                problem = "\(error)"
+        private static func request(_ number: Int, at url: String, timeout: Duration) async throws -> (
+            outcome: Result<Lease.ReleaseResult, any Error>, time: Duration
+        ) {
+            try await closing(LockService(try ZooKeeperStore(url))) { service in
+                let start = ContinuousClock.now
+                let outcome = await Task { try await service.lock("job-\(number)").acquire(timeout: timeout).release() }
+                    .result
+                return (outcome, ContinuousClock.now - start)
             }
-            let time = ContinuousClock.now - start
-            await service.close()
-            return (problem, time)
         }
 
         @Test func `A claim that can wait is served after the election, and one that cannot fails at once`()
@@ -36,7 +28,7 @@ extension EnsembleTests {
                     for number in 0..<20 {
                         group.addTask {
                             let patient = try await Self.request(number, at: url, timeout: .seconds(60))
-                            #expect(patient.error == nil)
+                            #expect(patient.outcome.value != nil, "\(patient)")
                         }
                         group.addTask {
                             let impatient = try await Self.request(100 + number, at: url, timeout: .zero)

@@ -16,6 +16,9 @@ struct EnsembleScene: Sendable {
     let recipe: ZooKeeperRecipe
     let log: ContestLog
 
+    /// How the clients and proxies of the scene are ended, in the order in which they were made.
+    private let cleanups = Shared<[@Sendable () async -> Void]>([])
+
     init(_ ensemble: TestEnsemble, recipe: ZooKeeperRecipe = .curator) throws {
         self.ensemble = ensemble
         self.recipe = recipe
@@ -35,21 +38,53 @@ struct EnsembleScene: Sendable {
         _ body: (EnsembleScene) async throws -> Void
     ) async throws {
         try await TestEnsemble.with(options, isPartitionable: isPartitionable) { ensemble in
-            try await body(EnsembleScene(ensemble))
+            try await EnsembleScene(ensemble).run(body)
+        }
+    }
+
+    /// Runs a body, and ends the clients and proxies that it has made.
+    func run(_ body: (EnsembleScene) async throws -> Void) async throws {
+        try await withCleanup({ for end in cleanups.withLock({ $0 }).reversed() { await end() } }) {
+            try await body(self)
         }
     }
 
     /// The node that the claims are below.
     var path: String { LockNodes("\(folder)/\(Self.name)", recipe: recipe).queue }
 
-    /// Runs clients of this library, each with a session of its own.
-    func with<Value>(
-        _ count: Int = 1,
-        at addresses: String,
-        session: Duration,
-        _ body: ([LockService]) async throws -> Value
-    ) async throws -> Value {
-        try await OwnClients.with(count, at: addresses, path: folder, recipe: recipe, session: session, body)
+    /// Connects clients of this library, each with a session of its own; to all servers if there are no addresses.
+    func clients(_ count: Int, at addresses: String? = nil, session: Duration) async throws -> [LockService] {
+        let addresses = addresses ?? ensemble.addresses
+        let services = try await OwnClients.connect(
+            count,
+            at: addresses,
+            path: folder,
+            recipe: recipe,
+            session: session
+        )
+        cleanups.withLock { $0.append { try? await closing(all: services) { _ in } } }
+        return services
+    }
+
+    func client(at address: String, session: Duration) async throws -> LockService {
+        try await clients(1, at: address, session: session)[0]
+    }
+
+    /// Starts a proxy before servers, and connects a client through it.
+    func client(behindProxyTo servers: TestZooKeeperServer..., session: Duration) async throws -> (
+        LockService, ZooKeeperProxy
+    ) {
+        let proxy = try ZooKeeperProxy(servers.map(\.port))
+        cleanups.withLock { $0.append { proxy.end() } }
+        return (try await client(at: proxy.address, session: session), proxy)
+    }
+
+    /// One client takes the lock, and another one waits behind it.
+    func holdAndWait(_ holder: LockService, _ waiter: LockService) async throws -> (Stay, Task<Stay, any Error>) {
+        let stay = try await Stay.begin(holder, self, as: "holder")
+        let next = Task { try await Stay.begin(waiter, self, as: "next") }
+        try await waitFor(claims: 2)
+        return (stay, next)
     }
 
     /// Takes the lock once and gives it back, and does it again if that fails.
@@ -57,13 +92,7 @@ struct EnsembleScene: Sendable {
     /// - Returns: The token.
     @discardableResult
     func warmUp(_ service: LockService) async throws -> Int {
-        var token = 0
-        try await waitUntil("a turn", within: .seconds(40)) {
-            guard let lease = try? await service.lock(Self.name).acquire(timeout: .seconds(20)) else { return false }
-            token = lease.number
-            return await lease.release() == .released
-        }
-        return token
+        Int(try await service.lock(Self.name).waitForTurn(within: .seconds(40)).rawValue)
     }
 
     // MARK: Looking

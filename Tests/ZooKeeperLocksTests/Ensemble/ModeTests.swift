@@ -15,12 +15,9 @@ extension EnsembleTests {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for number in 0..<count {
                     let service = services[number % services.count]
-                    let lock =
-                        switch number % 5 {
-                        case 0: try service.readWriteLock(EnsembleScene.name).write
-                        case 1, 2: try service.readWriteLock(EnsembleScene.name).read
-                        default: try service.semaphore("permits", permits: permits).permit
-                        }
+                    let modes: [LockMode] = [.exclusive, .shared, .shared, .permit(of: permits), .permit(of: permits)]
+                    let mode = modes[number % modes.count]
+                    let lock = try service.lock(mode.kind == .permit ? "permits" : EnsembleScene.name, in: mode)
                     group.addTask {
                         let id = history.ask(process: "\(number)", name: lock.name.text, mode: lock.mode)
                         let lease = try await lock.acquire()
@@ -40,28 +37,27 @@ extension EnsembleTests {
         {
             let history = LockHistory()
             try await EnsembleScene.with { scene in
-                try await scene.with(5, at: scene.ensemble.addresses, session: .seconds(20)) { services in
-                    var held = [try await services[0].lock(EnsembleScene.name).acquire()]
-                    for _ in 0..<Self.permits {
-                        held.append(try await services[0].semaphore("permits", permits: Self.permits).permit.acquire())
-                    }
-                    let turns = Task { try await Self.takeTurns(50, services, history) }
-                    var waiting = 0
-                    try await waitUntil("fifty waiters", within: .seconds(40), details: { "\(waiting)" }) {
-                        waiting = 0
-                        for name in [EnsembleScene.name, "permits"] {
-                            waiting += try await services[1].status(of: name).waiters.count
-                        }
-                        return waiting == 50
-                    }
-                    for server in scene.ensemble.servers {
-                        try await server.restart()
-                        #expect(try await scene.ensemble.followers().count == 2)
-                    }
-                    for lease in held { #expect(await lease.release() == .released) }
-                    try await turns.value
-                    #expect(try await services[0].list().isEmpty)
+                let services = try await scene.clients(5, session: .seconds(20))
+                var held = [try await services[0].lock(EnsembleScene.name).acquire()]
+                for _ in 0..<Self.permits {
+                    held.append(try await services[0].semaphore("permits", permits: Self.permits).permit.acquire())
                 }
+                let turns = Task { try await Self.takeTurns(50, services, history) }
+                var waiting = 0
+                try await waitUntil("fifty waiters", within: .seconds(40), details: { "\(waiting)" }) {
+                    waiting = 0
+                    for name in [EnsembleScene.name, "permits"] {
+                        waiting += try await services[1].status(of: name).waiters.count
+                    }
+                    return waiting == 50
+                }
+                for server in scene.ensemble.servers {
+                    try await server.restart()
+                    #expect(try await scene.ensemble.followers().count == 2)
+                }
+                for lease in held { #expect(await lease.release() == .released) }
+                try await turns.value
+                #expect(try await services[0].list().isEmpty)
             }
             history.finish()
             #expect(history.violations == [])
@@ -80,20 +76,9 @@ extension EnsembleTests {
             let history = LockHistory()
             try await TestEnsemble.with(options) { ensemble in
                 let services = try ensemble.servers.map { server in
-                    let port = try #require(server.tlsPort)
-                    var configuration = ZooKeeperConfiguration(
-                        addresses: [ZooKeeperAddress(host: "localhost", port: port)]
-                    )
-                    configuration.chroot = "/locks"
-                    (configuration.sessionTimeout, configuration.requestTimeout) = (.seconds(40), .seconds(40))
-                    configuration.credentials = ZooKeeperCredentials(user: "app", password: "secret")
-                    configuration.access = .creator
-                    var tls = ZooKeeperTLS()
-                    tls.trustRoots = certificates.authority.certificate
-                    tls.certificateChain = certificates.client.certificate
-                    tls.privateKey = certificates.client.key
-                    configuration.tls = tls
-                    return LockService(try ZooKeeperStore(configuration))
+                    let options = "acl=creator&session-timeout=40s&timeout=40s&\(certificates.query)"
+                    let url = "zookeepers://app:secret@localhost:\(try #require(server.tlsPort))/locks?\(options)"
+                    return LockService(try ZooKeeperStore(url))
                 }
                 try await Self.takeTurns(30, services, history)
                 let stranger = LockService(try ZooKeeperStore("zookeeper://\(ensemble.addresses)/locks"))

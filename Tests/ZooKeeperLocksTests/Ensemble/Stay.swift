@@ -45,25 +45,21 @@ final class Stay: Sendable {
         return await lease.release()
     }
 
-    /// Waits until its holder knows that the lock is lost, and has left.
-    ///
-    /// - Returns: Why.
-    /// - Throws: ``TimedOut``
-    func loss() async throws -> LossReason? {
+    /// Waits until its holder knows that the lock is lost, and has left. Returns until when it relied on the lock.
+    func waitForLoss() async throws -> LeaseClock.Instant {
         try await waitUntil("a loss", within: .seconds(40), details: { "; the lease is \(lease.state)" }) {
             !lease.state.isValid
         }
         _ = await presence.result
-        if case .lost(let reason) = lease.state { return reason }
-        return nil
+        return try #require(lease.validUntil)
     }
+}
 
-    /// Waits until the lock is confirmed by what was asked from now on.
-    func isConfirmed() async throws {
-        let end = try #require(lease.validUntil)
-        try await waitUntil("a proof", within: .seconds(40), details: { "; the lease is \(lease.state)" }) {
-            if !lease.state.isValid { throw TimedOut(what: "a proof of a lease that is \(lease.state)") }
-            return lease.state == .held && lease.validUntil != end
-        }
+extension Task<Stay, any Error> {
+    /// Waits for the stay, whose token has to be larger than that of an earlier one.
+    func value(after earlier: Stay, sourceLocation: SourceLocation = #_sourceLocation) async throws -> Stay {
+        let stay = try await value
+        #expect(earlier.token < stay.token, sourceLocation: sourceLocation)
+        return stay
     }
 }

@@ -40,17 +40,11 @@ final class FakeClient {
     /// - Parameters:
     ///   - server: Where to.
     ///   - timeout: The session timeout to ask for, in milliseconds.
-    ///   - zxid: What to have seen; what was seen, if `nil`.
-    func connect(to server: Int = 0, timeout: Int32 = 4_000, seen zxid: Int64? = nil) {
+    func connect(to server: Int = 0, timeout: Int32 = 4_000) {
         connection = zooKeeper.connect(to: server) ?? 0
         isIntroduced = false
         pending = [:]
-        let request = ConnectRequest(
-            lastZxid: zxid ?? self.zxid,
-            timeout: timeout,
-            sessionID: session,
-            password: password
-        )
+        let request = ConnectRequest(lastZxid: zxid, timeout: timeout, sessionID: session, password: password)
         send(ByteBuffer(request.write))
     }
 

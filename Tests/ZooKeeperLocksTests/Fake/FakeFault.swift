@@ -7,8 +7,6 @@ struct FakeFault {
         case cutBefore
         /// The request is carried out, and the connection ends before its answer gets out.
         case cutAfter
-        /// The request is lost, and the connection stays.
-        case swallow
         /// The request is carried out, and the connection sends nothing from then on.
         case mute
         /// The request is not carried out, and answered with an error.
@@ -38,8 +36,6 @@ struct FakeFault {
 
 /// Something that goes wrong with a handshake.
 enum FakeHandshakeFault: Hashable {
-    /// The server answers with another session.
-    case forge(Int64)
     /// The session is made, or goes on, and the connection ends before the answer gets out.
     case cutAfter
     /// The connection ends before the handshake gets there.

@@ -6,7 +6,7 @@ struct FakeServer {
     enum Lag: Equatable {
         /// At once.
         case none
-        /// When the scenario says so: ``FakeZooKeeper/catchUp(_:by:)``.
+        /// When the scenario says so: ``FakeZooKeeper/catchUp(_:)``.
         case held
         /// So much later.
         case delay(Duration)

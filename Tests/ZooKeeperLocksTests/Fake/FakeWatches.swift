@@ -27,7 +27,4 @@ struct FakeWatches {
     mutating func trigger(_ news: FakeNews, except informed: [Int] = []) -> [Int] {
         (watches.removeValue(forKey: FakeName(news.path)) ?? []).subtracting(informed).sorted()
     }
-
-    /// How many there are.
-    var count: Int { watches.values.reduce(0) { $0 + $1.count } }
 }

@@ -7,11 +7,6 @@ import NIOCore
 extension FakeZooKeeper {
     // MARK: Connections
 
-    /// Ends a connection, as the network does.
-    func cut(_ connection: Int) {
-        close(connection)
-    }
-
     /// Ends all connections of a server, which goes on.
     func cutAll(of server: Int) {
         for connection in connections.keys.sorted() where connections[connection]?.server == server {
@@ -91,14 +86,9 @@ extension FakeZooKeeper {
         pump(server)
     }
 
-    /// A replica that is held back carries out what was decided.
-    ///
-    /// - Parameters:
-    ///   - server: Which one.
-    ///   - count: How many transactions; all of them if `nil`.
-    func catchUp(_ server: Int, by count: Int? = nil) {
-        let end = min(decided, servers[server].applied + (count ?? decided))
-        while servers[server].applied < end { applyNext(server) }
+    /// A replica that is held back carries out all that was decided.
+    func catchUp(_ server: Int) {
+        while servers[server].applied < decided { applyNext(server) }
         pump(server)
     }
 
@@ -171,12 +161,6 @@ extension FakeZooKeeper {
     /// Ends a session now.
     func expire(_ session: Int64) {
         endSession(session)
-    }
-
-    /// Everything is lost, also the sessions, and numbers begin anew.
-    func wipe() {
-        for server in servers.indices { cutAll(of: server) }
-        forget()
     }
 
     /// An operator changes something.

@@ -27,7 +27,6 @@ extension FakeZooKeeper {
                 accept(request, xid, connection)
             }
             close(connection)
-        case .swallow: break
         case .mute:
             connections[connection]?.isMute = true
             accept(request, xid, connection)

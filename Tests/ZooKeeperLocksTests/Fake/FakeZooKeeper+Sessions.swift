@@ -52,9 +52,7 @@ extension FakeZooKeeper {
         }
         connections[connection]?.session = session
         if fault == .cutAfter { return close(connection) }
-        var answered = session
-        if case .forge(let other) = fault { answered = other }
-        connections[connection]?.handshake = (handshake.response(session: answered, timeout: timeout), after)
+        connections[connection]?.handshake = (handshake.response(session: session, timeout: timeout), after)
         waiting.insert(connection)
         pumpAll()
     }
@@ -75,7 +73,7 @@ extension FakeZooKeeper {
 
     /// The timeout that is granted, in nanoseconds.
     private func granted(_ milliseconds: Int32) -> Int64 {
-        let shortest = options.shortestTimeout?.nanoseconds ?? 2 * sessions.tick
+        let shortest = 2 * sessions.tick
         let longest = options.longestTimeout?.nanoseconds ?? 20 * sessions.tick
         return min(max(Int64(milliseconds) * 1_000_000, shortest), longest)
     }

@@ -58,18 +58,9 @@ final class FakeZooKeeper {
         self.options = options
         servers = [FakeServer](repeating: FakeServer(), count: options.servers)
         sessions = FakeSessions(tick: options.tick.nanoseconds)
-        forget()
-    }
-
-    /// Begins with nothing, as a new ensemble does; one of several servers has had its first election.
-    func forget() {
-        (log, logStart, leader) = ([], 0, 0)
+        // One of several servers has had its first election.
         head = FakeTree(zxid: options.servers > 1 ? 1 << 32 : 0)
-        sessions = FakeSessions(tick: sessions.tick)
-        for server in servers.indices {
-            servers[server] = FakeServer()
-            servers[server].tree = head
-        }
+        for server in servers.indices { servers[server].tree = head }
     }
 
     /// How many transactions were decided.

@@ -1,6 +1,5 @@
 import DistributedLocks
 import DistributedLocksTesting
-import Foundation
 import HistoryChecking
 import TestSupport
 import Testing
@@ -10,10 +9,7 @@ import Testing
 /// Clients that want one lock all the time, over a network that breaks all the time. `DLOCK_SEEDS` says how many
 /// schedules.
 @Suite(.timeLimit(.minutes(3))) struct BrokenNetworkTests {
-    private static let seeds: Range<UInt64> = {
-        let asked = ProcessInfo.processInfo.environment["DLOCK_SEEDS"].flatMap(UInt64.init) ?? 0
-        return 0..<max(6, asked / 10_000)
-    }()
+    private static let seeds = 0..<max(6, SimulationSeeds.asked / 10_000)
     private static let duration = Duration.seconds(6)
 
     @Test(arguments: seeds)
@@ -22,16 +18,17 @@ import Testing
     {
         var random = SeededGenerator(seed: seed)
         let recipe = [ZooKeeperRecipe.curator, .kazoo, .both][Int(seed % 3)]
-        let options = FaultScene.Options(session: .seconds(1), requestTimeout: .milliseconds(800), recipe: recipe)
+        let options = SceneOptions(session: .seconds(1), requestTimeout: .milliseconds(800), recipe: recipe)
         let history = LockHistory()
         try await FaultScene.with(options) { scene in
             let direct = LockService(try FaultScene.makeStore(port: scene.server.port, scene.root, options))
+            let locks = [try scene.lock, try direct.lock(FaultScene.name)]
             let end = ContinuousClock.now + Self.duration
             await withTaskGroup { group in
                 for number in 0..<6 {
-                    let service = number % 2 == 0 ? scene.service : direct
+                    let lock = locks[number % 2]
                     var random = SeededGenerator(seed: random.next())
-                    group.addTask { await Self.participate(service, history, until: end, &random) }
+                    group.addTask { await Self.participate(lock, history, until: end, &random) }
                 }
                 await Self.disturb(scene.proxy, until: end, &random)
             }
@@ -40,13 +37,13 @@ import Testing
             #expect(history.grants > 5, "this schedule is not worth anything")
             await direct.close()
             await scene.service.drain()
-            try await scene.waitUntilEmpty()
+            try await scene.waitUntilRemaining(0)
             try await scene.expectHealthy(after: history.lastToken(of: FaultScene.name))
         }
     }
 
     private static func participate(
-        _ service: LockService,
+        _ lock: DistributedLock,
         _ history: LockHistory,
         until end: ContinuousClock.Instant,
         _ random: inout SeededGenerator
@@ -57,27 +54,13 @@ import Testing
             // Some hold it for longer than a session lasts.
             let longest = Int.random(in: 0..<5, using: &random) == 0 ? 2_500 : 40
             let hold = Duration.milliseconds(Int.random(in: 0...longest, using: &random))
-            let id = history.ask(process: "client", name: FaultScene.name, kind == 0 ? .none : .limited)
-            let task = Task {
-                do {
-                    let lease = try await service.lock(FaultScene.name).acquire(timeout: kind == 0 ? .zero : waitLimit)
-                    if history.grant(id, lease) {
-                        try? await Task.sleep(for: hold)
-                        history.release(id)
-                        await lease.release()
-                        history.record(.released(id))
-                    } else {
-                        await lease.release()
-                    }
-                } catch {
-                    history.record(.denied(id, reason: "\(error)"))
-                }
-            }
-            if kind == 3 {
-                try? await Task.sleep(for: waitLimit / 4)
-                task.cancel()
-            }
-            _ = await task.result
+            let cancellation = kind == 3 ? waitLimit / 4 : nil
+            await history.takeTurn(
+                lock,
+                waitLimit: kind == 0 ? .zero : waitLimit,
+                hold: hold,
+                cancelledAfter: cancellation
+            )
         }
     }
 

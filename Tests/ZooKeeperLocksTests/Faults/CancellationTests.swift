@@ -6,14 +6,6 @@ import Testing
 
 /// Tasks that are cancelled while a request is under way: none of their nodes remains, and no claim waits for them.
 @Suite(.timeLimit(.minutes(3))) struct CancellationTests {
-    /// A moment at which a request is under way: before the server has seen it, or after.
-    enum Moment: CaseIterable {
-        case onTheWayThere
-        case onTheWayBack
-
-        var action: ZooKeeperProxyRule.Action { self == .onTheWayThere ? .holdRequest : .holdReply }
-    }
-
     /// What all acquires of a test have in common.
     struct Way: Sendable {
         var recipe = ZooKeeperRecipe.curator
@@ -49,13 +41,13 @@ import Testing
     /// - Throws: What has come of it, if that is not a cancellation.
     private func acquire(
         in scene: FaultScene,
-        cancelled moment: Moment,
+        cancelled moment: RequestMoment,
         _ number: Int,
         _ name: String,
         _ way: Way,
         wake: (@Sendable () async -> Void)? = nil
     ) async throws -> Place {
-        let rule = scene.proxy.when(nil, nth: number, moment.action) { $0.contains("/\(name)") }
+        let rule = scene.proxy.when(nil, nth: number, moment.hold()) { $0.contains("/\(name)") }
         let (hasQueued, hasEnded) = (Latch<Void>(), Latch<Void>())
         let lock = try scene.service.lock(name)
         let task = Task {
@@ -74,22 +66,20 @@ import Testing
         if hasEnded.current != nil { return .end(try await task.value) }
         let place = rule.count > 0 ? Place.request : .queue
         task.cancel()
-        let result = await task.result
-        #expect(throws: CancellationError.self, "\(name)") { _ = try result.get() }
+        await task.result.expectCancelled()
         return place
     }
 
-    @Test(arguments: Moment.allCases, ways)
-    func `A free lock, at each request`(_ moment: Moment, _ way: Way) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: way.recipe)) { scene in
+    @Test(arguments: RequestMoment.allCases, ways)
+    func `A free lock, at each request`(_ moment: RequestMoment, _ way: Way) async throws {
+        try await FaultScene.with(.init(recipe: way.recipe)) { scene in
             for number in 1...20 {
                 let name = "lock-no-\(number)."
                 if way.hasDirectory { try await scene.server.inspector().create("\(scene.root)/\(name)") }
                 let place = try await acquire(in: scene, cancelled: moment, number, name, way)
                 guard case .end(let lease) = place else {
-                    try await scene.waitUntilEmpty()
-                    let next = try #require(try await scene.other.lock(name).tryAcquire())
-                    await next.release()
+                    try await scene.waitUntilRemaining(0)
+                    try await scene.other.lock(name).expectFree()
                     continue
                 }
                 #expect(await lease?.release() == .released)
@@ -100,24 +90,22 @@ import Testing
         }
     }
 
-    @Test(arguments: Moment.allCases, ways)
+    @Test(arguments: RequestMoment.allCases, ways)
     func `A lock that is taken, at each request until it is queued or given up`(
-        _ moment: Moment,
+        _ moment: RequestMoment,
         _ way: Way
     ) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: way.recipe)) { scene in
+        try await FaultScene.with(.init(recipe: way.recipe)) { scene in
             for number in 1...20 {
                 let name = "lock-no-\(number)."
                 let holder = try await scene.other.lock(name).acquire()
                 let place = try await acquire(in: scene, cancelled: moment, number, name, way)
                 try await scene.waitUntilNothingIsWatched()
-                let next = try await scene.queue(scene.other.lock(name))
+                let next = try await scene.other.lock(name).queue()
                 #expect(holder.state == .held)
                 #expect(await holder.release() == .released)
-                let following = try await next.value
-                #expect(following.fencingToken > holder.fencingToken)
-                #expect(await following.release() == .released)
-                try await scene.waitUntilEmpty()
+                try await next.turn(after: holder)
+                try await scene.waitUntilRemaining(0)
                 if case .request = place { continue }
                 if case .end(let lease) = place { #expect(lease == nil && !way.isPatient) }
                 return try await scene.expectHealthy()
@@ -126,11 +114,11 @@ import Testing
         }
     }
 
-    @Test(arguments: Moment.allCases, [ZooKeeperRecipe.curator, .both])
-    func `A waiter that is woken, at each request from then on`(_ moment: Moment, _ recipe: ZooKeeperRecipe)
+    @Test(arguments: RequestMoment.allCases, [ZooKeeperRecipe.curator, .both])
+    func `A waiter that is woken, at each request from then on`(_ moment: RequestMoment, _ recipe: ZooKeeperRecipe)
         async throws
     {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             for number in 1...20 {
                 let name = "lock-no-\(number)."
                 let holder = try await scene.other.lock(name).acquire()
@@ -139,17 +127,14 @@ import Testing
                 }
                 if case .request = place {
                     await holder.release()
-                    try await scene.waitUntilEmpty()
-                    let next = try #require(try await scene.other.lock(name).tryAcquire())
-                    #expect(next.fencingToken > holder.fencingToken)
-                    await next.release()
+                    try await scene.waitUntilRemaining(0)
+                    #expect(try await scene.other.lock(name).expectFree().fencingToken > holder.fencingToken)
                     continue
                 }
                 guard case .end(let found) = place else { break }
                 let lease = try #require(found)
                 #expect(lease.fencingToken > holder.fencingToken)
-                #expect(await lease.release() == .released)
-                return try await scene.expectHealthy(after: lease.fencingToken)
+                return try await scene.finish(lease)
             }
             Issue.record("it was cancelled each time")
         }
@@ -163,76 +148,55 @@ import Testing
         case sessionEnded
     }
 
-    @Test(arguments: Moment.allCases, Misfortune.allCases)
+    @Test(arguments: RequestMoment.allCases, Misfortune.allCases)
     func `A waiter that has lost its node, while it queues anew`(
-        _ moment: Moment,
+        _ moment: RequestMoment,
         _ misfortune: Misfortune
     ) async throws {
         try await FaultScene.with { scene in
             let holder = try await scene.otherLock.acquire()
-            let waiter = try await scene.queue(scene.lock)
+            let waiter = try await scene.lock.queue()
             let node = try #require(try await scene.contenders().last)
-            let rule = scene.proxy.when(.create2, moment.action)
+            let rule = scene.proxy.when(.create2, moment.hold())
             switch misfortune {
             case .nodeDeleted: try await scene.server.inspector().delete(node.path)
-            case .sessionEnded:
-                let session = try #require(scene.proxy.sessions.last)
-                try await scene.server.inspector().end(session: session.number, password: session.password)
+            case .sessionEnded: try await scene.endSession()
             }
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             await holder.release()
             try await rule.happened()
             waiter.cancel()
-            let result = await waiter.result
-            #expect(throws: CancellationError.self) { _ = try result.get() }
+            await waiter.result.expectCancelled()
             rule.letGo()
-            let following = try await next.value
-            #expect(following.fencingToken > holder.fencingToken)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(next.value(after: holder))
         }
     }
 
-    @Test(arguments: Moment.allCases)
-    func `A holder whose body is cancelled, while the session is proved to live`(_ moment: Moment) async throws {
-        try await FaultScene.with(FaultScene.Options(session: .seconds(4))) { scene in
-            let rule = scene.proxy.when(.multi, moment.action)
-            let lock = try scene.lock
-            let task = Task { try await lock.withLock { _ in try await Task.sleep(for: .seconds(60)) } }
+    @Test(arguments: RequestMoment.allCases)
+    func `A holder whose body is cancelled, while the session is proved to live`(_ moment: RequestMoment) async throws {
+        try await FaultScene.with(.init(session: .seconds(4))) { scene in
+            let rule = scene.proxy.when(.multi, moment.hold())
+            let task = Task { try await scene.lock.withLock { _ in try await Task.sleep(for: .seconds(60)) } }
             try await rule.happened()
             task.cancel()
             rule.letGo()
-            let result = await task.result
-            #expect(throws: CancellationError.self) { _ = try result.get() }
+            await task.result.expectCancelled()
             try await scene.expectHealthy()
         }
     }
 
-    @Test(arguments: Moment.allCases, [ZooKeeperRecipe.curator, .both])
-    func `A release goes on all the same`(_ moment: Moment, _ recipe: ZooKeeperRecipe) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
-            let lease = try await scene.lock.acquire()
-            let rule = scene.proxy.when(.delete, moment.action)
-            let task = Task { await lease.release() }
-            try await rule.happened()
-            task.cancel()
-            rule.letGo()
-            #expect(await task.value == .released)
-            try await scene.expectHealthy(after: lease.fencingToken)
+    @Test(arguments: RequestMoment.allCases, [ZooKeeperRecipe.curator, .both])
+    func `A release goes on all the same`(_ moment: RequestMoment, _ recipe: ZooKeeperRecipe) async throws {
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
+            try await scene.expectReleaseDespiteCancellation(moment) { $0.operation == .delete }
         }
     }
 
-    @Test(arguments: Moment.allCases)
-    func `While connecting`(_ moment: Moment) async throws {
-        try await FaultScene.with(FaultScene.Options(isConnected: false)) { scene in
-            let rule = scene.proxy.when(.handshake, moment.action)
-            let lock = try scene.lock
-            let task = Task { try await lock.acquire() }
-            try await rule.happened()
-            task.cancel()
-            let result = await task.result
-            #expect(throws: CancellationError.self) { _ = try result.get() }
-            rule.letGo()
+    @Test(arguments: RequestMoment.allCases)
+    func `While connecting`(_ moment: RequestMoment) async throws {
+        try await FaultScene.with(.init(isConnected: false)) { scene in
+            try await scene.cancel(moment, { $0.operation == .handshake }) { try await scene.lock.acquire() }
+                .expectCancelled()
             try await scene.expectHealthy()
         }
     }
@@ -247,20 +211,13 @@ import Testing
             }
             try await scene.waitUntilNothingIsWatched()
             #expect(try await scene.contenders().count == 1)
-            await holder.release()
-            try await scene.expectHealthy(after: holder.fencingToken)
+            try await scene.finish(holder)
         }
     }
 
     @Test func `Before anything: nothing is sent`() async throws {
-        try await FaultScene.with(FaultScene.Options(isConnected: false)) { scene in
-            let lock = try scene.lock
-            let task = Task {
-                withUnsafeCurrentTask { $0?.cancel() }
-                _ = try await lock.acquire()
-            }
-            let result = await task.result
-            #expect(throws: CancellationError.self) { _ = try result.get() }
+        try await FaultScene.with(.init(isConnected: false)) { scene in
+            await scene.expectNoRequest { try await scene.lock.acquire() }
             #expect(scene.proxy.acceptedCount == 0)
         }
     }

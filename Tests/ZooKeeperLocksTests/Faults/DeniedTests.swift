@@ -8,14 +8,17 @@ import Testing
 @Suite(.timeLimit(.minutes(3))) struct DeniedTests {
     private static let user = ZooKeeperCredentials(user: "ops", password: "s3cret")
 
-    private func expectDenied(
-        _ what: String,
-        _ location: SourceLocation = #_sourceLocation,
-        _ body: () async throws -> Void
-    ) async {
-        let error = await #expect(throws: LockError.self, sourceLocation: location) { try await body() }
-        #expect(error?.sort == "denied", "\(what)", sourceLocation: location)
-        #expect(error?.description.contains("s3cret") == false, sourceLocation: location)
+    private func expectDenied(_ location: SourceLocation = #_sourceLocation, _ body: () async throws -> Void) async {
+        let text = await expectError("denied", sourceLocation: location, from: body)
+        #expect(!text.contains("s3cret"), sourceLocation: location)
+    }
+
+    /// A service whose nodes are open to its user only; without a user, to all.
+    private func makeService(_ scene: FaultScene, _ root: String, as user: ZooKeeperCredentials?) throws -> LockService
+    {
+        var configuration = try ZooKeeperConfiguration(url: "zookeeper://\(scene.server.address)\(root)")
+        (configuration.credentials, configuration.access) = (user, user == nil ? .open : .creator)
+        return LockService(try ZooKeeperStore(configuration))
     }
 
     @Test(arguments: [nil, ZooKeeperCredentials(user: "ops", password: "wrong")], [ZooKeeperRecipe.curator, .both])
@@ -23,25 +26,22 @@ import Testing
         _ credentials: ZooKeeperCredentials?,
         _ recipe: ZooKeeperRecipe
     ) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe, credentials: credentials)) { scene in
-            let path = scene.directory
-            try await scene.server.inspector().protect(path, user: Self.user.user ?? "", password: Self.user.password)
-            await expectDenied("patient") { _ = try await scene.lock.acquire() }
-            await expectDenied("impatient") { _ = try await scene.lock.tryAcquire() }
-            await expectDenied("limited") { _ = try await scene.lock.acquire(timeout: .seconds(20)) }
-            await expectDenied("status") { _ = try await scene.service.status(of: FaultScene.name) }
-            await expectDenied("force") { _ = try await scene.service.forceRelease(FaultScene.name) }
+        try await FaultScene.with(.init(recipe: recipe, credentials: credentials)) { scene in
+            try await scene.server.inspector().protect(scene.directory, user: "ops", password: "s3cret")
+            await expectDenied { _ = try await scene.lock.acquire() }
+            await expectDenied { _ = try await scene.lock.tryAcquire() }
+            await expectDenied { _ = try await scene.lock.acquire(timeout: .seconds(20)) }
+            await expectDenied { _ = try await scene.service.status(of: FaultScene.name) }
+            await expectDenied { _ = try await scene.service.forceRelease(FaultScene.name) }
             // Nothing was made, and nothing is looked for.
             #expect(scene.store.claimCount == 0)
             #expect(scene.proxy.requests.count { [.create2, .multi].contains($0.operation) } == 3)
             // Other locks work, and this one for who may.
-            let lease = try #require(try await scene.service.lock("b").tryAcquire())
-            #expect(await lease.release() == .released)
-            let options = FaultScene.Options(recipe: recipe, credentials: Self.user)
+            try await scene.service.lock("b").expectFree()
+            let options = SceneOptions(recipe: recipe, credentials: Self.user)
             let service = LockService(try FaultScene.makeStore(port: scene.server.port, scene.root, options))
             for _ in 0..<2 {
-                let own = try #require(try await service.lock(FaultScene.name).tryAcquire())
-                #expect(await own.release() == .released)
+                try await service.lock(FaultScene.name).expectFree()
             }
             await service.close()
             #expect(!scene.store.claims.hasHolders)
@@ -49,22 +49,14 @@ import Testing
     }
 
     @Test func `Nodes that are made for their creator only`() async throws {
-        try await FaultScene.with(FaultScene.Options(hasDirectory: false)) { scene in
-            var configuration = ZooKeeperConfiguration(
-                addresses: [ZooKeeperAddress(host: "127.0.0.1", port: scene.server.port)]
-            )
-            configuration.chroot = scene.root
-            configuration.credentials = Self.user
-            configuration.access = .creator
-            let services = try (0..<2).map { _ in LockService(try ZooKeeperStore(configuration)) }
+        try await FaultScene.with(.init(hasDirectory: false)) { scene in
+            let services = try (0..<2).map { _ in try makeService(scene, scene.root, as: Self.user) }
             let lease = try await services[0].lock(FaultScene.name).acquire()
-            await expectDenied("a stranger") { _ = try await scene.lock.acquire() }
-            let waiter = try await scene.queue(services[1].lock(FaultScene.name))
+            await expectDenied { _ = try await scene.lock.acquire() }
+            let waiter = try await services[1].lock(FaultScene.name).queue()
             #expect(lease.state == .held)
             #expect(await lease.release() == .released)
-            let next = try await waiter.value
-            #expect(next.fencingToken > lease.fencingToken)
-            #expect(await next.release() == .released)
+            try await waiter.turn(after: lease)
             for service in services { await service.close() }
         }
     }
@@ -72,14 +64,14 @@ import Testing
     @Test func `Locks that must not be read are left out of the list, and holders that must not be read are shown`()
         async throws
     {
-        try await FaultScene.with(FaultScene.Options(hasDirectory: false)) { scene in
+        try await FaultScene.with(.init(hasDirectory: false)) { scene in
             let open = try await scene.service.lock("open").acquire()
             let half = try await scene.service.lock("half").acquire()
             let closed = try await scene.service.lock("closed").acquire()
             let inspector = try scene.server.inspector()
             let node = try #require(try await inspector.children("\(scene.root)/half").first)
             for path in ["\(scene.root)/closed", node.path] {
-                try await inspector.protect(path, user: Self.user.user ?? "", password: Self.user.password)
+                try await inspector.protect(path, user: "ops", password: "s3cret")
             }
             let list = try await scene.other.list()
             #expect(list.map(\.name.description) == ["half", "open"])
@@ -97,54 +89,35 @@ import Testing
     @Test func `Missing nodes below one without the right to make any are denied, and shared nodes stay open`()
         async throws
     {
-        try await FaultScene.with(FaultScene.Options(hasDirectory: false)) { scene in
-            var configuration = ZooKeeperConfiguration(
-                addresses: [ZooKeeperAddress(host: "127.0.0.1", port: scene.server.port)]
-            )
-            configuration.credentials = Self.user
-            configuration.access = .creator
-            configuration.chroot = "\(scene.root)-shared/app/locks"
-            let owner = LockService(try ZooKeeperStore(configuration))
+        try await FaultScene.with(.init(hasDirectory: false)) { scene in
+            let owner = try makeService(scene, "\(scene.root)-shared/app/locks", as: Self.user)
             let lease = try await owner.lock("a").acquire()
             // The nodes above those of the locks belong to all.
-            configuration.credentials = nil
-            configuration.access = .open
-            configuration.chroot = "\(scene.root)-shared/other/locks"
-            let other = LockService(try ZooKeeperStore(configuration))
+            let other = try makeService(scene, "\(scene.root)-shared/other/locks", as: nil)
             let second = try await other.lock("a").acquire()
             // What is closed has two missing nodes below it.
-            configuration.chroot = "\(scene.root)-shared/app/locks/x/y"
-            let stranger = LockService(try ZooKeeperStore(configuration))
-            await expectDenied("two missing nodes") { _ = try await stranger.lock("a").acquire() }
+            let stranger = try makeService(scene, "\(scene.root)-shared/app/locks/x/y", as: nil)
+            await expectDenied { _ = try await stranger.lock("a").acquire() }
             for lease in [lease, second] { #expect(await lease.release() == .released) }
             for service in [owner, other, stranger] { await service.close() }
         }
     }
 
     @Test func `A holder without the right to delete gives up its lock with the session`() async throws {
-        try await FaultScene.with(FaultScene.Options(session: .seconds(2))) { scene in
-            let next = LockService(
-                try FaultScene.makeStore(
-                    port: scene.server.port,
-                    scene.root,
-                    FaultScene.Options(credentials: Self.user)
-                )
-            )
+        try await FaultScene.with(.init(session: .seconds(2))) { scene in
+            let options = SceneOptions(credentials: Self.user)
+            let next = LockService(try FaultScene.makeStore(port: scene.server.port, scene.root, options))
             var configuration = LockConfiguration()
             configuration.releaseTimeout = .milliseconds(300)
             let service = LockService(scene.store, configuration: configuration)
             let lease = try await service.lock(FaultScene.name).acquire()
-            let waiter = try await scene.queue(next.lock(FaultScene.name))
-            let path = scene.directory
-            try await scene.server.inspector().protect(path, user: Self.user.user ?? "", password: Self.user.password)
+            let waiter = try await next.lock(FaultScene.name).queue()
+            try await scene.server.inspector().protect(scene.directory, user: "ops", password: "s3cret")
             #expect(await lease.release() == .pending)
             await service.close()
-            let following = try await waiter.value
-            #expect(following.fencingToken > lease.fencingToken)
-            #expect(await following.release() == .released)
+            try await waiter.turn(after: lease)
             // There is nothing else; it cannot be looked at.
-            let last = try #require(try await next.lock(FaultScene.name).tryAcquire())
-            await last.release()
+            try await next.lock(FaultScene.name).expectFree()
             await next.close()
         }
     }
@@ -160,12 +133,12 @@ import Testing
             options.properties["zookeeper.enforce.auth.schemes"] = "digest"
         }
         try await TestZooKeeperServer.with(options) { server in
-            let options = FaultScene.Options(credentials: hasCredentials ? Self.user : nil)
+            let options = SceneOptions(credentials: hasCredentials ? Self.user : nil)
             let service = LockService(try FaultScene.makeStore(port: server.port, "/locks", options))
-            await expectDenied("patient") { _ = try await service.lock("a").acquire() }
-            await expectDenied("impatient") { _ = try await service.lock("a").tryAcquire() }
-            await expectDenied("limited") { _ = try await service.lock("a").acquire(timeout: .seconds(20)) }
-            await expectDenied("status") { _ = try await service.status(of: "a") }
+            await expectDenied { _ = try await service.lock("a").acquire() }
+            await expectDenied { _ = try await service.lock("a").tryAcquire() }
+            await expectDenied { _ = try await service.lock("a").acquire(timeout: .seconds(20)) }
+            await expectDenied { _ = try await service.status(of: "a") }
             await service.close()
         }
     }

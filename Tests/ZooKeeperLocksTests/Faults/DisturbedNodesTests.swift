@@ -12,44 +12,35 @@ import Testing
     @Test(arguments: nodes, [true, false])
     func `The node of a holder is deleted`(_ node: (recipe: ZooKeeperRecipe, index: Int), _ isFresh: Bool) async throws
     {
-        try await FaultScene.with(FaultScene.Options(recipe: node.recipe)) { scene in
+        try await FaultScene.with(.init(recipe: node.recipe)) { scene in
             let lease = try await scene.lock.acquire()
             let own = try await scene.contenders()
             #expect(own.count == (node.recipe == .both ? 2 : 1))
             // A lock that has only just been taken is not watched yet.
-            if !isFresh {
-                try await waitUntil("a watch") { try await scene.server.watchers(of: own[node.index].path).count == 1 }
-            }
-            let next = try await scene.queue(scene.otherLock)
+            if !isFresh { try await scene.waitUntilWatched(own[node.index]) }
+            let next = try await scene.otherLock.queue()
             try await scene.server.inspector().delete(own[node.index].path)
             try await waitUntil("the loss") { lease.loss == .removed }
             #expect(await lease.release() == .alreadyLost(.removed))
-            let following = try await next.value
-            #expect(following.fencingToken > lease.fencingToken)
+            let following = try await next.value(after: lease)
             #expect(following.state == .held)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
     @Test(arguments: nodes)
     func `The node of a waiter is deleted`(_ node: (recipe: ZooKeeperRecipe, index: Int)) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: node.recipe)) { scene in
+        try await FaultScene.with(.init(recipe: node.recipe)) { scene in
             let holder = try await scene.otherLock.acquire()
-            let waiter = try await scene.queue(scene.lock)
+            let waiter = try await scene.lock.queue()
             let own = try await scene.contenders().suffix(node.recipe == .both ? 2 : 1)
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             try await scene.server.inspector().delete(Array(own)[node.index].path)
             await holder.release()
             // Both claims have the lock in turn, in either order.
-            let following = try await next.value
-            #expect(following.fencingToken > holder.fencingToken)
-            await following.release()
-            let lease = try await waiter.value
-            #expect(lease.fencingToken > following.fencingToken)
+            let lease = try await waiter.value(after: next.turn(after: holder))
             #expect(lease.state == .held)
-            await lease.release()
-            try await scene.expectHealthy(after: lease.fencingToken)
+            try await scene.finish(lease)
         }
     }
 
@@ -57,12 +48,11 @@ import Testing
     func `A holder that leaves while it is being cut off costs no other holder its lock, and leaves no watch`(
         _ recipe: ZooKeeperRecipe
     ) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             let lease = try await scene.otherLock.acquire()
             let nodes = try await scene.contenders()
-            let service = scene.service
             let rule = scene.proxy.when(.setData, .holdRequest)
-            let cutOff = Task { try await service.forceRelease(FaultScene.name) }
+            let cutOff = Task { try await scene.service.forceRelease(FaultScene.name) }
             try await rule.happened()
             await lease.release()
             let next = try await scene.otherLock.acquire()
@@ -70,16 +60,15 @@ import Testing
             #expect(try await cutOff.value == [])
             for node in nodes { #expect(try await scene.server.watchers(of: node.path).isEmpty) }
             #expect(next.state == .held)
-            await next.release()
-            try await scene.expectHealthy(after: next.fencingToken)
+            try await scene.finish(next)
         }
     }
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])
     func `All nodes of a lock are deleted, the waiters' first`(_ recipe: ZooKeeperRecipe) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             let lease = try await scene.lock.acquire()
-            let waiters = try await [scene.queue(scene.lock), scene.queue(scene.otherLock)]
+            let waiters = try await [scene.lock.queue(), scene.otherLock.queue()]
             for node in try await scene.contenders().reversed() { try await scene.server.inspector().delete(node.path) }
             try await waitUntil("the loss") { lease.loss == .removed }
             await withThrowingTaskGroup(of: FencingToken.self) { group in
@@ -111,7 +100,7 @@ import Testing
         _ depth: Depth,
         _ recipe: ZooKeeperRecipe
     ) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             let inspector = try scene.server.inspector()
             for number in 1...20 {
                 let name = "lock-no-\(number)."
@@ -133,7 +122,7 @@ import Testing
                 // Taken away when it was held already: the holder knows.
                 if isEnd { #expect(lease.loss == nil) }
                 await lease.release()
-                try await scene.waitUntilEmpty()
+                try await scene.waitUntilRemaining(0)
                 if isEnd { return try await scene.expectHealthy() }
             }
             Issue.record("it took too many requests")
@@ -144,22 +133,19 @@ import Testing
         try await FaultScene.with { scene in
             let inspector = try scene.server.inspector()
             let lease = try await scene.lock.acquire()
-            let waiter = try await scene.queue(scene.otherLock)
+            let waiter = try await scene.otherLock.queue()
             let nodes = try await scene.contenders()
             for round in 0..<3 {
                 for node in nodes {
-                    try await waitUntil("a watch") { try await scene.server.watchers(of: nodes[0].path).count == 2 }
+                    try await scene.waitUntilWatched(nodes[0], by: 2)
                     try await inspector.set(node.path, data: "note \(round)")
                 }
             }
             #expect(lease.state == .held)
-            try await waitUntil("a watch") { try await scene.server.watchers(of: nodes[0].path).count == 2 }
+            try await scene.waitUntilWatched(nodes[0], by: 2)
             try await inspector.delete(nodes[0].path)
             try await waitUntil("the loss") { lease.loss == .removed }
-            let next = try await waiter.value
-            #expect(next.fencingToken > lease.fencingToken)
-            await next.release()
-            try await scene.expectHealthy(after: next.fencingToken)
+            try await scene.finish(waiter.value(after: lease))
         }
     }
 
@@ -173,16 +159,14 @@ import Testing
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])
     func `Nodes that are no contenders block no claim, and stay`(_ recipe: ZooKeeperRecipe) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             let inspector = try scene.server.inspector()
             for stray in Self.strays { try await inspector.create("\(scene.directory)/\(stray)", data: "x") }
             try await inspector.create("\(scene.directory)/readme/lock-0000000000")
             let lease = try #require(try await scene.lock.tryAcquire())
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             #expect(await lease.release() == .released)
-            let following = try await next.value
-            #expect(following.fencingToken > lease.fencingToken)
-            await following.release()
+            try await next.turn(after: lease)
             #expect(try await Set(scene.contenders().map(\.name)) == Set(Self.strays))
         }
     }
@@ -200,7 +184,7 @@ import Testing
         try await FaultScene.with { scene in
             let inspector = try scene.server.inspector()
             let holder = try await inspector.create("\(scene.directory)/\(prefix)", data: "\u{FF}\u{0}", kind)
-            let waiter = try await scene.queue(scene.lock)
+            let waiter = try await scene.lock.queue()
             let last = try await inspector.create("\(scene.directory)/\(prefix)", kind)
             #expect(try await scene.lock.tryAcquire() == nil)
             let czxid = try #require(try await scene.contenders().first).czxid

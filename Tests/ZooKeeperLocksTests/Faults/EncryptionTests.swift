@@ -1,5 +1,4 @@
 import DistributedLocks
-import Glibc
 import TestSupport
 import Testing
 
@@ -23,39 +22,33 @@ import Testing
     /// What is said of a server that cannot be used.
     private func refusal(of store: ZooKeeperStore, _ location: SourceLocation = #_sourceLocation) async throws -> String
     {
-        let service = LockService(store)
-        let error = await #expect(throws: LockError.self, sourceLocation: location) {
-            _ = try await service.lock("job").acquire(timeout: Self.waitLimit)
+        try await closing(LockService(store)) { service in
+            await expectError("unreachable", sourceLocation: location) {
+                try await service.lock("job").acquire(timeout: Self.waitLimit)
+            }
         }
-        await service.close()
-        #expect(error?.sort == "unreachable", sourceLocation: location)
-        return error?.description ?? ""
     }
 
     @Test func `Locks work over TLS, and errors name the fault of a certificate`() async throws {
         let ours = try await TestCertificates.make()
         let strangers = try await TestCertificates.make()
-        let tls = TestZooKeeperServer.TLS(certificates: ours, clients: .must)
+        let tls = TLSPort(certificates: ours, clients: .must)
         try await TestZooKeeperServer.with(.init(tls: tls)) { server in
-            let port = try #require(server.tlsPort)
-            try await waitUntil("the port") { (try? Descriptors.connect(port)).map { close($0) } != nil }
-            let query = "ca=\(ours.authority.certificate)&cert=\(ours.client.certificate)&key=\(ours.client.key)"
+            let port = try await server.securePort()
             let urls = ["localhost", "127.0.0.1"].map {
-                "zookeepers://\($0):\(port)/locks?session-timeout=40s&timeout=40s&\(query)"
+                "zookeepers://\($0):\(port)/locks?session-timeout=40s&timeout=40s&\(ours.query)"
             }
             let services = try urls.map { LockService(try ZooKeeperStore($0)) }
             let lease = try await services[0].lock("job").acquire()
             let waiter = Task { try await services[1].lock("job").acquire() }
             try await waitUntil("a waiter") { try await services[0].status(of: "job").waiters.count == 1 }
             #expect(await lease.release() == .released)
-            let next = try await waiter.value
-            #expect(next.fencingToken > lease.fencingToken)
-            #expect(await next.release() == .released)
+            try await waiter.turn(after: lease)
             for service in services { await service.close() }
             for bad in [BadServer.hangsUp, .silent] {
                 try await bad.serve(at: "127.0.0.2", port) {
                     let hosts = "127.0.0.2:\(port),localhost:\(port)"
-                    let url = "zookeepers://\(hosts)/locks?session-timeout=40s&timeout=40s&\(query)"
+                    let url = "zookeepers://\(hosts)/locks?session-timeout=40s&timeout=40s&\(ours.query)"
                     let service = LockService(try ZooKeeperStore(url))
                     let lease = try await service.lock("job").acquire(timeout: Self.waitLimit)
                     #expect(await lease.release() == .released)
@@ -80,9 +73,8 @@ import Testing
     @Test func `The wrong port, and another server's certificate`() async throws {
         let certificates = try await TestCertificates.make(names: ["DNS:elsewhere.example"])
         try await TestZooKeeperServer.with(.init(tls: .init(certificates: certificates))) { server in
-            let port = try #require(server.tlsPort)
+            let port = try await server.securePort()
             let root = certificates.authority.certificate
-            try await waitUntil("the port") { (try? Descriptors.connect(port)).map { close($0) } != nil }
             let misnamed = try await refusal(of: store(port) { $0.trustRoots = root })
             #expect(misnamed.contains("certificate"), "\(misnamed)")
             // It is what it says under its own name.

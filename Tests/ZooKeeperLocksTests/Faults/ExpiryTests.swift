@@ -7,20 +7,19 @@ import Testing
 /// Sessions that end, and connections that are gone for a while.
 @Suite(.timeLimit(.minutes(3))) struct ExpiryTests {
     private static let session = Duration.seconds(2)
-    private static let options = FaultScene.Options(session: session)
+    private static let options = SceneOptions(session: session)
 
     /// What must hold whenever a lock goes to another claim without a release: its holder has known of the loss before.
-    private func expectHandOver(
-        from lease: Lease,
-        to next: Task<Lease, any Error>,
+    private func expectEnd(
+        of lease: Lease,
+        before next: Task<Lease, any Error>,
         _ state: LeaseState,
         _ location: SourceLocation = #_sourceLocation
     ) async throws -> Lease {
-        let following = try await next.value
+        let following = try await next.value(after: lease, sourceLocation: location)
         let now = LeaseClock.continuous.now
         #expect(lease.state == state, sourceLocation: location)
         if state == .lost(.expired) { #expect(try #require(lease.validUntil) < now, sourceLocation: location) }
-        #expect(following.fencingToken > lease.fencingToken, sourceLocation: location)
         return following
     }
 
@@ -51,35 +50,33 @@ import Testing
         _ silence: Silence,
         _ recipe: ZooKeeperRecipe
     ) async throws {
-        try await FaultScene.with(FaultScene.Options(session: Self.session, recipe: recipe)) { scene in
+        try await FaultScene.with(.init(session: Self.session, recipe: recipe)) { scene in
             let lease = try await scene.lock.acquire()
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             silence.begin(scene)
-            let following = try await expectHandOver(from: lease, to: next, .lost(.expired))
+            let following = try await expectEnd(of: lease, before: next, .lost(.expired))
             #expect(await lease.release() == .alreadyLost(.expired))
             try silence.end(scene)
             // The late release does not take the lock from its present holder.
             #expect(try await scene.lock.tryAcquire() == nil)
             #expect(following.state == .held)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
     @Test(arguments: Silence.allCases)
     func `The work under a lock is cancelled before the next claim has the lock`(_ silence: Silence) async throws {
         try await FaultScene.with(Self.options) { scene in
-            let lock = try scene.lock
             let isWorking = Latch<FencingToken>()
             let task = Task {
-                try await lock.withLock { lease in
+                try await scene.lock.withLock { lease in
                     isWorking.open(lease.fencingToken)
                     // As long as it is not cancelled.
                     try? await Task.sleep(for: .seconds(60))
                 }
             }
             try await waitUntil("the body") { isWorking.current != nil }
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             silence.begin(scene)
             let following = try await next.value
             let error = await #expect(throws: LockError.self) { _ = try await task.value }
@@ -87,8 +84,7 @@ import Testing
             #expect(following.fencingToken > (try #require(isWorking.current)))
             try silence.end(scene)
             #expect(following.state == .held)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
@@ -96,21 +92,19 @@ import Testing
     func `A waiter that is cut off loses its place, and no other waiter waits for it`(_ silence: Silence) async throws {
         try await FaultScene.with(Self.options) { scene in
             let holder = try await scene.otherLock.acquire()
-            let between = try await scene.queue(scene.otherLock)
-            let waiter = try await scene.queue(scene.lock)
-            let next = try await scene.queue(scene.otherLock)
+            let between = try await scene.otherLock.queue()
+            let waiter = try await scene.lock.queue()
+            let next = try await scene.otherLock.queue()
             silence.begin(scene)
             await holder.release()
             await (try await between.value).release()
-            let following = try await next.value
-            #expect(following.fencingToken > holder.fencingToken)
+            let following = try await next.value(after: holder)
             try silence.end(scene)
             // The waiter queues again, behind all other waiters.
-            try await scene.waitUntilContended(by: 2)
+            try await scene.waitUntilRemaining(2)
             #expect(following.state == .held)
             await following.release()
-            let lease = try await waiter.value
-            #expect(lease.fencingToken > following.fencingToken)
+            let lease = try await waiter.value(after: following)
             #expect(scene.sessions.count == 2)
             await lease.release()
             try await scene.expectHealthy(after: lease.fencingToken)
@@ -123,15 +117,14 @@ import Testing
     {
         try await FaultScene.with(Self.options) { scene in
             let holder = try await scene.otherLock.acquire()
-            let waiter = try await scene.queue(scene.lock)
-            let next = try await scene.queue(scene.otherLock)
+            let waiter = try await scene.lock.queue()
+            let next = try await scene.otherLock.queue()
             Silence.nothingArrives.begin(scene)
             await holder.release()
             let lease = try await waiter.value
-            let following = try await expectHandOver(from: lease, to: next, .lost(.expired))
+            let following = try await expectEnd(of: lease, before: next, .lost(.expired))
             try Silence.nothingArrives.end(scene)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
@@ -142,103 +135,86 @@ import Testing
             configuration.releaseTimeout = .milliseconds(500)
             let service = LockService(scene.store, configuration: configuration)
             let lease = try await service.lock(FaultScene.name).acquire()
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             silence.begin(scene)
             #expect(await lease.release() == .pending)
-            let following = try await expectHandOver(from: lease, to: next, .released)
+            let following = try await expectEnd(of: lease, before: next, .released)
             try silence.end(scene)
             await service.drain()
             #expect(following.state == .held)
             #expect(try await scene.contenders().count == 1)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
     @Test(arguments: Silence.allCases)
     func `A connection that is lost for a short time loses nothing`(_ silence: Silence) async throws {
-        try await FaultScene.with(FaultScene.Options(session: .seconds(8))) { scene in
+        try await FaultScene.with(.init(session: .seconds(8))) { scene in
             let lease = try await scene.lock.acquire()
             let obstacle = try await scene.other.lock("b").acquire()
-            let waiter = try await scene.queue(scene.service.lock("b"))
-            let last = try await scene.queue(scene.other.lock("b"))
-            let end = try #require(lease.validUntil)
+            let waiter = try await scene.service.lock("b").queue()
+            let last = try await scene.other.lock("b").queue()
             silence.begin(scene)
             // Longer than the client is patient with one connection.
             try await Task.sleep(for: .seconds(3))
             await obstacle.release()
             #expect(lease.loss == nil)
             try silence.end(scene)
-            let second = try await waiter.value
-            #expect(second.fencingToken > obstacle.fencingToken)
-            try await waitUntil("a renewal") { try #require(lease.validUntil) > end }
-            #expect(lease.state == .held)
+            let second = try await waiter.value(after: obstacle)
+            try await lease.waitForRenewal()
             #expect(scene.sessions.count == 1)
             #expect(try await scene.otherLock.tryAcquire() == nil)
             await second.release()
-            let third = try await last.value
-            #expect(third.fencingToken > second.fencingToken)
+            let third = try await last.value(after: second)
             await third.release()
             #expect(await lease.release() == .released)
             try await scene.expectHealthy(after: third.fencingToken)
         }
     }
-}
-
-extension ExpiryTests {
-    private func endSession(_ scene: FaultScene) async throws {
-        let session = try #require(scene.proxy.sessions.last)
-        try await scene.server.inspector().end(session: session.number, password: session.password)
-    }
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])
     func `A session that another client ends, while locks are held`(_ recipe: ZooKeeperRecipe) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             let leases = try await [scene.lock.acquire(), scene.service.lock("b").acquire()]
-            let next = try await scene.queue(scene.otherLock)
-            try await endSession(scene)
+            let next = try await scene.otherLock.queue()
+            try await scene.endSession()
             try await waitUntil("the loss") { leases.allSatisfy { $0.loss == .sessionEnded } }
-            let following = try await expectHandOver(from: leases[0], to: next, .lost(.sessionEnded))
+            let following = try await expectEnd(of: leases[0], before: next, .lost(.sessionEnded))
             #expect(await leases[0].release() == .alreadyLost(.sessionEnded))
             #expect(following.state == .held)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])
     func `A session that another client ends, while a lock is awaited`(_ recipe: ZooKeeperRecipe) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             let holder = try await scene.otherLock.acquire()
-            let waiter = try await scene.queue(scene.lock)
-            let next = try await scene.queue(scene.otherLock)
-            try await endSession(scene)
+            let waiter = try await scene.lock.queue()
+            let next = try await scene.otherLock.queue()
+            try await scene.endSession()
             // It queues again.
-            try await scene.waitUntilContended(by: recipe == .both ? 6 : 3)
+            try await scene.waitUntilRemaining(recipe == .both ? 6 : 3)
             await holder.release()
-            let following = try await next.value
-            await following.release()
-            let lease = try await waiter.value
-            #expect(holder.fencingToken < following.fencingToken && following.fencingToken < lease.fencingToken)
+            let lease = try await waiter.value(after: next.turn(after: holder))
             await lease.release()
             try await scene.expectHealthy(after: lease.fencingToken)
         }
     }
 
-    @Test(arguments: CancellationTests.Moment.allCases, [ZooKeeperOperation.create2, .getChildren, .delete])
+    @Test(arguments: RequestMoment.allCases, [ZooKeeperOperation.create2, .getChildren, .delete])
     func `A session that another client ends, while a request is under way`(
-        _ moment: CancellationTests.Moment,
+        _ moment: RequestMoment,
         _ operation: ZooKeeperOperation
     ) async throws {
         try await FaultScene.with { scene in
-            let rule = scene.proxy.when(operation, moment.action)
-            let lock = try scene.lock
+            let rule = scene.proxy.when(operation, moment.hold())
             let task = Task {
-                let lease = try await lock.acquire()
+                let lease = try await scene.lock.acquire()
                 return (lease, await lease.release())
             }
             try await rule.happened()
-            try await endSession(scene)
+            try await scene.endSession()
             rule.letGo()
             let result = await task.result
             // It may have got it, and lost it.

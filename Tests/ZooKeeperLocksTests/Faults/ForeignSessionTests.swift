@@ -11,9 +11,9 @@ import Testing
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])
     func `A holder learns that its session has expired`(_ recipe: ZooKeeperRecipe) async throws {
-        try await FaultScene.with(FaultScene.Options(session: .seconds(2), recipe: recipe)) { scene in
+        try await FaultScene.with(.init(session: .seconds(2), recipe: recipe)) { scene in
             let lease = try await scene.lock.acquire()
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             let rule = scene.proxy.when(.handshake, .answerSession(Self.strange)) { $0.connection > 1 }
             scene.proxy.cut()
             try await rule.happened()
@@ -21,21 +21,19 @@ import Testing
             #expect(try #require(lease.validUntil) > LeaseClock.continuous.now, "long before its time")
             // The server knows of no such session, and ends the true one when it is silent for long enough.
             scene.proxy.cut()
-            let following = try await next.value
-            #expect(following.fencingToken > lease.fencingToken)
+            let following = try await next.value(after: lease)
             #expect(await lease.release() == .alreadyLost(.sessionEnded))
             #expect(following.state == .held)
-            await following.release()
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
     @Test func `A waiter queues anew`() async throws {
-        try await FaultScene.with(FaultScene.Options(session: .seconds(2))) { scene in
+        try await FaultScene.with(.init(session: .seconds(2))) { scene in
             let holder = try await scene.otherLock.acquire()
-            let waiter = try await scene.queue(scene.lock)
+            let waiter = try await scene.lock.queue()
             let old = try #require(try await scene.contenders().last)
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             let rule = scene.proxy.when(.handshake, .answerSession(Self.strange)) { $0.connection > 1 }
             scene.proxy.cut()
             try await rule.happened()
@@ -43,12 +41,9 @@ import Testing
             try await waitUntil("the end of the old node") {
                 try await !scene.contenders().contains { $0.name == old.name }
             }
-            try await scene.waitUntilContended(by: 3)
+            try await scene.waitUntilRemaining(3)
             await holder.release()
-            let following = try await next.value
-            await following.release()
-            let lease = try await waiter.value
-            #expect(holder.fencingToken < following.fencingToken && following.fencingToken < lease.fencingToken)
+            let lease = try await waiter.value(after: next.turn(after: holder))
             #expect(lease.fencingToken > FencingToken(rawValue: UInt64(old.czxid)))
             await lease.release()
             try await scene.expectHealthy(after: lease.fencingToken)

@@ -21,7 +21,7 @@ import Testing
                 zooKeeper.setCounter("/locks/job", counter)
             }
             let services = try (0..<3).map { _ in
-                let options = FaultScene.Options(recipe: recipe)
+                let options = SceneOptions(recipe: recipe)
                 return LockService(try FaultScene.makeStore(port: server.ports[0], "/locks", options))
             }
             let log = try ContestLog()
@@ -29,15 +29,14 @@ import Testing
             var turns: [Task<Void, any Error>] = []
             for number in 0..<12 {
                 let lock = try services[number % 3].lock("job")
-                let hasQueued = Latch<Void>()
+                let waiter = try await lock.queue(timeout: nil)
                 turns.append(
                     Task {
-                        let lease = try await lock.acquire { _ in hasQueued.open(()) }
-                        try await log.hold(as: "\(number)", token: Int(lease.fencingToken.rawValue))
+                        let lease = try await waiter.value
+                        try await log.hold(as: "\(number)", token: lease.number)
                         await lease.release()
                     }
                 )
-                try await waitUntil("a waiter") { hasQueued.current != nil }
                 #expect(try await lock.tryAcquire() == nil)
             }
             let status = try await services[1].status(of: "job")

@@ -7,7 +7,7 @@ import Testing
 /// Requests that a server gets when their client has long left the connection.
 @Suite(.timeLimit(.minutes(3))) struct LateRequestTests {
     /// The answer timeout of a connection is a third of this.
-    private static let options = FaultScene.Options(session: .seconds(4))
+    private static let options = SceneOptions(session: .seconds(4))
 
     /// When what was held back is delivered.
     enum Moment: CaseIterable {
@@ -48,34 +48,28 @@ import Testing
         _ moment: Moment,
         _ recipe: ZooKeeperRecipe
     ) async throws {
-        var options = Self.options
-        options.recipe = recipe
-        try await FaultScene.with(options) { scene in
-            let lock = try scene.lock
+        try await FaultScene.with(.init(session: Self.options.session, recipe: recipe)) { scene in
             var task: Task<Lease, any Error>?
             try await delay(recipe == .both ? .multi : .create2, moment, in: scene) {
-                task = Task { try await lock.acquire(timeout: .seconds(20)) }
+                task = Task { try await scene.lock.acquire(timeout: .seconds(20)) }
             }
             let lease = try #require(try await task?.value)
             #expect(lease.state == .held)
             let nodes = try await scene.contenders()
             #expect(nodes.count == (recipe == .both ? 2 : 1))
             #expect(nodes.first?.czxid == Int64(lease.fencingToken.rawValue))
-            #expect(await lease.release() == .released)
-            try await scene.expectHealthy(after: lease.fencingToken)
+            try await scene.finish(lease)
         }
     }
 
     @Test(arguments: Moment.allCases)
     func `A node that is made late is removed if its claim has ended`(_ moment: Moment) async throws {
         try await FaultScene.with(Self.options) { scene in
-            let lock = try scene.lock
             try await delay(.create2, moment, in: scene) {
-                let task = Task { try await lock.acquire(timeout: .seconds(20)) }
+                let task = Task { try await scene.lock.acquire(timeout: .seconds(20)) }
                 try await waitUntil("the request") { scene.proxy.counts[.create2] == 1 }
                 task.cancel()
-                let result = await task.result
-                #expect(throws: CancellationError.self) { _ = try result.get() }
+                await task.result.expectCancelled()
             }
             await scene.service.drain()
             try await scene.expectHealthy()
@@ -86,24 +80,21 @@ import Testing
     func `A release that comes late takes nothing from the next holder`(_ moment: Moment) async throws {
         try await FaultScene.with(Self.options) { scene in
             let lease = try await scene.lock.acquire()
-            let next = try await scene.queue(scene.otherLock)
+            let next = try await scene.otherLock.queue()
             var release: Task<Lease.ReleaseResult, Never>?
             try await delay(.delete, moment, in: scene) { release = Task { await lease.release() } }
             #expect(await release?.value == .released)
-            let following = try await next.value
-            #expect(following.fencingToken > lease.fencingToken)
+            let following = try await next.value(after: lease)
             #expect(try await scene.lock.tryAcquire() == nil)
             #expect(following.state == .held)
-            #expect(await following.release() == .released)
-            try await scene.expectHealthy(after: following.fencingToken)
+            try await scene.finish(following)
         }
     }
 
     @Test func `A node that would be made after its session has ended is not made`() async throws {
-        try await FaultScene.with(FaultScene.Options(session: .seconds(1))) { scene in
+        try await FaultScene.with(.init(session: .seconds(1))) { scene in
             let rule = scene.proxy.when(.create2, .holdRequest)
-            let lock = try scene.lock
-            let task = Task { try await lock.acquire(timeout: .seconds(30)) }
+            let task = Task { try await scene.lock.acquire(timeout: .seconds(30)) }
             try await rule.happened()
             scene.proxy.refuse()
             let session = try #require(scene.proxy.sessions.last?.number)

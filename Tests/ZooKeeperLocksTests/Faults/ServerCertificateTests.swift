@@ -1,5 +1,4 @@
 import DistributedLocks
-import Glibc
 import TestSupport
 import Testing
 
@@ -12,11 +11,9 @@ import Testing
         _ certificate: CertificateCase
     ) async throws {
         let failures = try await certificate.failures(scheme: "zookeepers") { certificates, body in
-            let tls = TestZooKeeperServer.TLS(certificates: certificates)
+            let tls = TLSPort(certificates: certificates)
             return try await TestZooKeeperServer.with(.init(tls: tls)) { server in
-                let port = try #require(server.tlsPort)
-                try await waitUntil("the port") { (try? Descriptors.connect(port)).map { close($0) } != nil }
-                return try await body(port)
+                try await body(server.securePort())
             }
         } makeService: { url in
             LockService(try ZooKeeperStore("\(url)timeout=40s&session-timeout=40s"))

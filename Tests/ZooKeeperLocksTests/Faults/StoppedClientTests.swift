@@ -12,7 +12,7 @@ import Testing
         recipe: ZooKeeperRecipe = .curator,
         _ body: (FaultScene, ProbeProcess) async throws -> Void
     ) async throws {
-        try await FaultScene.with(FaultScene.Options(recipe: recipe)) { scene in
+        try await FaultScene.with(.init(recipe: recipe)) { scene in
             let query = "session-timeout=\(session)&recipe=\(recipe.rawValue)"
             let probe = try await ProbeProcess("zookeeper://\(scene.server.address)\(scene.root)?\(query)")
             try await body(scene, probe)
@@ -25,10 +25,7 @@ import Testing
         _ recipe: ZooKeeperRecipe
     ) async throws {
         try await scene(recipe: recipe) { scene, probe in
-            probe.send("acquire a \(FaultScene.name)")
-            let token = try await probe.granted("a")
-            probe.send("work a")
-            try await probe.expect("worked a ")
+            let token = try await probe.work("a", under: FaultScene.name)
             try await probe.pause()
             let next = try await scene.lock.acquire(timeout: .seconds(20))
             let start = PeerProcess.now
@@ -38,25 +35,19 @@ import Testing
             try await probe.expect("lost a ")
             // Whatever it does now: not with the lock.
             #expect(try #require(probe.lastWork("a")) < start)
-            probe.send("release a")
-            #expect(try await probe.expect("released a ").first?.hasPrefix("alreadyLost") == true)
-            probe.send("acquire b \(FaultScene.name)")
-            try await probe.expect("queued b")
+            #expect(try await probe.release("a").hasPrefix("alreadyLost"))
+            try await probe.queue("b", for: FaultScene.name)
             #expect(next.state == .held)
             #expect(await next.release() == .released)
             #expect(try await probe.granted("b") > next.fencingToken)
-            probe.send("release b")
-            #expect(try await probe.expect("released b ") == ["released"])
+            #expect(try await probe.release("b") == "released")
         }
     }
 
     @Test func `A holder that is stopped for less than its session works on`() async throws {
         try await scene(session: "10s") { scene, probe in
-            probe.send("acquire a \(FaultScene.name)")
-            let token = try await probe.granted("a")
-            probe.send("work a")
-            try await probe.expect("worked a ")
-            let next = try await scene.queue(scene.lock)
+            let token = try await probe.work("a", under: FaultScene.name)
+            let next = try await scene.lock.queue()
             try await probe.pause()
             let before = try #require(probe.lastWork("a"))
             try await Task.sleep(for: .seconds(4))
@@ -65,8 +56,7 @@ import Testing
                 probe.lines("worked a ").count { ($0.first.flatMap { Int($0) } ?? 0) > before } > 10
             }
             #expect(probe.lines("lost a ").isEmpty)
-            probe.send("release a")
-            #expect(try await probe.expect("released a ") == ["released"])
+            #expect(try await probe.release("a") == "released")
             let lease = try await next.value
             #expect(lease.fencingToken > token)
             #expect(await lease.release() == .released)
@@ -77,33 +67,26 @@ import Testing
     {
         try await scene { scene, probe in
             let holder = try await scene.lock.acquire()
-            probe.send("acquire a \(FaultScene.name)")
-            try await probe.expect("queued a")
-            let next = try await scene.queue(scene.otherLock)
+            try await probe.queue("a", for: FaultScene.name)
+            let next = try await scene.otherLock.queue()
             try await probe.pause()
             #expect(await holder.release() == .released)
-            let following = try await next.value
-            #expect(following.fencingToken > holder.fencingToken)
+            let following = try await next.value(after: holder)
             probe.resume()
-            try await scene.waitUntilContended(by: 2)
+            try await scene.waitUntilRemaining(2)
             #expect(probe.lines("granted a ").isEmpty)
             #expect(following.state == .held)
             #expect(await following.release() == .released)
             #expect(try await probe.granted("a") > following.fencingToken)
-            probe.send("release a")
-            #expect(try await probe.expect("released a ") == ["released"])
+            #expect(try await probe.release("a") == "released")
         }
     }
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])
     func `A holder that is killed keeps its lock until its session ends`(_ recipe: ZooKeeperRecipe) async throws {
         try await scene(recipe: recipe) { scene, probe in
-            probe.send("acquire a \(FaultScene.name)")
-            let token = try await probe.granted("a")
-            probe.send("acquire b \(FaultScene.name)")
-            try await probe.expect("queued b")
-            probe.send("work a")
-            try await probe.expect("worked a ")
+            let token = try await probe.work("a", under: FaultScene.name)
+            try await probe.queue("b", for: FaultScene.name)
             try await probe.kill()
             let next = try await scene.lock.acquire(timeout: .seconds(20))
             #expect(next.fencingToken > token)

@@ -5,16 +5,12 @@ import ZooKeeperLocks
 
 @Suite(.timeLimit(.minutes(4))) struct ForeignClientTests {
     /// Runs a body with a client of this library behind a proxy, and another one that reaches the server directly.
-    private func scene(_ recipe: ZooKeeperRecipe, _ body: (ForeignScene) async throws -> Void) async throws {
-        let (server, folder) = (try await SharedZooKeeper.server(), SharedZooKeeper.freshPath())
-        try await ZooKeeperProxy.with(server) { proxy in
-            try await OwnClients.with(1, at: proxy.address, path: folder, recipe: recipe) { near in
-                try await OwnClients.with(1, at: server.address, path: folder, recipe: recipe) { far in
-                    try await body(
-                        ForeignScene(server: server, proxy: proxy, path: "\(folder)/x", own: near[0], other: far[0])
-                    )
-                }
-            }
+    /// No node may remain.
+    private func scene(_ recipe: ZooKeeperRecipe, _ body: (FaultScene) async throws -> Void) async throws {
+        try await FaultScene.with(.init(recipe: recipe, hasDirectory: false)) { scene in
+            try await scene.other.waitForConnection()
+            try await body(scene)
+            #expect(try await scene.isClean())
         }
     }
 
@@ -25,20 +21,20 @@ import ZooKeeperLocks
         ) async throws
     {
         try await scene(pairing.recipe) { scene in
-            let holder = try await PeerProcess.hold(pairing.clients[0], scene.server.address, path: scene.path)
+            let holder = try await PeerProcess.hold(pairing.clients[0], scene.server.address, path: scene.directory)
             let token = try await holder.time("held")
-            let status = try await scene.other.status(of: "x")
+            let status = try await scene.other.status(of: FaultScene.name)
             #expect(status.holders.map(\.token?.rawValue) == [UInt64(token)])
             #expect(status.holders.first?.holder.label?.hasPrefix("another program's lock") == true)
             #expect(status.holders.first?.owner == nil && status.waiters.isEmpty)
-            #expect(try await scene.other.lock("x").tryAcquire() == nil)
+            #expect(try await scene.otherLock.tryAcquire() == nil)
 
             let isQueued = Shared(false)
             scene.proxy.forget()
-            async let first = scene.turn(of: scene.own, isQueued)
+            async let first = scene.turn(of: scene.service, isQueued)
             try await waitUntil("our waiter") { isQueued.withLock { $0 } }
             async let second = scene.turn(of: scene.other)
-            try await scene.waitUntil(waiters: 2)
+            try await scene.waitUntilQueued(2)
             // It reads the holder's node to name it, once more to see whether it still may, and asks nothing more.
             try await waitUntil("both looks") { scene.questions.count { $0 == .getData } == 2 }
             scene.proxy.forget()
@@ -57,7 +53,6 @@ import ZooKeeperLocks
             let looks = scene.questions.filter { $0 == .getChildren || $0 == .getChildren2 }
             #expect(looks.count == (wasNext ? 0 : 1))
             try await holder.finished()
-            #expect(try await scene.isClean())
         }
     }
 
@@ -66,13 +61,13 @@ import ZooKeeperLocks
         _ pairing: Pairing
     ) async throws {
         try await scene(pairing.recipe) { scene in
-            let lease = try await scene.other.lock("x").acquire()
+            let lease = try await scene.otherLock.acquire()
             try await ZooKeeperProxy.with(scene.server) { between in
-                let waiter = try await PeerProcess.wait(pairing.clients[0], between.address, path: scene.path)
-                try await scene.waitUntil(waiters: 1)
-                async let last = scene.turn(of: scene.own)
-                try await scene.waitUntil(waiters: 2)
-                let status = try await scene.own.status(of: "x")
+                let waiter = try await PeerProcess.wait(pairing.clients[0], between.address, path: scene.directory)
+                try await scene.waitUntilQueued(1)
+                async let last = scene.turn(of: scene.service)
+                try await scene.waitUntilQueued(2)
+                let status = try await scene.service.status(of: FaultScene.name)
                 #expect(status.holders.map(\.token) == [lease.fencingToken])
                 #expect(status.waiters.first?.holder.label?.hasPrefix("another program's lock") == true)
                 #expect(status.waiters.first?.owner == nil && status.waiters.last?.owner != nil)
@@ -94,7 +89,6 @@ import ZooKeeperLocks
                 #expect(between.events.count == 1)
                 try await waiter.finished()
             }
-            #expect(try await scene.isClean())
         }
     }
 
@@ -104,16 +98,15 @@ import ZooKeeperLocks
     ) async throws {
         try await scene(pairing.recipe) { scene in
             let client = pairing.clients[0]
-            let holder = try await PeerProcess.hold(client, scene.server.address, path: scene.path, session: 2)
+            let holder = try await PeerProcess.hold(client, scene.server.address, path: scene.directory, session: 2)
             let token = try await holder.time("held")
-            let session = try #require(try await scene.nodes().first?.ephemeralOwner)
-            async let turn = scene.turn(of: scene.own)
-            try await scene.waitUntil(waiters: 1)
+            let session = try #require(try await scene.contenders().first?.ephemeralOwner)
+            async let turn = scene.turn(of: scene.service)
+            try await scene.waitUntilQueued(1)
             try await holder.kill()
             #expect(try await scene.server.sessions().contains(session), "a session that outlives its client")
             #expect(token < (try await turn).token)
             #expect(try await !scene.server.sessions().contains(session))
-            #expect(try await scene.isClean())
         }
     }
 
@@ -122,16 +115,15 @@ import ZooKeeperLocks
         _ pairing: Pairing
     ) async throws {
         try await scene(pairing.recipe) { scene in
-            let lease = try await scene.other.lock("x").acquire()
+            let lease = try await scene.otherLock.acquire()
             let client = pairing.clients[0]
-            let waiter = try await PeerProcess.hold(client, scene.server.address, path: scene.path, session: 2)
-            try await scene.waitUntil(waiters: 1)
-            async let turn = scene.turn(of: scene.own)
-            try await scene.waitUntil(waiters: 2)
+            let waiter = try await PeerProcess.hold(client, scene.server.address, path: scene.directory, session: 2)
+            try await scene.waitUntilQueued(1)
+            async let turn = scene.turn(of: scene.service)
+            try await scene.waitUntilQueued(2)
             try await waiter.kill()
             await lease.release()
             #expect(lease.number < (try await turn).token)
-            #expect(try await scene.isClean())
         }
     }
 }

@@ -53,11 +53,11 @@ import Testing
         for client in PeerProcess.Client.allCases { probes[client] = try await .probe(client, addresses) }
         for recipe in ZooKeeperRecipe.allCases {
             let folder = SharedZooKeeper.freshPath()
-            try await OwnClients.with(1, at: addresses, path: folder, recipe: recipe) { services in
+            try await closing(all: OwnClients.connect(1, at: addresses, path: folder, recipe: recipe)) { services in
                 let modes: [LockMode] = [.exclusive, .shared, .permit(of: 1)]
                 for mode in modes where recipe.modes.contains(mode.kind) {
                     let name = "\(mode.kind)"
-                    let lease = try await lock(name, mode, services[0]).acquire(timeout: .seconds(30))
+                    let lease = try await services[0].lock(name, in: mode).acquire(timeout: .seconds(30))
                     var refused = try await Self.refused("\(folder)/\(name)", probes)
                     #expect(refused == Self.excluded(by: mode, recipe), "\(recipe), held as \(mode)")
                     if mode != .permit(of: 1), recipe.modes.isSuperset(of: [.exclusive, .shared]) {
@@ -98,13 +98,5 @@ import Testing
             if try await probe.line(line, count: count) == "refused" { refused.insert(foreign) }
         }
         return refused
-    }
-
-    private func lock(_ name: String, _ mode: LockMode, _ service: LockService) throws -> DistributedLock {
-        switch mode {
-        case .exclusive: try service.lock(name)
-        case .shared: try service.readWriteLock(name).read
-        case .permit(let limit): try service.semaphore(name, permits: limit).permit
-        }
     }
 }

@@ -15,12 +15,8 @@ import Testing
         try await inspector.create(queue)
         try await inspector.protect(queue, user: "somebody", password: "else")
         try await ZooKeeperProxy.with(server) { proxy in
-            try await OwnClients.with(1, at: proxy.address, path: folder, recipe: recipe) { services in
-                let error = await #expect(throws: LockError.self) { try await services[0].lock("x").acquire() }
-                guard case .denied = error else {
-                    Issue.record("\(error?.description ?? "")")
-                    return
-                }
+            try await closing(all: OwnClients.connect(1, at: proxy.address, path: folder, recipe: recipe)) { services in
+                await expectError("denied") { try await services[0].lock("x").acquire() }
                 await services[0].drain()
                 // What makes the nodes, and lists them, goes out together; nothing comes after it.
                 #expect(proxy.requests.filter { $0.contains("\(folder)/x") }.count == 2)

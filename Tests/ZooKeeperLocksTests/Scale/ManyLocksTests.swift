@@ -1,6 +1,5 @@
 import DistributedLocks
 import Foundation
-import Glibc
 import TestSupport
 import Testing
 
@@ -19,17 +18,6 @@ extension ScaleTests {
             [Load(count: 2_000, time: .seconds(4))] + (soaks ? [Load(count: 5_000, time: .seconds(30))] : [])
         private static let session = Duration.seconds(20)
 
-        /// What a process has used so far: processor time in seconds, and resident memory in bytes.
-        private func use(_ pid: Int32) -> (processor: Double, memory: Int) {
-            func fields(_ file: String) -> [Substring] {
-                let text = String(decoding: Descriptors.contents("/proc/\(pid)/\(file)"), as: UTF8.self)
-                return (text.split(separator: ")").last ?? "").split(separator: " ")
-            }
-            let ticks = fields("stat").dropFirst(11).prefix(2).compactMap { Double($0) }.reduce(0, +)
-            let pages = fields("statm").dropFirst().first.flatMap { Int($0) } ?? 0
-            return (ticks / Double(sysconf(Int32(_SC_CLK_TCK))), pages * Int(sysconf(Int32(_SC_PAGESIZE))))
-        }
-
         @Test(arguments: loads)
         func `Thousands of locks in one session cost next to nothing while nothing happens to them`(
             _ load: Load
@@ -40,16 +28,16 @@ extension ScaleTests {
                 let url = "zookeeper://\(server.address)/locks?session-timeout=\(seconds)s&timeout=30s"
                 let probe = try PeerProcess([ProbeProcess.executable, url])
                 try await probe.line("ready")
-                let before = use(probe.pid)
+                let before = ProcessUse(of: probe.pid)
                 probe.send("hold \(load.count)")
                 try await probe.line("held \(load.count)")
                 let inspector = try server.inspector()
                 try await waitUntil("all watches", within: .seconds(60)) {
                     try await server.number("zk_watch_count") >= load.count
                 }
-                let (start, packets) = (use(probe.pid), try await server.packetsReceived())
+                let (start, packets) = (ProcessUse(of: probe.pid), try await server.packetsReceived())
                 try await Task.sleep(for: load.time)
-                let (end, after) = (use(probe.pid), try await server.packetsReceived())
+                let (end, after) = (ProcessUse(of: probe.pid), try await server.packetsReceived())
                 let time = load.time / .seconds(1)
                 let share = (end.processor - start.processor) / time
                 print(

@@ -45,18 +45,17 @@ extension ScaleTests {
             #expect(try await !reader.tryUpgrade())
             #expect(await reader.release() == .released)
 
-            let writer = Task { try await lock.write.acquire(timeout: .seconds(60)) }
-            try await change(store, 1..<Self.count, while: guarding) { .delete(path: $0) }
             let isHeld = Shared(false)
-            let waiting = Task {
-                let lease = try await writer.value
+            let writer = Task {
+                let lease = try await lock.write.acquire(timeout: .seconds(60))
                 isHeld.withLock { $0 = true }
                 return lease
             }
+            try await change(store, 1..<Self.count, while: guarding) { .delete(path: $0) }
             try await Task.sleep(for: .milliseconds(200))
             #expect(!isHeld.withLock { $0 }, "one reader is left")
             try await change(store, 0..<1, while: guarding) { .delete(path: $0) }
-            let lease = try await waiting.value
+            let lease = try await writer.value
             try await lease.downgrade()
             #expect(await lease.release() == .released)
             #expect(await guarding.release() == .released)

@@ -5,20 +5,16 @@ import TestSupport
 
 /// Makes what goes wrong with the ensemble.
 struct ZooKeeperChaos {
-    private let simulation: ZooKeeperSimulation
-
-    init(_ simulation: ZooKeeperSimulation) {
-        self.simulation = simulation
-    }
+    let simulation: ZooKeeperSimulation
 
     func make(_ trouble: ZooKeeperTrouble) {
         switch trouble {
-        case .servers: ZooKeeperServerTrouble(simulation).make()
+        case .servers: ZooKeeperServerTrouble(simulation: simulation).make()
         case .lags: delayReplica()
         case .requests: spoilRequest()
         case .handshakes: spoilHandshake()
-        case .operators: ZooKeeperOperator(simulation).act()
-        case .expiries: ZooKeeperOperator(simulation).endSession()
+        case .operators: ZooKeeperOperator(simulation: simulation).act()
+        case .expiries: ZooKeeperOperator(simulation: simulation).endSession()
         case .reaping:
             simulation.note("empty containers vanish")
             simulation.zooKeeper.reapContainers()

@@ -30,10 +30,6 @@ import Testing
 
     @Test(arguments: cases)
     func `No promise breaks wherever a connection is cut once or twice`(_ scene: CutScene, _ way: Way) {
-        let scenario = ZooKeeperScenario(scene, way.recipe, way.mode)
-        let sweep = ZooKeeperSimulation.sweep(scene, in: scenario, reach: SimulationSeeds.areMany ? 3 : 0)
-        #expect(sweep.grants == scene.grants)
-        #expect(sweep.report.isComplete)
-        #expect(sweep.report.failures.isEmpty, "\(sweep.report)\n\(sweep.story)")
+        ZooKeeperSimulation.expectSweep(of: scene, in: ZooKeeperScenario(scene, way.recipe, way.mode))
     }
 }

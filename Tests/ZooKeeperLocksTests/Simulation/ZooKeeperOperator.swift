@@ -5,11 +5,7 @@ import TestSupport
 
 /// An operator that deletes nodes of clients.
 struct ZooKeeperOperator {
-    private let simulation: ZooKeeperSimulation
-
-    init(_ simulation: ZooKeeperSimulation) {
-        self.simulation = simulation
-    }
+    let simulation: ZooKeeperSimulation
 
     /// Deletes a node, with or without a word to its owner.
     func act() {

@@ -6,11 +6,7 @@ import TestSupport
 /// What happens to servers. At most one at a time is out of order, so that the others can choose a leader; a server
 /// that is alone is missed until it is back.
 struct ZooKeeperServerTrouble {
-    private let simulation: ZooKeeperSimulation
-
-    init(_ simulation: ZooKeeperSimulation) {
-        self.simulation = simulation
-    }
+    let simulation: ZooKeeperSimulation
 
     private var zooKeeper: FakeZooKeeper { simulation.zooKeeper }
     private var timeout: Duration { simulation.conditions.leaseTime }

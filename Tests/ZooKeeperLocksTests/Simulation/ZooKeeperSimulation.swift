@@ -13,27 +13,12 @@ final class ZooKeeperSimulation: StoreSimulation, SeededSimulation {
     var foreigners: [ZooKeeperForeigner] = []
     private lazy var ownChecker = ZooKeeperChecker(self)
 
-    init(
-        _ conditions: ZooKeeperScenario,
-        _ story: SimulatedStory,
-        _ random: SeededGenerator,
-        flaw: ZooKeeperFlaw?,
-        scene: CutScene?,
-        isTraced: Bool
-    ) {
-        self.flaw = flaw
-        self.conditions = conditions
+    init(_ plan: SimulationPlan<ZooKeeperScenario>, isTraced: Bool) {
+        flaw = plan.flaw
+        conditions = plan.conditions
         zooKeeper = FakeZooKeeper(conditions.ensemble)
         zooKeeper.lies = flaw?.lies ?? []
-        super.init(
-            zooKeeper,
-            conditions,
-            story,
-            random,
-            userFlaw: UserFlaw(of: flaw),
-            scene: scene,
-            isTraced: isTraced
-        )
+        super.init(zooKeeper, plan, isTraced: isTraced)
     }
 
     /// Where the nodes of a name are.
@@ -45,12 +30,12 @@ final class ZooKeeperSimulation: StoreSimulation, SeededSimulation {
 
     override func addProcess() { _ = ZooKeeperProcess(self) }
 
-    override func beginTroubles() { plan { ZooKeeperChaos(self).make($0) } }
+    override func beginTroubles() { plan { ZooKeeperChaos(simulation: self).make($0) } }
 
     override func repair() {
         zooKeeper.faults = []
         zooKeeper.handshakeFaults = []
-        ZooKeeperServerTrouble(self).repair()
+        ZooKeeperServerTrouble(simulation: self).repair()
         for foreigner in foreigners { foreigner.leave() }
     }
 

@@ -13,13 +13,9 @@ import Testing
         try await FakeZooKeeperServer.with(FakeOptions(tick: .seconds(2))) { server in
             let url = "zookeeper://\(server.addresses)/locks?session-timeout=40s&timeout=60s"
             let stores = [try ZooKeeperStore(url), try ZooKeeperStore(url)]
-            do {
+            try await withCleanup({ for store in stores { await store.close() } }) {
                 try await body(stores[0], stores[1], server)
-            } catch {
-                for store in stores { await store.close() }
-                throw error
             }
-            for store in stores { await store.close() }
         }
     }
 
@@ -51,30 +47,24 @@ import Testing
     }
 
     @Test func `A lock that no client holds goes to one that asks, though another one is still leaving`() async throws {
-        guard case .granted? = try await Self.outcome(when: { .delete(path: $0) }) else {
-            Issue.record("refused, though no client holds the lock")
-            return
-        }
+        try #require(try await Self.outcome(when: { .delete(path: $0) })?.grant != nil)
     }
 
     @Test func `A lock that turns out to be held is refused`() async throws {
         let outcome = try await Self.outcome { .setAccess(path: $0, access: [.open]) }
-        guard case .unavailable(let contention)? = outcome else {
-            Issue.record("granted beside a holder")
-            return
-        }
+        let contention = try #require(outcome?.contention)
         #expect(contention.holders.first?.label == "asks")
     }
 
     @Test func `A holder that did not want to wait shows after a while that it holds the lock`() async throws {
         try await Self.withStores { store, other, server in
             let request = try FakeStores.request("job", waitLimit: .none)
-            guard case .granted = try await store.acquire(request) else { Issue.record("not granted"); return }
+            try #require(try await store.acquire(request).grant != nil)
             try await waitUntil("a sign") { try await server.command { $0.requestCounts[.setACL] } == 1 }
             // From then on others are refused without a second look.
             let creations = try await server.command { $0.requestCounts[.create2] ?? 0 }
             let refused = try await other.acquire(FakeStores.request("job", waitLimit: .none))
-            guard case .unavailable = refused else { Issue.record("granted beside a holder"); return }
+            try #require(refused.contention != nil)
             #expect(try await server.command { $0.requestCounts[.create2] } == creations + 1)
         }
     }
@@ -87,7 +77,7 @@ import Testing
         try await withStores { store, other, _ in
             var next = try FakeStores.request("job")
             next.beginsLater = beginsLater
-            guard case .granted(let first) = try await store.acquire(FakeStores.request("job")) else { return }
+            let first = try #require(try await store.acquire(FakeStores.request("job")).grant)
             let waiter = Task { [next] in try await other.acquire(next) }
             try await waitUntil("a watch") { try await other.client.watchCount() == 2 }
             let deadline = store.clock.now.advanced(by: .seconds(60))
@@ -96,7 +86,7 @@ import Testing
             let order = try #require(ContenderOrder.order(of: nodes))
             #expect(order.count == 2)
             _ = try await store.client.send(.multi(order.map { .delete(path: "/job/\($0)") }), until: deadline)
-            guard case .granted(let second) = try await waiter.value else { Issue.record("not granted"); return }
+            let second = try #require(try await waiter.value.grant)
             try await check(store, first, second)
         }
     }

@@ -9,7 +9,7 @@ import Testing
     @Test(arguments: ["escaped", "nested"])
     func `The last run of a lock is no lock, and has the time of the servers`(_ mapping: String) async throws {
         let server = try await SharedZooKeeper.server()
-        let url = "zookeeper://127.0.0.1:\(server.port)\(SharedZooKeeper.freshPath())?path-mapping=\(mapping)"
+        let url = "zookeeper://\(server.address)\(SharedZooKeeper.freshPath())?path-mapping=\(mapping)"
         let (first, second) = (try ZooKeeperStore(url), try ZooKeeperStore(url))
         let (own, other) = (LockService(first), LockService(second))
         // Before there is any node. Looking for the last run makes none.

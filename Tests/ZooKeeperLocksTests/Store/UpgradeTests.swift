@@ -32,10 +32,7 @@ import Testing
                 return
             }
             try await waitUntil("the other nodes to go") { try await server.command { $0.nodes(of: "/locks/a") } == [] }
-            guard case .granted = try await store.acquire(FakeStores.request("a")) else {
-                Issue.record("the lock is not free")
-                return
-            }
+            try #require(try await store.acquire(FakeStores.request("a")).grant != nil)
         }
     }
 }

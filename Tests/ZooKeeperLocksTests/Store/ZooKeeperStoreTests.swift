@@ -5,6 +5,14 @@ import Testing
 @testable import ZooKeeperLocks
 
 @Suite struct ZooKeeperStoreTests {
+    /// Asks for the lock `a`, and returns when the claim is queued.
+    private func queue(on store: ZooKeeperStore) async throws -> Task<Acquisition, any Error> {
+        let isQueued = Latch<Void>()
+        let waiter = Task { try await store.acquire(FakeStores.request("a") { _ in isQueued.open(()) }) }
+        try await waitUntil("the waiter") { isQueued.current != nil }
+        return waiter
+    }
+
     @Test func `A lock whose name looks like that of a contender is listed`() async throws {
         try await FakeStores.with { store, _ in
             for name in ["backup-lock-1", "x-1-2", "plain"] { _ = try await store.acquire(FakeStores.request(name)) }
@@ -20,7 +28,7 @@ import Testing
                 for path in ["/locks"] + (0..<600).map({ "/locks/\($0)" }) { try zooKeeper.create(path) }
             }
             let request = try FakeStores.request("7")
-            guard case .granted(let grant) = try await store.acquire(request) else { return }
+            let grant = try #require(try await store.acquire(request).grant)
             let listings = try await server.command { $0.requestCounts[.getChildren] ?? 0 }
             #expect(try await store.list().map(\.name.text) == ["7"])
             #expect(try await server.command { $0.requestCounts[.multiRead] } == 3)
@@ -79,7 +87,7 @@ import Testing
             for _ in 0..<3 {
                 let end = store.clock.now.advanced(by: .milliseconds(20))
                 let outcome = try await store.acquire(FakeStores.request("a", waitLimit: .until(end)))
-                guard case .unavailable = outcome else { throw TimedOut(what: "the end of the wait limit") }
+                try #require(outcome.contention != nil)
             }
             let waiter = Task { try await store.acquire(FakeStores.request("a")) }
             try await waitUntil("a watch") { try await server.command { $0.requestCounts[.setWatches] } == 4 }
@@ -102,10 +110,7 @@ import Testing
                 try zooKeeper.create("/locks/a/x-1-0000000000", access: other)
                 zooKeeper.setCounter("/locks/a", 1)
             }
-            do {
-                _ = try await store.acquire(FakeStores.request("a"))
-                Issue.record("the lock is not free")
-            } catch LockError.denied {}
+            await expectError("denied") { try await store.acquire(FakeStores.request("a")) }
         }
     }
 
@@ -116,17 +121,10 @@ import Testing
             let url = "zookeeper://alice@\(server.addresses)/locks?password-file=\(file)&acl=creator&session-timeout=4s"
             let stores = try (0..<2).map { _ in try ZooKeeperStore(url) }
             _ = try await stores[0].acquire(FakeStores.request("a"))
-            let isQueued = Shared(false)
-            let waiter = Task {
-                try await stores[1].acquire(FakeStores.request("a") { _ in isQueued.withLock { $0 = true } })
-            }
-            try await waitUntil("the waiter") { isQueued.withLock { $0 } }
+            let waiter = try await queue(on: stores[1])
             _ = try folder.file("password", "second\n")
             try await server.command { $0.cutAll(of: 0) }
-            do {
-                _ = try await waiter.value
-                Issue.record("the lock is not free")
-            } catch LockError.denied {}
+            await expectError("denied") { try await waiter.value }
             for store in stores { await store.close() }
         }
     }
@@ -142,20 +140,13 @@ import Testing
                 for path in ["/locks", "/locks/a", holder] { try zooKeeper.create(path) }
                 zooKeeper.setCounter("/locks/a", 1)
             }
-            let isQueued = Shared(false)
-            let waiter = Task {
-                try await store.acquire(FakeStores.request("a") { _ in isQueued.withLock { $0 = true } })
-            }
-            try await waitUntil("the waiter") { isQueued.withLock { $0 } }
+            let waiter = try await queue(on: store)
             try await server.command { zooKeeper in
                 let nodes = zooKeeper.head.node("/locks/a")?.children.map { "/locks/a/\($0.text)" } ?? []
                 for node in [holder] + nodes.filter({ $0 != holder }) { try zooKeeper.delete(node) }
                 if getsSamePath { zooKeeper.setCounter("/locks/a", 1) }
             }
-            guard case .granted(let grant) = try await waiter.value else {
-                Issue.record("the lock is free")
-                return
-            }
+            let grant = try #require(try await waiter.value.grant)
             let isLost = Shared(false)
             grant.lossSignal?.listen { _ in isLost.withLock { $0 = true } }
             let hasNode = try await server.command { $0.head.node("/locks/a")?.children.count == 1 }
@@ -193,10 +184,7 @@ import Testing
             try await server.command {
                 $0.faults = [FakeFault(action: .fail(.noAuth), code: .create2, path: "/locks", skip: 2)]
             }
-            do {
-                _ = try await store.acquire(FakeStores.request("a"))
-                Issue.record("the request was not denied")
-            } catch LockError.denied {}
+            await expectError("denied") { try await store.acquire(FakeStores.request("a")) }
         }
     }
 }

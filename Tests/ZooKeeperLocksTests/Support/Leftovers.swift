@@ -36,7 +36,7 @@ enum Leftovers {
     private static func removeAll() {
         let (servers, folders) = state.withLock { ($0.servers, $0.folders) }
         for server in servers {
-            server.endNow()
+            server.process.end(.now)
             try? server.wipe()
         }
         for folder in servers.map(\.folder) + folders { try? FileManager.default.removeItem(atPath: folder.path) }

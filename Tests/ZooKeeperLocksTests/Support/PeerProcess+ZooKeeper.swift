@@ -40,7 +40,7 @@ extension PeerProcess {
     static func python(_ program: String) throws -> [String] {
         let path = "\(PackageRoot.path)/.venv/bin/python3"
         guard FileManager.default.isExecutableFile(atPath: path) else {
-            throw JavaProgram.Missing(description: "\(path) is missing: run scripts/test once")
+            throw TestFailure("\(path) is missing: run scripts/test once")
         }
         return [path, "-B", "\(folder)/\(program)"]
     }

@@ -47,14 +47,7 @@ final class TestEnsemble: Sendable {
         _ body: (TestEnsemble) async throws -> Value
     ) async throws -> Value {
         let ensemble = try await started(options, isPartitionable: isPartitionable)
-        do {
-            let value = try await body(ensemble)
-            try await ensemble.end()
-            return value
-        } catch {
-            try await ensemble.end()
-            throw error
-        }
+        return try await withCleanup({ try await ensemble.end() }) { try await body(ensemble) }
     }
 
     /// Starts one.
@@ -62,20 +55,17 @@ final class TestEnsemble: Sendable {
         _ options: TestZooKeeperServer.Options = .init(),
         isPartitionable: Bool = false
     ) async throws -> TestEnsemble {
-        for _ in 0..<5 {
+        try await onFreePorts {
             let ensemble = try TestEnsemble(options, isPartitionable: isPartitionable)
             do {
                 for server in ensemble.servers { try server.launch() }
-                for server in ensemble.servers { try await blocking { try server.waitUntilItServes() } }
+                for server in ensemble.servers { try await server.waitUntilItServes() }
                 return ensemble
             } catch {
                 try await ensemble.end()
-                guard ensemble.servers.contains(where: { $0.log.contains("Address already in use") }) else {
-                    throw error
-                }
+                throw TestFailure("\(error)\nThe logs of all servers:\n\(ensemble.servers.map(\.log).joined())")
             }
         }
-        throw TestZooKeeperServer.Failure(description: "five times, a port was taken by others")
     }
 
     private func end() async throws {

@@ -28,7 +28,7 @@ extension TestZooKeeperServer {
             let bytes = Descriptors.receive(from: connection)
             reply += bytes
             guard bytes.isEmpty else { continue }
-            guard !reply.isEmpty else { throw Failure(description: "no reply to \(word)") }
+            guard !reply.isEmpty else { throw TestFailure("no reply to \(word)") }
             return String(decoding: reply, as: UTF8.self)
         }
     }
@@ -57,27 +57,10 @@ extension TestZooKeeperServer {
         return Set(text.split(separator: "\n").compactMap { line in line.first == "\t" ? Self.session(line) : nil })
     }
 
-    /// The paths of a session's ephemeral nodes.
-    func ephemerals(of session: Int64) async throws -> Set<String> {
-        let text = try await reply(to: "dump").components(separatedBy: "ephemeral nodes dump:").last ?? ""
-        return paths(of: session, in: text.components(separatedBy: "Connections dump:")[0])
-    }
-
-    /// The paths that a session watches: for a change of data, for the node's end or beginning, or for its children.
-    func watched(by session: Int64) async throws -> Set<String> {
-        paths(of: session, in: try await reply(to: "wchc"))
-    }
-
     /// The sessions that watch a path.
     func watchers(of path: String) async throws -> Set<Int64> {
         let lines = try await reply(to: "wchp").split(separator: "\n")
         return Set(lines.drop { $0 != path }.dropFirst().prefix { $0.hasPrefix("\t") }.compactMap { Self.session($0) })
-    }
-
-    /// The lines with paths that follow the one with the session.
-    private func paths(of session: Int64, in text: String) -> Set<String> {
-        let lines = text.split(separator: "\n").drop { Self.session($0) != session }.dropFirst()
-        return Set(lines.prefix { $0.hasPrefix("\t") }.map { String($0.dropFirst()) })
     }
 
     /// From `0x1000…`, with white space before it and a colon after it; `nil` if that is not what it is.

@@ -5,13 +5,9 @@ import TestSupport
 
 /// Looks at the nodes of a server, and changes them, through another client library: see `Peers/inspector.py`.
 ///
-/// It has a session of its own, and connects when it is asked for something. It ends with this object.
+/// It has a session of its own, and connects when it is asked for something. It ends with this object. Its errors
+/// have the names that kazoo gives them, such as `NoNodeError`.
 final class ZooKeeperInspector: Sendable {
-    /// What has gone wrong: kazoo's name for it, such as `NoNodeError`.
-    struct Failure: Error, Equatable, CustomStringConvertible {
-        let description: String
-    }
-
     enum Kind: String, Sendable {
         case persistent, ephemeral, container
         case sequential
@@ -79,7 +75,7 @@ final class ZooKeeperInspector: Sendable {
     ///   - data: Its data, one byte for each character.
     ///   - kind: What kind of node. What is above a container has to be there.
     /// - Returns: Its path.
-    /// - Throws: ``Failure``, such as `NodeExistsError`.
+    /// - Throws: ``TestFailure``, such as `NodeExistsError`.
     @discardableResult
     func create(_ path: String, data: String = "", _ kind: Kind = .persistent) async throws -> String {
         try await ask("create", path, data, kind.rawValue, true) ?? ""
@@ -101,7 +97,7 @@ final class ZooKeeperInspector: Sendable {
     /// - Parameters:
     ///   - session: The session.
     ///   - password: Its password.
-    /// - Throws: ``Failure`` if it has already ended.
+    /// - Throws: ``TestFailure`` if it has already ended.
     func end(session: Int64, password: [UInt8]) async throws {
         let _: Nothing? = try await ask("end", session, password.map { String(format: "%02x", $0) }.joined())
     }
@@ -115,9 +111,9 @@ final class ZooKeeperInspector: Sendable {
                 Descriptors.send(Array(request.utf8), to: connection) ? Self.line(from: connection) : []
             }
         }
-        guard !line.isEmpty else { throw Failure(description: "the inspector has ended: \(folder.text("errors"))") }
+        guard !line.isEmpty else { throw TestFailure("the inspector has ended: \(folder.text("errors"))") }
         let answer = try JSONDecoder().decode(Answer<Value>.self, from: Data(line))
-        if let error = answer.error { throw Failure(description: error) }
+        if let error = answer.error { throw TestFailure(error) }
         return answer.value
     }
 

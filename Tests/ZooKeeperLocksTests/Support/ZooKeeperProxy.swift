@@ -5,25 +5,6 @@ typealias ZooKeeperProxy = FaultProxy<ProxiedZooKeeper>
 typealias ZooKeeperProxyRule = ProxyRule<ProxiedZooKeeper>
 
 extension ZooKeeperProxy {
-    /// Runs a proxy before servers as long as the body runs, however that ends.
-    ///
-    /// - Parameters:
-    ///   - servers: The servers behind it: the first connection goes to the first one, and so on, round and round.
-    ///   - body: Gets the proxy.
-    /// - Returns: What the body returns.
-    /// - Throws: What the body throws, or if there is no port.
-    static func with<Value>(
-        _ servers: TestZooKeeperServer...,
-        body: (ZooKeeperProxy) async throws -> Value
-    ) async throws -> Value {
-        try await with(ports: servers.map(\.port), body)
-    }
-
-    /// Sends new connections to other servers.
-    func redirect(to servers: TestZooKeeperServer...) {
-        redirect(toPorts: servers.map(\.port))
-    }
-
     /// Says what happens to a certain request.
     ///
     /// - Parameters:

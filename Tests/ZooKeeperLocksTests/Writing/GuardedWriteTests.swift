@@ -27,6 +27,11 @@ import Testing
             try await LockService(store ?? self.store).lock("x").acquire(timeout: .seconds(30))
         }
 
+        /// Replaces the data under a lease.
+        func write(_ text: String = "after", version: Int32? = nil, while lease: Lease) async throws {
+            try await store.write([.setData(path: data, data: Array(text.utf8), version: version)], while: lease)
+        }
+
         func text() async throws -> String? { try await inspector.node(data)?.data }
     }
 
@@ -68,10 +73,10 @@ import Testing
         configuration.tokenOffset = 1_000_000
         let service = LockService(scene.store, configuration: configuration)
         let lease = try await service.readWriteLock("x").write.acquire(timeout: .seconds(30))
-        try await scene.store.write([.setData(path: scene.data, data: Array("raised".utf8))], while: lease)
+        try await scene.write("raised", while: lease)
         #expect(try await scene.text() == "raised")
         try await lease.downgrade()
-        try await scene.store.write([.setData(path: scene.data, data: Self.bytes)], while: lease)
+        try await scene.write(while: lease)
         #expect(try await scene.text() == "after")
         await lease.release()
         await scene.store.close()
@@ -80,11 +85,7 @@ import Testing
     @Test func `A lease of another store guards no writes`() async throws {
         let (scene, other) = (try await Scene(), try await Scene())
         let lease = try await other.lease()
-        let error = #expect(throws: LockError.self) { try scene.store.holderNode(of: lease) }
-        guard case .invalid? = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
+        await expectError("invalid") { try scene.store.holderNode(of: lease) }
         await lease.release()
         for store in [scene.store, other.store] { await store.close() }
     }
@@ -132,9 +133,7 @@ import Testing
         let scene = try await Scene()
         let lease = try await scene.lease()
         try await scene.inspector.delete(scene.store.holderNode(of: lease))
-        await #expect(throws: LockError.lost(lease.name, .removed)) {
-            try await scene.store.write([.setData(path: scene.data, data: Self.bytes)], while: lease)
-        }
+        await #expect(throws: LockError.lost(lease.name, .removed)) { try await scene.write(while: lease) }
         #expect(lease.state == .lost(.removed))
         #expect(try await scene.text() == "before")
         await scene.store.close()
@@ -146,12 +145,10 @@ import Testing
             let scene = try await Scene(proxy.address, session: 2)
             let lease = try await scene.lease()
             let late = proxy.when(.multi, .holdRequest) { $0.contains("after") }
-            let write = Task {
-                try await scene.store.write([.setData(path: scene.data, data: Self.bytes)], while: lease)
-            }
+            let write = Task { try await scene.write(while: lease) }
             try await late.happened()
             proxy.refuse()
-            let other = try ZooKeeperStore("zookeeper://127.0.0.1:\(server.port)\(scene.root)")
+            let other = try ZooKeeperStore("zookeeper://\(server.address)\(scene.root)")
             let next = try await scene.lease(other)
             #expect(next.fencingToken > lease.fencingToken)
             try await other.write([.setData(path: scene.data, data: Array("next".utf8))], while: next)
@@ -170,18 +167,12 @@ import Testing
             let scene = try await Scene(proxy.address)
             let lease = try await scene.lease()
             let lost = proxy.when(.multi, .cutBeforeReply) { $0.contains("after") }
-            let error = await #expect(throws: LockError.self) {
-                try await scene.store.write([.setData(path: scene.data, data: Self.bytes, version: 0)], while: lease)
-            }
-            guard case .unreachable = error else {
-                Issue.record("\(String(describing: error))")
-                return
-            }
+            await expectError("unreachable") { try await scene.write(version: 0, while: lease) }
             #expect(lost.count == 1)
             #expect(try await scene.text() == "after")
             // The lock is still held, and to try again does no harm.
             let again = await #expect(throws: GuardedWriteError.self) {
-                try await scene.store.write([.setData(path: scene.data, data: Self.bytes, version: 0)], while: lease)
+                try await scene.write(version: 0, while: lease)
             }
             #expect(again?.reason == .otherVersion)
             await lease.release()
@@ -195,18 +186,13 @@ import Testing
             let scene = try await Scene(proxy.address, session: 10)
             let lease = try await scene.lease()
             let slow = proxy.when(.multi, .holdReply) { $0.contains("after") }
-            let write = Task {
-                try await scene.store.write([.setData(path: scene.data, data: Self.bytes)], while: lease)
-            }
+            let write = Task { try await scene.write(while: lease) }
             try await slow.happened()
             write.cancel()
             await #expect(throws: CancellationError.self) { try await write.value }
             slow.letGo()
             try await lease.waitUntilConfirmed()
-            try await scene.store.write(
-                [.setData(path: scene.data, data: Array("again".utf8), version: 1)],
-                while: lease
-            )
+            try await scene.write("again", version: 1, while: lease)
             #expect(try await scene.text() == "again")
             #expect(await lease.release() == .released)
             await scene.store.close()
@@ -234,13 +220,13 @@ import Testing
         let other = try ZooKeeperStore("zookeeper://127.0.0.1:\(scene.server.port)\(scene.root)-other")
         let lease = try await scene.lease(other)
         for lease in [foreign, lease] {
-            await #expect { try await scene.store.write([], while: lease) } throws: { $0.isInvalid }
+            await expectError("invalid") { try await scene.store.write([], while: lease) }
         }
         for path in ["", "/", "data", "/data/", "/a//b", "/a/../b", "/a\u{0}"] {
-            await #expect { try await other.write([.delete(path: path)], while: lease) } throws: { $0.isInvalid }
+            await expectError("invalid") { try await other.write([.delete(path: path)], while: lease) }
         }
         let many = Array(repeating: GuardedChange.check(path: scene.data), count: 1_025)
-        await #expect { try await other.write(many, while: lease) } throws: { $0.isInvalid }
+        await expectError("invalid") { try await other.write(many, while: lease) }
         try await other.write(many.dropLast(), while: lease)
         await lease.release()
         await foreign.release()
@@ -257,12 +243,5 @@ extension GuardedChange {
         case .delete(let path, let version): .delete(path: root + path, version: version)
         case .check(let path, let version): .check(path: root + path, version: version)
         }
-    }
-}
-
-extension Error {
-    fileprivate var isInvalid: Bool {
-        guard case .invalid = self as? LockError else { return false }
-        return true
     }
 }

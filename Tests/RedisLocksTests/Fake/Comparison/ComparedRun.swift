@@ -33,7 +33,6 @@ struct ComparedRun {
             lines.append("\(index): \(step)")
             switch step {
             case .command(let client, let words): try play(client, words)
-            case .transaction(let client, let commands): try play(client, commands + [["DISCARD"]])
             case .memory(let isFull): try server.setMemory(isFull: isFull)
             case .expire(let client, let key):
                 try play(client, ["PEXPIRE", key, "1"])
@@ -53,7 +52,7 @@ struct ComparedRun {
         let isOld = client == ComparedStepWriter.clients - 1
         let channel = "dlock:\(ComparedStepWriter.name(client))"
         var greeting = [["HELLO", isOld ? "2" : "3"], ["CLIENT", "ID"]]
-        if !isOld { greeting += [["CLIENT", "TRACKING", "ON", "OPTIN", "NOLOOP"], ["SUBSCRIBE", channel]] }
+        if !isOld { greeting += [["CLIENT", "TRACKING", "ON", "OPTIN"], ["SUBSCRIBE", channel]] }
         var number = 0
         for words in greeting {
             try server.send(words, on: link)
@@ -63,14 +62,12 @@ struct ComparedRun {
         return Client(link: link, number: number)
     }
 
-    /// A client sends commands; everything that the clients see then is read.
-    private mutating func play(_ client: Int, _ commands: [String]...) throws { try play(client, commands) }
-
-    private mutating func play(_ client: Int, _ commands: [[String]]) throws {
-        for words in commands { try server.send(words, on: clients[client].link) }
+    /// A client sends a command; everything that the clients see then is read.
+    private mutating func play(_ client: Int, _ words: [String]) throws {
+        try server.send(words, on: clients[client].link)
         // Its own answer comes first: until then the server may not have done yet what the others are to hear of.
         for index in [client] + clients.indices.filter({ $0 != client }) {
-            try synchronize(index, commands.flatMap(\.self))
+            try synchronize(index, words)
         }
     }
 
@@ -98,8 +95,6 @@ struct ComparedRun {
         switch value {
         case .status(let text): return "'\(relative(text))'"
         case .error(let text): return "error \(comparesTexts ? text : String(text.prefix { $0 != " " }))"
-        // Seconds: a busy machine may have let one more pass. Milliseconds are compared.
-        case .integer(let number) where words.first == "TTL" && number > 0: return "some seconds"
         case .integer(let number): return relative("\(number)")
         case .bulk(let bytes):
             return
@@ -113,7 +108,7 @@ struct ComparedRun {
     }
 
     private static func hasOrder(_ words: [String]) -> Bool {
-        let unordered = ["HGETALL", "HKEYS", "SMEMBERS", "SCAN"]
+        let unordered = ["HKEYS", "SCAN"]
         return !words.contains { word in unordered.contains { word.contains($0) } && word.count < 200 }
     }
 

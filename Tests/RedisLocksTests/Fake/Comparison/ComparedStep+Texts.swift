@@ -11,7 +11,7 @@ extension ComparedStep {
         "return redis.error_reply('-MY fault')",
         "return redis.status_reply('fine')", "return redis.sha1hex('')", "return redis.sha1hex(ARGV[2])",
         "return redis.call('GET', KEYS[1])", "return redis.pcall('GET', KEYS[1])",
-        "return redis.call('HGETALL', KEYS[1])",
+        "return redis.call('HKEYS', KEYS[1])",
         "return redis.call('INCR', KEYS[1])", "return redis.call('SET', KEYS[1], 12)",
         "return redis.call('SET', KEYS[1], 0.1)", "return redis.call('SET', KEYS[1], 1e15 + 1)",
         "return redis.call('ZRANGE', KEYS[2], 0, -1, 'WITHSCORES')", "return redis.call('ZSCORE', KEYS[2], 'f')",
@@ -23,7 +23,7 @@ extension ComparedStep {
         "return redis.call('EXISTS', KEYS[1], KEYS[2])",
         "return undefined", "x = 1", "error('wrong')", "error({err = 'MY fault'})", "return this is no Lua",
         "local t = {} t[1] = KEYS[1] t[2] = ARGV[1] return t", "return #KEYS + #ARGV", "return tonumber(ARGV[1]) + 1",
-        "redis.call('SET', KEYS[1], 'x') error('late')", "return redis.call('MGET', KEYS[1], KEYS[2])",
+        "redis.call('SET', KEYS[1], 'x') error('late')",
         "local r = redis.pcall('GET', KEYS[1]) return type(r) == 'table' and r.err or r",
         "return {redis.call('PUBLISH', 'x', 'from a script'), redis.call('PUBLISH', 'y', 'another')}",
         "return string.format('%.0f', 1e15)", "return tostring(1e15)", "return redis.call('DEL', KEYS[1], KEYS[2])",
@@ -45,22 +45,11 @@ extension ComparedStep {
         (
             "greetings",
             [
-                ["HELLO", "4"], ["HELLO", "x"], ["AUTH", "secret"], ["AUTH", "nobody", "secret"],
-                ["HELLO", "3", "NONSENSE"],
-                ["HELLO", "3", "AUTH", "nobody", "secret"], ["CLIENT", "SETNAME", "name"], ["CLIENT", "GETNAME"],
-                ["SELECT", "1"], ["SELECT", "99"], ["SELECT", "0"], ["CLIENT", "CACHING", "MAYBE"],
+                ["HELLO", "4"],
                 ["EVAL", "return 1", "2"],
-                ["EVAL", "return 1", "-1"], ["EVAL", "return 1", "x"], ["PING"], ["PING", "x"], ["WAIT", "0", "10"],
+                ["EVAL", "return 1", "-1"], ["EVAL", "return 1", "x"], ["WAIT", "0", "10"],
                 ["WAIT", "1", "10"],
             ].map { .command(client: 0, $0) }
-        ),
-        (
-            "refused transactions",
-            [
-                .transaction(client: 0, [["MULTI"], ["SET", "k", "1"], ["MULTI"], ["NONSENSE"], ["EXEC"], ["EXEC"]]),
-                .transaction(client: 0, [["MULTI"], ["GET"], ["EXEC"], ["DISCARD"]]),
-                .transaction(client: 2, [["MULTI"], ["SET", "k", "1"], ["HGET", "k", "f"], ["GET", "k"], ["EXEC"]]),
-            ]
         ),
     ]
 }

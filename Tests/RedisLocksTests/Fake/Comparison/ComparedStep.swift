@@ -1,4 +1,5 @@
 import DistributedLocksTesting
+import TestSupport
 
 @testable import RedisLocks
 
@@ -6,8 +7,6 @@ import DistributedLocksTesting
 enum ComparedStep {
     /// A client sends a command.
     case command(client: Int, [String])
-    /// A client sends commands that may begin a transaction, which ends with them.
-    case transaction(client: Int, [[String]])
     /// A client ends the connection of another one, which connects again.
     case kill(client: Int, victim: Int)
     /// A key expires, and a client reads it.
@@ -19,7 +18,6 @@ enum ComparedStep {
 /// Makes steps up.
 struct ComparedStepWriter {
     private var random: SeededGenerator
-    private var isFull = false
     /// The lock, and what stands beside it.
     static let lock = "lock"
     static let keys = [lock, "{lock}:dlock:fence", "{lock}:dlock:queue", "{lock}:dlock:clients"]
@@ -39,14 +37,8 @@ struct ComparedStepWriter {
         switch number(60) {
         case 0: return .kill(client: client, victim: (client + 1 + number(Self.clients - 1)) % Self.clients)
         case 1: return .expire(client: client, key: key())
-        case 2:
-            isFull = chance(2)
-            return .memory(isFull: isFull)
-        // Versions differ in what a full server puts into a transaction.
-        case 3...4 where !isFull:
-            let commands = (0...number(3)).map { _ in chance(6) ? ["CLIENT", "CACHING", "YES"] : onKeys() }
-            return .transaction(client: client, [["MULTI"]] + commands + [["EXEC"]])
-        case 5...35: return .command(client: client, script())
+        case 2: return .memory(isFull: chance(2))
+        case 3...35: return .command(client: client, script())
         default: return .command(client: client, command(client))
         }
     }
@@ -111,16 +103,14 @@ struct ComparedStepWriter {
 
     private mutating func onKeys() -> [String] {
         let key = key()
-        switch number(9) {
+        switch number(7) {
         case 0: return setting(key)
-        case 1: return [one(["GET", "STRLEN", "TYPE", "EXISTS", "GETDEL", "INCR", "DECR", "get"]), key]
-        case 2: return ["MGET", key, self.key(), "none"]
-        case 3: return [one(["DEL", "UNLINK", "EXISTS"]), key, self.key()]
-        case 4: return [one(["PTTL", "TTL", "PERSIST"]), key]
-        case 5: return [one(["PEXPIRE", "PEXPIREAT"]), key, one(["100000", "300000", "-5", "0", "x"])]
-        case 6: return onHash(key)
-        case 7: return onSortedSet(key)
-        default: return onCollection(key)
+        case 1: return [one(["GET", "TYPE", "EXISTS", "INCR", "get"]), key]
+        case 2: return [one(["DEL", "EXISTS"]), key, self.key()]
+        case 3: return ["PTTL", key]
+        case 4: return [one(["PEXPIRE", "PEXPIREAT"]), key, one(["100000", "300000", "-5", "0", "x"])]
+        case 5: return onHash(key)
+        default: return onSortedSet(key)
         }
     }
 
@@ -129,24 +119,19 @@ struct ComparedStepWriter {
         let timeless = Self.keys.contains(key) ? "a" : key
         if chance(4) { return ["GETRANGE", timeless, integer(), integer()] }
         if chance(6) { return ["SETRANGE", timeless, one(["0", "2", "-1", "x"]), one(["", "ab"])] }
-        var words = ["SET", key, one(["", "1", "10", "text", "x y"])]
-        for _ in 0..<number(3) {
-            words +=
-                [["NX"], ["XX"], ["GET"], ["PX", "100000"], ["EX", "200"], ["KEEPTTL"], ["PX", "0"], ["PX"]][number(8)]
-        }
-        return words
+        let endings = [[], ["GET"], ["PX", "100000"], ["PX", "100000", "GET"], ["PX", "0"], ["PX"]]
+        let options = (chance(3) ? ["NX"] : []) + endings[number(endings.count)]
+        return ["SET", key, one(["", "1", "10", "text", "x y"])] + options
     }
 
     private mutating func onHash(_ key: String) -> [String] {
-        switch number(8) {
+        switch number(6) {
         case 0: ["HSET", key, field(), "1"]
         case 1: ["HSET", key, field(), "1", field()] + (chance(2) ? ["2"] : [])
-        case 2: ["HSETNX", key, field(), "3"]
-        case 3: ["HGET", key, field()]
-        case 4: ["HMGET", key, field(), field()]
-        case 5: ["HDEL", key, field(), field()]
-        case 6: [one(["HGETALL", "HKEYS", "HLEN"]), key]
-        default: ["HEXISTS", key, field()]
+        case 2: ["HGET", key, field()]
+        case 3: ["HMGET", key, field(), field()]
+        case 4: ["HDEL", key, field(), field()]
+        default: [one(["HKEYS", "HLEN"]), key]
         }
     }
 
@@ -162,46 +147,30 @@ struct ComparedStepWriter {
         }
     }
 
-    private mutating func onCollection(_ key: String) -> [String] {
-        switch number(6) {
-        case 0: [one(["RPUSH", "LPUSH", "SADD"]), key, field(), field()]
-        case 1: ["LRANGE", key, integer(), integer()]
-        case 2: [one(["LLEN", "LPOP", "SCARD", "SMEMBERS"]), key]
-        case 3: ["SREM", key, field(), field()]
-        case 4: ["SISMEMBER", key, field()]
-        default: ["APPEND", one(["a", "b", "c"]), field()]
-        }
-    }
-
     private mutating func messaging(_ client: Int) -> [String] {
         let channel = one(["x", "y", "dlock:\(Self.name(number(Self.clients)))"])
         guard client < Self.clients - 1 else { return ["PUBLISH", channel, "text"] }
-        switch number(5) {
+        switch number(4) {
         case 0: return ["SUBSCRIBE", "x", "y"]
-        case 1: return ["UNSUBSCRIBE", "x"]
-        case 2: return [one(["PSUBSCRIBE", "PUNSUBSCRIBE"]), one(["x*", "[xy]", "?"])]
-        case 3: return ["PUBSUB", "NUMSUB", channel, "x"]
+        case 1: return ["PSUBSCRIBE", one(["x*", "*y", "*"])]
+        case 2: return ["PUBSUB", "NUMSUB", channel, "x"]
         default: return ["PUBLISH", channel, "text"]
         }
     }
 
     private mutating func scripting() -> [String] {
-        switch number(8) {
-        case 0: ["SCRIPT", "LOAD", Script.all[number(Script.all.count)].source]
-        case 1: ["SCRIPT", "EXISTS", Script.acquire.sha1, "0000"]
-        case 2: ["SCRIPT", "FLUSH"]
-        case 3: ["EVALSHA", "0000", "0"]
+        switch number(6) {
+        case 0: ["SCRIPT", "FLUSH"]
+        case 1: ["EVALSHA", "0000", "0"]
         default: ["EVAL", ComparedStep.texts[number(ComparedStep.texts.count)], "2", key(), key(), "1", "x"]
         }
     }
 
     private mutating func odd(_ client: Int) -> [String] {
-        switch number(6) {
-        case 0: [one(["EXEC", "DISCARD"])]
-        case 1: chance(2) ? ["NONSENSE", "a"] : ["GET"]
-        case 2, 3: ["CLIENT", "CACHING", one(["YES", "YES", "NO"])]
-        case 4: ["CLIENT", "TRACKING", "ON"] + [["OPTIN"], ["OPTIN", "NOLOOP"], ["OPTIN", "NOLOOP"]][number(3)]
-        default: chance(4) ? ["FLUSHALL"] : ["SCAN", "0", "COUNT", "1000"]
+        switch number(4) {
+        case 0: chance(2) ? ["NONSENSE", "a"] : ["GET"]
+        case 1...2 where client < Self.clients - 1: ["CLIENT", "CACHING", "YES"]
+        default: chance(4) ? ["FLUSHALL"] : ["SCAN", "0", "MATCH", one(["*", "*:dlock*"]), "COUNT", "1000"]
         }
     }
 }

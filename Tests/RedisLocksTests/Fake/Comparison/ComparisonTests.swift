@@ -7,10 +7,7 @@ import Testing
 /// The fake server behaves as real ones, wherever that can be seen. `DLOCK_SEEDS` says how many runs there are, if
 /// it is more than the usual number.
 @Suite(.serialized) struct ComparisonTests {
-    static let seeds: UInt64 = {
-        let asked = ProcessInfo.processInfo.environment["DLOCK_SEEDS"].flatMap(UInt64.init) ?? 0
-        return max(asked / 30, 120)
-    }()
+    static let seeds = max(SimulationSeeds.asked / 30, 120)
 
     @Test(arguments: ServerKind.allCases)
     func `Random commands and scripts are answered as by a real server`(_ kind: ServerKind) async throws {

@@ -1,6 +1,8 @@
 import Dispatch
 import DistributedLocks
 import Foundation
+import TestSupport
+import Testing
 
 /// The machine's monotonic clock in microseconds, which all processes share, and what happened when by it.
 enum MachineTime {
@@ -11,6 +13,11 @@ enum MachineTime {
     static func of(_ token: FencingToken) -> Int64 {
         let wallClock = Int64(Date().timeIntervalSince1970 * 1e6)
         return Int64(token.rawValue) - wallClock + now
+    }
+
+    /// When a probe last did something that must not be done without the lock.
+    static func ofLastWork(_ probe: ProbeProcess, _ key: String) throws -> Int64 {
+        Int64(try #require(probe.lastWork(key)) / 1_000)
     }
 
     /// When that is (or was) which a store calls so.

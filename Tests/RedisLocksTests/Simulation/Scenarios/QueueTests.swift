@@ -115,7 +115,7 @@ import Testing
         var queue: [String] = []
         scenario.at(.seconds(1)) {
             let server = scenario.redis.instances[0]
-            if case .sortedSet(let set)? = server.databases[0].peek(.init(word: "{a}:dlock:queue"))?.value {
+            if case .sortedSet(let set)? = server.keyspace.peek(.init(word: "{a}:dlock:queue"))?.value {
                 queue = set.members.map(\.name.wordText)
             }
             for key in ["{a}:dlock:queue", "{a}:dlock:clients"] { server.evict(.init(word: key)) }

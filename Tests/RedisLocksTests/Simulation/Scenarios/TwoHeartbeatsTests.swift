@@ -13,15 +13,7 @@ import Testing
     private func run(_ seed: UInt64) -> RedisSimulation {
         var conditions = RedisConditions(.uncontended, replicas: 0)
         conditions.troubles = [RedisTrouble.operators.rawValue]
-        let random = SeededGenerator(seed: seed)
-        let simulation = RedisSimulation(
-            conditions,
-            conditions.story(seed),
-            random,
-            flaw: nil,
-            scene: .uncontended,
-            isTraced: true
-        )
+        let simulation = RedisSimulation(SimulationPlan(conditions, seed: seed, scene: .uncontended), isTraced: true)
         simulation.after(.milliseconds(600)) { [unowned simulation] in
             guard let connection = simulation.redis.connect(to: 0) else { return }
             let words = ByteBuffer(bytes: RedisConnection.encode(["SET", "a", "foreign", "PX", "60000"]))

@@ -18,21 +18,10 @@ struct StoreScene: Sendable {
         async throws
     {
         try await TestRedisServer.with(kind) { server in
-            let stores = try (0..<stores).map { _ in try patientStore(port: server.port) }
-            let result: Result<Void, any Error>
-            do { result = .success(try await body(StoreScene(server: server, stores: stores))) } catch {
-                result = .failure(error)
+            let stores = try (0..<stores).map { _ in try RedisStore(server.url) }
+            try await withCleanup({ for store in stores { await store.close() } }) {
+                try await body(StoreScene(server: server, stores: stores))
             }
-            for store in stores { await store.close() }
-            try result.get()
-        }
-    }
-
-    /// A store that waits long for answers, since a machine may be busy.
-    static func patientStore(port: Int) throws -> RedisStore {
-        try FaultScene.makeStore(port: port) {
-            $0.requestTimeout = .seconds(5)
-            $0.connectTimeout = .seconds(5)
         }
     }
 
@@ -49,11 +38,7 @@ struct StoreScene: Sendable {
         holder.waitingSince = WallClock.system.now
         holder.label = label
         return LockRequest(
-            claim: LockClaim(
-                name: try name ?? LockName(FaultScene.name),
-                mode: mode,
-                owner: OwnerID(from: .system)
-            ),
+            claim: LockClaim(name: try name ?? LockName(FaultScene.name), mode: mode, owner: OwnerID(from: .system)),
             holder: holder,
             ttl: ttl,
             waitLimit: waitLimit,
@@ -63,10 +48,7 @@ struct StoreScene: Sendable {
 
     /// Takes a lock that is free.
     func take(_ request: LockRequest, on store: Int) async throws -> Grant {
-        guard case .granted(let grant) = try await stores[store].acquire(request) else {
-            throw TimedOut(what: "a grant")
-        }
-        return grant
+        try #require(try await stores[store].acquire(request).grant)
     }
 
     /// Waits for a lock that is held; returns once it is queued.

@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func `The output of a failed program is shown`() async throws {
-        let failure = await #expect(throws: ChildProgram.Failure.self) {
+        let failure = await #expect(throws: TestFailure.self) {
             try await blocking { try ChildProgram.run(["sh", "-c", "echo oops >&2; exit 3"]) }
         }
         #expect(failure?.description.contains("oops") == true)

@@ -27,24 +27,11 @@ import Testing
         }
     }
 
-    @Test func `A request that is swallowed: the server never sees it, and earlier replies arrive`() async throws {
-        try await scene { server, proxy, connection in
-            let rule = proxy.when(.swallow) { $0.name == "SET" && $0.contains("lost") }
-            try connection.send(["SET", "x", "1"])
-            try connection.send(["SET", "x", "lost"])
-            #expect(try await connection.receive() == .status("OK"))
-            await #expect(throws: RedisConnection.Lost.self) { try await connection.receive() }
-            try await rule.happened()
-            #expect(try await server.command(["GET", "x"]).number == 1)
-            #expect(try await RedisConnection(port: proxy.port).command(["SET", "x", "lost"]) == .status("OK"))
-        }
-    }
-
     @Test func `A reply that gets lost: the server has done it`() async throws {
         try await scene { server, proxy, connection in
             let rule = proxy.when(nth: 2, .cutBeforeReply) { $0.name == "INCR" }
             #expect(try await connection.command(["INCR", "x"]) == .integer(1))
-            await #expect(throws: RedisConnection.Lost.self) { try await connection.command(["INCR", "x"]) }
+            await #expect(throws: TestFailure.self) { try await connection.command(["INCR", "x"]) }
             #expect(try await server.command(["GET", "x"]).number == 2)
             #expect(try await RedisConnection(port: proxy.port).command(["INCR", "x"]) == .integer(3))
             try await rule.happened()
@@ -100,10 +87,10 @@ import Testing
         try await scene { server, proxy, connection in
             #expect(try await connection.command(["PING"]) == .status("PONG"))
             proxy.refuse()
-            #expect(throws: Descriptors.Failure.self) { try RedisConnection(port: proxy.port) }
+            #expect(throws: TestFailure.self) { try RedisConnection(port: proxy.port) }
             #expect(try await connection.command(["PING"]) == .status("PONG"))
             proxy.cut()
-            await #expect(throws: RedisConnection.Lost.self) { try await connection.command(["PING"]) }
+            await #expect(throws: TestFailure.self) { try await connection.command(["PING"]) }
             try proxy.accept()
             #expect(try await RedisConnection(port: proxy.port).command(["PING"]) == .status("PONG"))
             try await waitUntil("the connections' end") { proxy.connectionCount == 0 }
@@ -130,7 +117,7 @@ import Testing
             let rule = proxy.when(.cutBeforeReply) { $0.name == "PING" }
             #expect(try await server.command(["PUBLISH", "a", "hello"]) == .integer(1))
             #expect(try await connection.receive().items.last?.text == "hello")
-            await #expect(throws: RedisConnection.Lost.self) { try await connection.command(["PING"]) }
+            await #expect(throws: TestFailure.self) { try await connection.command(["PING"]) }
             try await rule.happened()
             #expect(rule.count == 1)
         }

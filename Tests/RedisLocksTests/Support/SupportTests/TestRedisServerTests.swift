@@ -42,12 +42,12 @@ import Testing
             }
         }
         #expect(kill(pid, 0) == -1)
-        await #expect(throws: Descriptors.Failure.self) { try await server?.command(["PING"]) }
+        await #expect(throws: TestFailure.self) { try await server?.command(["PING"]) }
     }
 
     @Test func `A server that does not start says why`() async throws {
         let options = TestRedisServer.Options(arguments: ["--no-such-option", "1"])
-        let failure = await #expect(throws: TestRedisServer.Failure.self) {
+        let failure = await #expect(throws: TestFailure.self) {
             try await TestRedisServer.with(.redis7, options) { _ in }
         }
         #expect(failure?.description.contains("no-such-option") == true)

@@ -7,10 +7,7 @@ import Testing
 /// The fake server behaves as the real one, wherever that can be seen. `DLOCK_SEEDS` says how many scripts are played,
 /// if it is more than the usual number.
 @Suite(.serialized) struct ComparisonTests {
-    static let seeds: Int = {
-        let asked = ProcessInfo.processInfo.environment["DLOCK_SEEDS"].flatMap(Int.init) ?? 0
-        return max(asked / 100, 300)
-    }()
+    static let seeds = max(SimulationSeeds.asked / 100, 300)
 
     static let options = TestZooKeeperServer.Options(
         maxSessionTimeout: Int(Performance.timeout),
@@ -22,7 +19,7 @@ import Testing
     @Test func `Random scripts look the same`() async throws {
         try await TestZooKeeperServer.with(Self.options) { server in
             let port = server.port
-            for start in stride(from: 0, to: UInt64(Self.seeds), by: 20) {
+            for start in stride(from: 0, to: Self.seeds, by: 20) {
                 let differences = try await blocking {
                     try (start..<start + 20).compactMap { seed in
                         try Self.difference(Script(seed: seed), port).map { "seed \(seed), \($0)" }

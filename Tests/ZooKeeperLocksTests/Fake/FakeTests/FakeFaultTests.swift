@@ -9,7 +9,7 @@ import Testing
 
     /// The effect of a fault: what the client receives, and whether the request is carried out.
     static let cases: [(FakeFault.Action, [FakeClient.Line], Bool)] = [
-        (.cutBefore, [.closed], false), (.cutAfter, [.closed], true), (.swallow, [], false), (.mute, [], true),
+        (.cutBefore, [.closed], false), (.cutAfter, [.closed], true), (.mute, [], true),
         (.fail(.throttled), [.error(1, .throttled)], false),
     ]
 
@@ -44,12 +44,12 @@ import Testing
         #expect(scene.zooKeeper.faults.isEmpty)
     }
 
-    @Test func `Handshakes are cut, swallowed and forged as the faults say`() {
+    @Test func `Handshakes are cut and swallowed as the faults say`() {
         let scene = FakeScene()
         let client = scene.client()
-        scene.zooKeeper.handshakeFaults = [.cutBefore, .cutAfter, .swallow, .forge(77)]
+        scene.zooKeeper.handshakeFaults = [.cutBefore, .cutAfter, .swallow]
         let mine = client.session
-        let expected: [[FakeClient.Line]] = [[.closed], [.closed], [], [.session(77, timeout: 4_000)]]
+        let expected: [[FakeClient.Line]] = [[.closed], [.closed], []]
         for lines in expected {
             client.connect()
             #expect(scene.lines(client) == lines)
@@ -97,19 +97,6 @@ import Testing
         scene.zooKeeper.restart(0)
         client.connect()
         #expect(scene.lines(client, .exists(path: "/e")).count == 2)
-    }
-
-    @Test func `After the loss of all data, clients have seen later transactions than the servers`() {
-        let scene = FakeScene()
-        let client = scene.client()
-        _ = scene.lines(client, Self.write)
-        scene.zooKeeper.wipe()
-        #expect(scene.lines(client) == [.closed])
-        client.connect()
-        #expect(scene.lines(client) == [.closed])
-        client.connect(seen: 0)
-        #expect(scene.lines(client) == [.expired, .closed])
-        #expect(scene.zooKeeper.head.node("/a") == nil)
     }
 
     @Test func `An operator needs no permission`() throws {

@@ -19,13 +19,7 @@ enum FakeStores {
     ) async throws {
         try await FakeZooKeeperServer.with(servers) { server in
             let store = try ZooKeeperStore("zookeeper://\(server.addresses)/locks?session-timeout=4s\(options)")
-            do {
-                try await body(store, server)
-            } catch {
-                await store.close()
-                throw error
-            }
-            await store.close()
+            try await withCleanup({ await store.close() }) { try await body(store, server) }
         }
     }
 

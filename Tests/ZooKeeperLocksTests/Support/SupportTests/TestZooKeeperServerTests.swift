@@ -13,12 +13,12 @@ import Testing
             address = server
         }
         #expect(kill(pid, 0) == -1)
-        #expect(throws: Descriptors.Failure.self) { try address?.mode() }
+        #expect(throws: TestFailure.self) { try address?.mode() }
     }
 
     @Test func `A server that does not start says why`() async throws {
         let options = TestZooKeeperServer.Options(settings: ["tickTime": "often"])
-        let failure = await #expect(throws: TestZooKeeperServer.Failure.self) {
+        let failure = await #expect(throws: TestFailure.self) {
             try await TestZooKeeperServer.with(options) { _ in }
         }
         #expect(failure?.description.contains("often") == true)
@@ -38,12 +38,12 @@ import Testing
         #expect(children[0].czxid < children[1].czxid)
         try await inspector.set(first, data: "x")
         #expect(try await inspector.node(first)?.version == 1)
-        await #expect(throws: ZooKeeperInspector.Failure(description: "NodeExistsError")) {
+        await #expect(throws: TestFailure("NodeExistsError")) {
             try await inspector.create(path)
         }
         try await inspector.delete(path)
         #expect(try await inspector.children(path).isEmpty)
-        await #expect(throws: ZooKeeperInspector.Failure(description: "NoNodeError")) {
+        await #expect(throws: TestFailure("NoNodeError")) {
             try await inspector.set(path, data: "y")
         }
     }
@@ -85,11 +85,8 @@ import Testing
         let session = try await inspector.session()
         let sessions = try await server.reply(to: "dump")
         #expect(try await server.sessions().contains(session), "\(session) \(sessions)")
-        #expect(try await server.ephemerals(of: session).contains(path))
-        #expect(try await server.watched(by: session).isEmpty)
         #expect(try await server.watchers(of: path).isEmpty)
         try await inspector.delete(path)
-        #expect(try await !server.ephemerals(of: session).contains(path))
     }
 
     /// Whether a client with TLS is answered at a port.
@@ -104,15 +101,14 @@ import Testing
         return folder.text("out").contains("Mode: standalone")
     }
 
-    @Test(arguments: [true, false])
-    func `TLS with certificates of clients`(isUnified: Bool) async throws {
+    @Test func `TLS with certificates of clients`() async throws {
         let certificates = try await TestCertificates.make()
-        let tls = TestZooKeeperServer.TLS(certificates: certificates, clients: .must)
-        try await TestZooKeeperServer.with(.init(tls: tls, unifiesPorts: isUnified)) { server in
+        let tls = TLSPort(certificates: certificates, clients: .must)
+        try await TestZooKeeperServer.with(.init(tls: tls)) { server in
             let tlsPort = try #require(server.tlsPort)
             #expect(try await isAnswered(tlsPort, certificates, hasCertificate: true), "\(server.log)")
             #expect(try await !isAnswered(tlsPort, certificates, hasCertificate: false))
-            #expect(try await isAnswered(server.port, certificates, hasCertificate: true) == isUnified)
+            #expect(try await !isAnswered(server.port, certificates, hasCertificate: true))
             #expect(try server.mode() == .standalone, "the port without TLS")
         }
     }

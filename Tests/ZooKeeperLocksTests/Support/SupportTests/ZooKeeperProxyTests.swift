@@ -4,8 +4,6 @@ import Testing
 
 /// What the proxy does to a client of another library.
 @Suite(.timeLimit(.minutes(3))) struct ZooKeeperProxyTests {
-    private typealias Failure = ZooKeeperInspector.Failure
-
     /// Runs something with a client behind a proxy, and another one that reaches the server directly.
     private func scene(
         _ body: (ZooKeeperProxy, _ client: ZooKeeperInspector, _ direct: ZooKeeperInspector, _ path: String)
@@ -52,7 +50,7 @@ import Testing
             let session = try #require(proxy.sessions.first)
             try await direct.end(session: session.number, password: session.password)
             #expect(try await direct.node(path) == nil)
-            await #expect(throws: Failure(description: "SessionExpiredError")) {
+            await #expect(throws: TestFailure("SessionExpiredError")) {
                 try await direct.end(session: session.number, password: session.password)
             }
         }
@@ -63,7 +61,7 @@ import Testing
         try await scene { proxy, client, direct, path in
             _ = try await client.session()
             let rule = proxy.when(.create, isCarriedOut ? .cutBeforeReply : .swallow)
-            await #expect(throws: Failure(description: "ConnectionLoss")) { try await client.create(path) }
+            await #expect(throws: TestFailure("ConnectionLoss")) { try await client.create(path) }
             try await rule.happened()
             #expect(try await (direct.node(path) != nil) == isCarriedOut)
             #expect(try await (client.node(path) != nil) == isCarriedOut, "over another connection")
@@ -72,52 +70,6 @@ import Testing
             #expect(proxy.requests.filter { $0.operation == .create }.map(\.connection) == [1])
             let reads = proxy.requests.filter { $0.operation == .getData }
             #expect(!reads.isEmpty && reads.allSatisfy { $0.connection > 1 })
-        }
-    }
-
-    @Test func `A connection is cut behind a request, and in the middle of a reply`() async throws {
-        try await scene { proxy, client, direct, path in
-            _ = try await client.session()
-            proxy.when(.create, .cutAfterRequest) { $0.path == path }
-            await #expect(throws: Failure(description: "ConnectionLoss")) { try await client.create(path) }
-            try await waitUntil("the node") { try await direct.node(path) != nil }
-            let rule = proxy.when(.create, .cutReply(after: 10)) { $0.path == "\(path)/x" }
-            _ = try await client.session()
-            await #expect(throws: Failure(description: "ConnectionLoss")) { try await client.create("\(path)/x") }
-            try await rule.happened()
-        }
-    }
-
-    @Test func `The second request of its kind, and its reply, wait`() async throws {
-        try await scene { proxy, client, direct, path in
-            let rule = proxy.when(.create, nth: 2, .holdReply)
-            try await client.create(path)
-            async let second = client.create("\(path)/x")
-            try await rule.happened()
-            #expect(try await direct.node("\(path)/x") != nil)
-            rule.letGo()
-            #expect(try await second == "\(path)/x")
-
-            let other = proxy.when(.create, .holdRequest)
-            async let third = client.create("\(path)/y")
-            try await other.happened()
-            #expect(try await direct.node("\(path)/y") == nil)
-            other.letGo()
-            #expect(try await third == "\(path)/y")
-        }
-    }
-
-    @Test(arguments: [ZooKeeperProxy.Direction.requests, .replies])
-    func `A stalled connection goes on where it was`(_ direction: ZooKeeperProxy.Direction) async throws {
-        try await scene { proxy, client, direct, path in
-            _ = try await client.session()
-            proxy.stall(direction)
-            async let made = client.create(path)
-            if direction == .replies { try await waitUntil("the node") { try await direct.node(path) != nil } }
-            #expect(!proxy.replies.contains { $0.operation == .create })
-            proxy.flow()
-            #expect(try await made == path)
-            #expect(proxy.acceptedCount == 1)
         }
     }
 

@@ -1,10 +1,7 @@
 import DistributedLocks
-import TestSupport
-
-@testable import ZooKeeperLocks
 
 /// What can happen to one request and its reply.
-enum NetworkFault: CaseIterable {
+package enum NetworkFault: CaseIterable, Sendable {
     /// The server does what was asked, and the connection ends before its reply.
     case replyLost
     /// The connection ends in the middle of the reply.
@@ -18,17 +15,19 @@ enum NetworkFault: CaseIterable {
     /// The server gets the request after the request timeout.
     case requestLate
 
+    /// One fault of each kind: the request is lost, the reply is lost, the reply is late.
+    package static let basic: [Self] = [.replyLost, .requestLost, .replyLate]
+
+    /// How long a request may take in tests that are about that; others are patient, since a machine may be busy.
+    package static let shortTimeout = Duration.milliseconds(600)
+
     /// Whether the fault ends after the request timeout.
-    var isLate: Bool { self == .replyLate || self == .requestLate }
+    package var isLate: Bool { self == .replyLate || self == .requestLate }
 
-    /// How the clients of a scene with this fault are made.
-    func options(_ recipe: ZooKeeperRecipe = .curator) -> FaultScene.Options {
-        var options = FaultScene.Options(recipe: recipe)
-        if isLate { options.requestTimeout = FaultScene.shortTimeout }
-        return options
-    }
+    /// How long requests may take in a scene with this fault.
+    package var requestTimeout: Duration { isLate ? Self.shortTimeout : .seconds(5) }
 
-    private var action: ZooKeeperProxyRule.Action {
+    private func action<Wire>() -> ProxyRule<Wire>.Action {
         switch self {
         case .replyLost: .cutBeforeReply
         case .replyTorn: .cutReply(after: 11)
@@ -42,21 +41,20 @@ enum NetworkFault: CaseIterable {
     /// Lets it happen to the first request that matches.
     ///
     /// - Parameters:
-    ///   - operation: What it asks for.
     ///   - scene: Where.
     ///   - time: How late it is, if it is late; somewhat more than the request timeout if `nil`.
-    ///   - matches: What else has to hold.
+    ///   - matches: Which request.
     ///   - body: What sends that request.
     /// - Returns: What became of the body; it is awaited after what is late has been let go.
     /// - Throws: If there is no such request.
-    func strike<Value: Sendable>(
-        _ operation: ZooKeeperOperation,
-        in scene: FaultScene,
+    @discardableResult
+    package func strike<Server, Value: Sendable>(
+        in scene: FaultScene<Server>,
         lateBy time: Duration? = nil,
-        where matches: @escaping @Sendable (ProxiedRequest) -> Bool = { _ in true },
+        _ matches: @escaping FaultScene<Server>.Match,
         during body: @escaping @Sendable () async throws -> Value
     ) async throws -> Result<Value, any Error> {
-        let rule = scene.proxy.when(operation, action, where: matches)
+        let rule = scene.proxy.when(action(), matches)
         let isOver = Latch<Void>()
         let task = Task {
             defer { isOver.open(()) }
@@ -65,7 +63,7 @@ enum NetworkFault: CaseIterable {
         try await rule.happened()
         if isLate {
             let connections = scene.proxy.acceptedCount
-            try await Task.sleep(for: time ?? FaultScene.shortTimeout * 5 / 4)
+            try await Task.sleep(for: time ?? Self.shortTimeout * 5 / 4)
             // The client's timer may be late as well on a busy machine.
             try await waitUntil("the client's next connection, or its answer") {
                 scene.proxy.acceptedCount > connections || isOver.current != nil

@@ -1,27 +1,25 @@
-import DistributedLocks
+package import DistributedLocks
 import Synchronization
-import TestSupport
-import Testing
+package import Testing
 
 /// Waiters for one lock that give it back as soon as they have held it. Records the order of the holders, and that no
 /// two held the lock together.
-final class ServingLine: Sendable {
+package final class ServingLine: Sendable {
     /// A waiter that has held the lock.
-    struct Turn: Sendable {
+    package struct Turn: Sendable {
         /// Who it was, by the number given in ``join(_:_:ttl:)``, or by its place in the queue.
-        let number: Int
-        let token: FencingToken
+        package let number: Int
+        package let token: FencingToken
     }
 
     private struct State {
         var turns: [Turn] = []
         var tasks: [Task<Void, any Error>] = []
-        var queued = 0
         var inside = 0
         var collisions = 0
     }
 
-    let name: String
+    private let name: String
     private let timeout: Duration
     private let pause: (@Sendable (Int) async throws -> Void)?
     private let state = Mutex(State())
@@ -32,34 +30,33 @@ final class ServingLine: Sendable {
     ///   - name: The name of the lock.
     ///   - timeout: How long the waiters wait for it.
     ///   - pause: Runs while a waiter holds the lock; the number of the first waiter is 1.
-    init(_ name: String, timeout: Duration = .seconds(60), pause: (@Sendable (Int) async throws -> Void)? = nil) {
+    package init(_ name: String, timeout: Duration = .seconds(60), pause: (@Sendable (Int) async throws -> Void)? = nil)
+    {
         self.name = name
         self.timeout = timeout
         self.pause = pause
     }
 
     /// A claim comes; waits until the server has queued it.
-    func join(_ party: Party, _ number: Int, ttl: Duration) async throws {
-        let queued = start(party, ttl: ttl) { _ in number }
+    package func join(_ client: LockService, _ number: Int, ttl: Duration) async throws {
+        let queued = start(client, ttl: ttl) { _ in number }
         try await waitUntil("place \(number) in the queue") { queued.withLock { $0 != nil } }
     }
 
     /// Many come at once; waits until all are queued. Their numbers are their places.
-    func rush(_ parties: [Party], each count: Int, ttl: Duration) async throws {
-        let all = parties.flatMap { party in
-            (0..<count).map { _ in start(party, ttl: ttl) { $0.ahead ?? -1 } }
+    package func rush(_ clients: [LockService], each count: Int, ttl: Duration? = nil) async throws {
+        let all = clients.flatMap { client in
+            (0..<count).map { _ in start(client, ttl: ttl) { $0.ahead ?? -1 } }
         }
-        try await waitUntil("all in the queue") { all.allSatisfy { $0.withLock { $0 != nil } } }
+        try await waitUntil("all in the queue", within: .seconds(60)) { all.allSatisfy { $0.withLock { $0 != nil } } }
     }
 
-    private func start(
-        _ party: Party,
-        ttl: Duration,
-        _ number: @escaping @Sendable (Contention) -> Int
-    ) -> Shared<Int?> {
+    private func start(_ client: LockService, ttl: Duration?, _ number: @escaping @Sendable (Contention) -> Int)
+        -> Shared<Int?>
+    {
         let queued = Shared<Int?>(nil)
         let task = Task { [self] in
-            let lock = try party.locks.lock(name, options: LockOptions(ttl: ttl))
+            let lock = try client.lock(name, options: LockOptions(ttl: ttl))
             let lease = try await lock.acquire(timeout: timeout) { contention in
                 let number = number(contention)
                 queued.withLock { $0 = number }
@@ -82,13 +79,24 @@ final class ServingLine: Sendable {
         }
     }
 
+    /// Cancels so many of the waiters, chosen at random.
+    package func cancel(_ count: Int) async {
+        let leaving = state.withLock { state in
+            state.tasks.shuffle()
+            defer { state.tasks.removeLast(count) }
+            return Array(state.tasks.suffix(count))
+        }
+        for task in leaving { task.cancel() }
+        for task in leaving { await task.result.expectCancelled() }
+    }
+
     /// How many have had the lock.
-    var count: Int { state.withLock { $0.turns.count } }
+    package var count: Int { state.withLock { $0.turns.count } }
 
     /// Waits until all have had the lock, and given it back.
     ///
     /// - Returns: Who it was, in the order of the tokens, which must be that of time.
-    func finish(sourceLocation: SourceLocation = #_sourceLocation) async throws -> [Turn] {
+    package func finish(sourceLocation: SourceLocation = #_sourceLocation) async throws -> [Turn] {
         for task in state.withLock({ $0.tasks }) { try await task.value }
         let (turns, collisions) = state.withLock { ($0.turns, $0.collisions) }
         #expect(collisions == 0, "two had the lock at the same time", sourceLocation: sourceLocation)

@@ -1,0 +1,30 @@
+package import DistributedLocksTesting
+
+/// Everything that decides a run of a ``SeededSimulation``.
+package struct SimulationPlan<Conditions: SimulationConditions> {
+    package let conditions: Conditions
+    /// The limits of the run.
+    package var story: SimulatedStory
+    /// The source from which the conditions were drawn.
+    var random: SeededGenerator
+    /// What is wrong.
+    package let flaw: Conditions.Flaw?
+    /// What users do; `nil` if that is drawn.
+    let scene: CutScene?
+
+    /// The whole run of a seed, with conditions that are given.
+    package init(_ conditions: Conditions, seed: UInt64 = 1, flaw: Conditions.Flaw? = nil, scene: CutScene? = nil) {
+        (self.conditions, self.flaw, self.scene) = (conditions, flaw, scene)
+        story = SimulatedStory(seed: seed, processes: conditions.processes, troubles: conditions.troubles)
+        random = SeededGenerator(seed: seed)
+    }
+
+    /// A run whose conditions are drawn; within limits, if there are any.
+    init(seed: UInt64, within limits: SimulatedStory? = nil, flaw: Conditions.Flaw?) {
+        var random = SeededGenerator(seed: seed)
+        var conditions = Conditions(from: &random, flaw: flaw)
+        if let limits { (conditions.processes, conditions.troubles) = (limits.processes, limits.troubles) }
+        self.init(conditions, seed: seed, flaw: flaw)
+        (story, self.random) = (limits ?? story, random)
+    }
+}
