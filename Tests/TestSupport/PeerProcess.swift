@@ -12,11 +12,13 @@ package final class PeerProcess: Sendable {
 
     /// Starts one.
     ///
-    /// - Parameter words: The program (a path, or a name to look for in `PATH`) and its arguments.
+    /// - Parameters:
+    ///   - words: The program (a path, or a name to look for in `PATH`) and its arguments.
+    ///   - log: The file to append its output to, if that is not to be ``output``.
     /// - Throws: If there are no more descriptors or processes.
-    package init(_ words: [String]) throws {
+    package init(_ words: [String], log: String? = nil) throws {
         folder = try TemporaryFolder()
-        let output = try Descriptors.appending(to: folder.file("output"))
+        let output = try Descriptors.appending(to: log ?? folder.file("output"))
         let errors = try Descriptors.appending(to: folder.file("errors"))
         let ends = try Descriptors.pair()
         defer { for descriptor in [output, errors, ends.theirs] { close(descriptor) } }
@@ -58,11 +60,7 @@ package final class PeerProcess: Sendable {
     @discardableResult
     package func line(_ prefix: String, count: Int = 1) async throws -> String {
         var found: String?
-        try await waitUntil(
-            "\"\(prefix)\" from process \(pid)",
-            within: .seconds(40),
-            details: { "; it wrote \"\(output)\" and \"\(errors)\"" }
-        ) {
+        try await waitUntil("\"\(prefix)\" from process \(pid)", within: .seconds(40), details: { details }) {
             let hasEnded = !child.isRunning
             found = lines.filter { $0.hasPrefix(prefix) }.dropFirst(count - 1).first.map(String.init)
             guard found == nil, hasEnded else { return found != nil }
@@ -72,7 +70,7 @@ package final class PeerProcess: Sendable {
     }
 
     /// The complete lines that it has written.
-    var lines: [Substring] {
+    package var lines: [Substring] {
         let text = output
         let lines = text.split(separator: "\n")
         return text.hasSuffix("\n") ? lines : lines.dropLast()
@@ -91,17 +89,19 @@ package final class PeerProcess: Sendable {
         _ = Descriptors.send(Array("\(line)\n".utf8), to: input)
     }
 
-    /// Waits until it ends by itself.
-    ///
-    /// - Parameter limit: How long.
-    /// - Throws: ``TimedOut``; ``TestFailure`` if it ends with an error.
-    package func finished(within limit: Duration = .seconds(60)) async throws {
-        let details = { "; it wrote \"\(self.output)\" and \"\(self.errors)\"" }
-        try await waitUntil("the end of process \(pid)", within: limit, details: details) { !child.isRunning }
-        guard child.exitStatus == 0 else {
-            throw TestFailure("process \(pid) ended with \(child.exitStatus ?? 0)\(details())")
-        }
+    /// Waits until it ends by itself, and returns its status as `waitpid` does.
+    package func status(within limit: Duration = .seconds(60)) async throws -> Int32 {
+        try await waitUntil("the end of process \(pid)", within: limit, details: { details }) { !child.isRunning }
+        return child.exitStatus ?? 0
     }
+
+    /// Waits until it ends by itself; throws ``TestFailure`` if it ends with an error.
+    package func finished(within limit: Duration = .seconds(60)) async throws {
+        let status = try await status(within: limit)
+        guard status == 0 else { throw TestFailure("process \(pid) ended with \(status)\(details)") }
+    }
+
+    private var details: String { "; it wrote \"\(output)\" and \"\(errors)\"" }
 
     /// Stops it (`SIGSTOP`), and waits until it has stopped.
     package func pause() async throws {

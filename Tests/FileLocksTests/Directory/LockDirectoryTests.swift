@@ -1,5 +1,6 @@
 import DistributedLocks
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @Suite struct LockDirectoryTests {
@@ -53,9 +54,8 @@ import Testing
 
     @Test(arguments: ["000", "277"])
     func `The directory's mode does not depend on the umask`(_ mask: String) async throws {
-        try #require(ProbeProcess.isAvailable)
         let probe = "\(ProbeProcess.executable) \(temporary.path)/new stress x 3 > /dev/null"
-        #expect(try await ProbeProcess(["-c", "umask \(mask); exec \(probe)"], of: "/bin/sh").join() == 0)
+        #expect(try await PeerProcess(["/bin/sh", "-c", "umask \(mask); exec \(probe)"]).status() == 0)
         #expect(mode("new") == 0o700 && mode("new/locks") == 0o700 && mode("new/sessions") == 0o700)
         #expect(mode("new/tokens") == 0o600)
     }

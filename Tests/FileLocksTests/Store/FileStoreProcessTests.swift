@@ -1,8 +1,9 @@
 import DistributedLocks
 import SystemCLibrary
+import TestSupport
 import Testing
 
-@Suite(.serialized, .enabled(if: ProbeProcess.isAvailable)) struct FileStoreProcessTests {
+@Suite(.serialized) struct FileStoreProcessTests {
     private let room: StoreRoom
 
     init() throws {
@@ -10,36 +11,36 @@ import Testing
     }
 
     /// Starts processes that wait for `x` one after the other; the first one has it.
-    private func line(_ count: Int, _ modes: [String] = []) async throws -> [ProbeProcess] {
-        var probes: [ProbeProcess] = []
+    private func line(_ count: Int, _ modes: [String] = []) async throws -> [PeerProcess] {
+        var probes: [PeerProcess] = []
         for index in 0..<count {
-            let probe = try ProbeProcess(room)
+            let probe = try PeerProcess(room)
             try await probe.acquire("k", "x", index < modes.count ? modes[index] : "exclusive")
             probes.append(probe)
         }
-        _ = try await probes[0].granted("k")
+        try await probes[0].granted("k")
         return probes
     }
 
     @Test func `The end of the holder's process hands the lock to the first waiter`() async throws {
         let probes = try await line(3)
         let first = try await probes[0].granted("k")
-        probes[0].kill()
+        try await probes[0].kill()
         let second = try await probes[1].granted("k")
         #expect(second > first)
-        #expect(probes[2].line("granted") == nil)
-        probes[1].kill()
+        #expect(probes[2].written("granted") == nil)
+        try await probes[1].kill()
         #expect(try await probes[2].granted("k") > second)
     }
 
     @Test(arguments: [0, 600])
     func `A waiter learns of the holder's end, with an earlier watch still open or closed`(_ pause: Int) async throws {
-        let (a, b) = (try ProbeProcess(room), try ProbeProcess(room))
+        let (a, b) = (try PeerProcess(room), try PeerProcess(room))
         try await a.acquire("a1", "x")
-        _ = try await a.granted("a1")
+        try await a.granted("a1")
         try await b.acquire("b1", "x")
         a.send("release a1")
-        _ = try await b.granted("b1")
+        try await b.granted("b1")
         try await a.acquire("a2", "x")
         b.send("release b1")
         let last = try await a.granted("a2")
@@ -48,16 +49,16 @@ import Testing
         try await b.acquire("b2", "x")
         // Past the beats after which a wait that has lasted so long looks at its file once, whatever it watches.
         try await Task.sleep(for: .milliseconds(400))
-        a.kill()
+        try await a.kill()
         #expect(try await b.granted("b2") > last)
     }
 
     @Test func `Waiters of several processes are served in the order in which they came`() async throws {
         let probes = try await line(6)
         for index in 1..<6 {
-            #expect(probes[index...].allSatisfy { $0.line("granted") == nil })
+            #expect(probes[index...].allSatisfy { $0.written("granted") == nil })
             probes[index - 1].send("release k")
-            _ = try await probes[index].granted("k")
+            try await probes[index].granted("k")
         }
     }
 
@@ -67,18 +68,18 @@ import Testing
         try await Task.sleep(for: .milliseconds(300))
         let before = probes.map(\.contextSwitches)
         probes[0].send("release k")
-        _ = try await probes[1].granted("k")
-        _ = try await probes[0].expect("released k")
+        try await probes[1].granted("k")
+        try await probes[0].line("released k")
         for index in 2..<5 { #expect(probes[index].contextSwitches - before[index] < 8, "process \(index)") }
     }
 
     @Test(arguments: [[2], [1], [1, 2, 3], [3, 2], [4]])
     func `Waiters that are killed in the middle of the queue are passed over`(_ victims: [Int]) async throws {
         let probes = try await line(6)
-        for victim in victims { probes[victim].kill() }
+        for victim in victims { try await probes[victim].kill() }
         probes[0].send("release k")
         for index in 1..<6 where !victims.contains(index) {
-            _ = try await probes[index].granted("k")
+            try await probes[index].granted("k")
             probes[index].send("release k")
         }
         try await eventually("idle") {
@@ -91,30 +92,30 @@ import Testing
     @Test func `The holder and the waiters next to it are killed at the same time`() async throws {
         let probes = try await line(6)
         for victim in [0, 1, 2, 4] { probes[victim].signal(SIGKILL) }
-        _ = try await probes[3].granted("k")
-        probes[3].kill()
-        _ = try await probes[5].granted("k")
+        try await probes[3].granted("k")
+        try await probes[3].kill()
+        try await probes[5].granted("k")
     }
 
     @Test func `A writer gets its turn when one reader has released and the other has been killed`() async throws {
         let probes = try await line(4, ["shared", "shared", "exclusive", "shared"])
-        _ = try await probes[1].granted("k")
-        probes[1].kill()
-        #expect(probes[2].line("granted") == nil)
+        try await probes[1].granted("k")
+        try await probes[1].kill()
+        #expect(probes[2].written("granted") == nil)
         probes[0].send("release k")
-        _ = try await probes[2].granted("k")
-        probes[2].kill()
-        _ = try await probes[3].granted("k")
+        try await probes[2].granted("k")
+        try await probes[2].kill()
+        try await probes[3].granted("k")
     }
 
     @Test func `A killed holder of a permit makes room for the next`() async throws {
         let probes = try await line(4, ["2", "2", "2", "2"])
-        _ = try await probes[1].granted("k")
-        probes[1].kill()
-        _ = try await probes[2].granted("k")
-        #expect(probes[3].line("granted") == nil)
-        probes[0].kill()
-        _ = try await probes[3].granted("k")
+        try await probes[1].granted("k")
+        try await probes[1].kill()
+        try await probes[2].granted("k")
+        #expect(probes[3].written("granted") == nil)
+        try await probes[0].kill()
+        try await probes[3].granted("k")
     }
 
     @Test func `A stopped waiter takes its turn when it goes on; one that is killed while stopped does not`()
@@ -124,13 +125,13 @@ import Testing
         probes[1].signal(SIGSTOP)
         probes[2].signal(SIGSTOP)
         probes[0].send("release k")
-        _ = try await probes[0].expect("released k")
-        probes[2].kill()
-        #expect(probes[3].line("granted") == nil)
+        try await probes[0].line("released k")
+        try await probes[2].kill()
+        #expect(probes[3].written("granted") == nil)
         probes[1].signal(SIGCONT)
-        _ = try await probes[1].granted("k")
+        try await probes[1].granted("k")
         probes[1].send("release k")
-        _ = try await probes[3].granted("k")
+        try await probes[3].granted("k")
     }
 
     @Test(arguments: [false, true])
@@ -148,12 +149,12 @@ import Testing
         let next = try room.store()
         if isMadeAnew { _ = try await next.take(try claim("x"), .none) }
         holder.signal(SIGCONT)
-        _ = try await holder.expect("lost k it was released by force")
+        try await holder.line("lost k it was released by force")
         await next.close()
     }
 
     /// Stops a process, and waits until all its threads stand still.
-    private func stop(_ process: ProbeProcess) async throws {
+    private func stop(_ process: PeerProcess) async throws {
         process.signal(SIGSTOP)
         let threads = "/proc/\(process.pid)/task"
         try await eventually("stopped") {
@@ -170,9 +171,9 @@ import Testing
     @Test func `A forced release is noticed even if its process is killed right after the change`()
         async throws
     {
-        let (holder, waiter) = (try ProbeProcess(room), try ProbeProcess(room))
+        let (holder, waiter) = (try PeerProcess(room), try PeerProcess(room))
         try await holder.acquire("k", "x")
-        _ = try await holder.granted("k")
+        try await holder.granted("k")
         let pipes = room.path + "/sessions/"
         let ofHolder = try #require(TemporaryDirectory.entries(pipes).first { $0.hasSuffix(".wake") })
         try await waiter.acquire("k", "x")
@@ -196,8 +197,8 @@ import Testing
             #expect(write(file, first.bytes, WakeMessage.size) == WakeMessage.size)
         }
         for process in [holder, waiter] { process.signal(SIGCONT) }
-        _ = try await holder.expect("lost k it was released by force")
-        _ = try await waiter.granted("k")
+        try await holder.line("lost k it was released by force")
+        try await waiter.granted("k")
         await store.close()
     }
 
@@ -217,30 +218,30 @@ import Testing
         #expect(quiet == 3)
         #expect(before.allSatisfy { $0 > 0 }, "the threads were found")
         probes[0].send("release k")
-        _ = try await probes[1].granted("k")
+        try await probes[1].granted("k")
     }
 
     @Test(arguments: [4, 6, 8, 10, 12, 14, 16, 20, 24, 40])
     func `A process with few descriptors gets an error, and does not crash`(_ limit: Int) async throws {
         let probe = "\(ProbeProcess.executable) \(room.path) stress x 3"
-        let process = try ProbeProcess(["-c", "ulimit -n \(limit); exec \(probe) 2> /dev/null"], of: "/bin/sh")
-        let status = try await process.join()
+        let process = try PeerProcess(["/bin/sh", "-c", "ulimit -n \(limit); exec \(probe) 2> /dev/null"])
+        let status = try await process.status()
         #expect(status & 0x7F == 0, "ended by a signal")
         #expect(limit < 40 || status == 0)
-        if status != 0, let reason = process.line("failed: ") { #expect(reason.contains("ulimit -n")) }
+        if status != 0, let reason = process.written("failed: ") { #expect(reason.contains("ulimit -n")) }
     }
 
     @Test func `Thousands of cycles leave no descriptor and no thread behind`() async throws {
-        let probe = try ProbeProcess([room.path, "leaks", "x", "300"])
-        let words = try await probe.expect("leaks ").split(separator: " ").compactMap { Int($0) }
+        let probe = try PeerProcess(room, ["leaks", "x", "300"])
+        let words = try await probe.line("leaks ").split(separator: " ").compactMap { Int($0) }
         #expect(words.count == 4)
         #expect(words[0] == words[1] && words[2] == 0 && words[3] == 0, "\(words)")
-        #expect(try await probe.join() == 0)
+        #expect(try await probe.status() == 0)
         #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
     }
 }
 
-extension ProbeProcess {
+extension PeerProcess {
     /// How often its threads have been put to sleep or interrupted, or 0 where the system does not say.
     fileprivate var contextSwitches: Int { contextSwitches(of: nil) }
 

@@ -1,7 +1,8 @@
 import DistributedLocks
+import TestSupport
 import Testing
 
-@Suite(.serialized, .enabled(if: ProbeProcess.isAvailable)) struct FileStoreStressTests {
+@Suite(.serialized) struct FileStoreStressTests {
     private let room: StoreRoom
 
     init() throws {
@@ -46,8 +47,8 @@ import Testing
     }
 
     @Test func `Processes that contend for a lock exclude each other, and their tokens grow`() async throws {
-        let probes = try (0..<4).map { _ in try ProbeProcess([room.path, "stress", "x", "150"], log: log) }
-        for probe in probes { #expect(try await probe.join() == 0) }
+        let probes = try (0..<4).map { _ in try PeerProcess(room, ["stress", "x", "150"], log: log) }
+        for probe in probes { #expect(try await probe.status() == 0) }
         #expect(checkLog(deaths: false) == 600)
         #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
         try await expectUsable()
@@ -56,16 +57,16 @@ import Testing
     @Test func `Processes killed at random moments neither block nor damage a queue`() async throws {
         let random = RandomSource.system
         // More than have room in the first page of the lock file.
-        var probes = try (0..<9).map { _ in try ProbeProcess([room.path, "stress", "x", "100000"], log: log) }
+        var probes = try (0..<9).map { _ in try PeerProcess(room, ["stress", "x", "100000"], log: log) }
         for _ in 0..<200 {
             try await Task.sleep(for: .microseconds(Int(random.next() % 20_000)))
             let victim = Int(random.next() % 9)
-            probes[victim].kill()
-            probes[victim] = try ProbeProcess([room.path, "stress", "x", "100000"], log: log)
+            try await probes[victim].kill()
+            probes[victim] = try PeerProcess(room, ["stress", "x", "100000"], log: log)
         }
         let before = TemporaryDirectory.contents(log).count
         try await eventually("it goes on") { TemporaryDirectory.contents(log).count > before }
-        for probe in probes { probe.kill() }
+        for probe in probes { try await probe.kill() }
         #expect(checkLog(deaths: true) > 200)
         try await expectUsable()
     }

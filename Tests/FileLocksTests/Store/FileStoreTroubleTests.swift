@@ -1,5 +1,6 @@
 import DistributedLocksTesting
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @testable import DistributedLocks
@@ -277,9 +278,8 @@ import Testing
 
     // MARK: Full pipes, full disks, no descriptors
 
-    @Test(.enabled(if: ProbeProcess.isAvailable))
-    func `A grant that finds the waiter's pipe full is not lost`() async throws {
-        let (a, b) = (try ProbeProcess(room), try ProbeProcess(room))
+    @Test func `A grant that finds the waiter's pipe full is not lost`() async throws {
+        let (a, b) = (try PeerProcess(room), try PeerProcess(room))
         try await b.acquire("other", "other")
         let pipe = try #require(TemporaryDirectory.entries(room.path + "/sessions").first { $0.hasSuffix(".wake") })
         try await a.acquire("k", "x")
@@ -292,43 +292,41 @@ import Testing
         while write(file, message, message.count) == message.count { count += 1 }
         #expect(count >= 4_096 / message.count)
         a.send("release k")
-        _ = try await a.expect("released k")
+        try await a.line("released k")
         b.signal(SIGCONT)
-        _ = try await b.granted("k")
-        #expect(b.line("lost") == nil)
+        try await b.granted("k")
+        #expect(b.written("lost") == nil)
     }
 
-    @Test(.enabled(if: ProbeProcess.isAvailable))
-    func `Without a free descriptor names can still be locked, and the next waiter is woken`() async throws {
-        let (a, b) = (try ProbeProcess(room), try ProbeProcess(room))
+    @Test func `Without a free descriptor names can still be locked, and the next waiter is woken`() async throws {
+        let (a, b) = (try PeerProcess(room), try PeerProcess(room))
         try await a.acquire("k", "x")
         try await b.acquire("k", "x")
         a.send("exhaust")
-        _ = try await a.expect("exhausted")
+        try await a.line("exhausted")
         a.send("release k")
-        _ = try await b.granted("k")
+        try await b.granted("k")
         for index in 0..<5 {
             try await a.acquire("\(index)", "name\(index)")
             try await b.acquire("\(index)", "name\(index)")
         }
         for index in 0..<5 {
             a.send("release \(index)")
-            _ = try await b.granted("\(index)")
+            try await b.granted("\(index)")
         }
     }
 
-    @Test(.enabled(if: ProbeProcess.isAvailable))
-    func `A new store without a free descriptor reports that`() async throws {
-        let a = try ProbeProcess(room)
+    @Test func `A new store without a free descriptor reports that`() async throws {
+        let a = try PeerProcess(room)
         a.send("exhaust")
-        _ = try await a.expect("exhausted")
+        try await a.line("exhausted")
         a.send("acquire k x exclusive")
-        #expect(try await a.expect("failed").contains("ulimit -n"))
+        #expect(try await a.line("failed").contains("ulimit -n"))
         a.send("relieve")
-        _ = try await a.expect("relieved")
+        try await a.line("relieved")
         a.send("acquire l x exclusive")
-        _ = try await a.granted("l")
-        a.kill()
+        try await a.granted("l")
+        try await a.kill()
     }
 
     @Test func `With a full disk new claims fail, and releases and hand-overs go on`() async throws {

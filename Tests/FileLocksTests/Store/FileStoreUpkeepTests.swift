@@ -1,4 +1,5 @@
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @testable import DistributedLocks
@@ -77,12 +78,11 @@ import Testing
         await store.close()
     }
 
-    @Test(.enabled(if: ProbeProcess.isAvailable))
-    func `Files of killed processes are removed within the hour`() async throws {
-        let probe = try ProbeProcess(room)
+    @Test func `Files of killed processes are removed within the hour`() async throws {
+        let probe = try PeerProcess(room)
         try await probe.acquire("k", "x")
         let token = try await probe.granted("k")
-        probe.kill()
+        try await probe.kill()
         let soon = try room.store()
         _ = try await soon.take(try claim("y"))
         try await eventually("stamped") { modified("swept") > 0 }
