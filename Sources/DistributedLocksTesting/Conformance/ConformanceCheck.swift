@@ -77,7 +77,7 @@ public struct ConformanceCheck: Sendable, Identifiable, CustomStringConvertible 
         return result ?? .success(.skipped(reason: "this machine was too slow for a result, \(Self.tries) times"))
     }
 
-    private static let tries = 5
+    static let tries = 5
 
     /// The result; `nil` if time passed too fast for a result.
     private func examine(_ scene: Scene) async -> Result<ConformanceOutcome, ConformanceFailure>? {

@@ -11,6 +11,8 @@ final class Scene: Sendable {
     let prefix: String
     /// The name that most checks are about.
     let name: LockName
+    /// Whether the check cannot begin again.
+    private let isLastTry: Bool
     private let attempts = Mutex<[PendingAcquire]>([])
     /// The clients that the check has closed itself.
     private let closed = Mutex<Set<Int>>([])
@@ -18,6 +20,7 @@ final class Scene: Sendable {
     init(_ fixture: StoreFixture, journal: Journal) async throws {
         self.fixture = fixture
         self.journal = journal
+        isLastTry = false
         var clients: [any LockStore] = []
         for _ in 0..<max(1, fixture.clientCount) { clients.append(try await fixture.makeClient()) }
         self.clients = clients
@@ -29,6 +32,7 @@ final class Scene: Sendable {
     init(_ scene: Scene, again: Int) async throws {
         fixture = scene.fixture
         journal = scene.journal
+        isLastTry = again == ConformanceCheck.tries - 1
         var clients = scene.clients
         for number in scene.closed.withLock({ $0 }) { clients[number] = try await fixture.makeClient() }
         self.clients = clients
@@ -133,6 +137,12 @@ final class Scene: Sendable {
         } catch {
             throw instant <= clock.now ? TooSlow() : error
         }
+    }
+
+    /// A request with a short wait limit rightly ends as unreachable if its client could not connect in that time, or
+    /// the answer was late. The check begins again then; the last try counts as it is.
+    func repeatIfUnanswered(_ result: Result<some Any, any Error>) throws {
+        if case .failure(LockError.unreachable) = result, !isLastTry { throw TooSlow() }
     }
 
     /// ``before(_:_:)`` the end of a lease of ``shortTTL`` that is asked for now.

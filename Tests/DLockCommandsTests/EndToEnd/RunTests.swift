@@ -1,8 +1,9 @@
 import Foundation
 import SystemCLibrary
+import TestSupport
 import Testing
 
-@Suite(.serialized, .timeLimit(.minutes(3))) struct RunTests {
+@Suite(.serialized, .timeLimit(.minutes(10))) struct RunTests {
     private let tool = CommandLineTool()
 
     @Test func `The command has its own standard streams and the DLOCK variables`() async throws {
@@ -22,16 +23,14 @@ import Testing
             i=0; while [ $i -lt 200 ]; do
             '\(CommandLineTool.path)' run --store '\(tool.store)' counter -- sh -c "$0" || exit 1; i=$((i + 1)); done
             """
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for _ in 0..<8 {
-                let process = try RunningProcess(["/bin/sh", "-c", loop, increment])
-                group.addTask {
-                    let finished = try await process.finished(within: .seconds(170))
-                    #expect(finished.exitCode == 0)
-                }
+        let processes = try (0..<8).map { _ in try RunningProcess(["/bin/sh", "-c", loop, increment]) }
+        // A limit for each step: the whole takes as long as the machine needs to start so many processes.
+        for count in stride(from: 50, through: 1_600, by: 50) {
+            try await waitUntil("\(count) increments", within: .seconds(60)) {
+                Int(tool.scratch.text("counter").dropLast()) ?? 0 >= count
             }
-            try await group.waitForAll()
         }
+        for process in processes { #expect(try await process.finished().exitCode == 0) }
         #expect(tool.scratch.text("counter") == "1600\n")
     }
 

@@ -17,6 +17,16 @@ import Testing
         #expect(attempts.count == 3)
     }
 
+    @Test(arguments: [4, 5])
+    func `A wait whose answer came too late is tried five times`(lateAnswers: Int) async throws {
+        let check = try #require(StoreConformance.checks.first { $0.name == "services.timeout" })
+        let store = FaultyStore(MemoryStore())
+        // Each try has a holder, and then a waiter.
+        for _ in 0..<lateAnswers { try store.inject(nil, .lostReply, into: .acquire) }
+        let outcome = try? await check.run(on: StoreFixture { store })
+        #expect(outcome == (lateAnswers < 5 ? .passed : nil))
+    }
+
     @Test func `A check that does not apply is skipped, however slow the machine was`() async throws {
         let check = ConformanceCheck("toy.skips", "nothing") { scene in
             try await scene.before(scene.clock.now) { throw Skip(reason: "it does not apply") }

@@ -109,6 +109,7 @@ extension StoreConformance {
             try await scene.advance(by: .milliseconds(200))
             scene.journal.step = "a wait ends at its deadline"
             let result = await writer.end()
+            try scene.repeatIfUnanswered(result)
             try scene.expect(result.contention != nil, "a wait ends at its deadline", seen: result.summary)
             try await scene.granted(reader, "a reader does not wait for a writer that has given up")
         },
@@ -121,6 +122,7 @@ extension StoreConformance {
         ahead: Int,
         _ scene: Scene
     ) throws {
+        try scene.repeatIfUnanswered(result)
         guard let contention = result.contention else {
             throw scene.failure("the answer is \"unavailable\"", seen: result.summary)
         }

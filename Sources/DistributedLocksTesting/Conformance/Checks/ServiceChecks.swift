@@ -69,8 +69,11 @@ extension StoreConformance {
             try await waitsInLine(scene) { !ends.all.isEmpty }
             try await scene.advance(by: .milliseconds(100))
             scene.journal.step = "an acquire ends at its timeout"
-            guard case .failure(LockError.timedOut) = await waiter.result else {
-                throw scene.failure("it throws LockError.timedOut", seen: "not so")
+            let result = await waiter.result
+            guard case .failure(LockError.timedOut) = result else {
+                await lease.release()
+                try scene.repeatIfUnanswered(result)
+                throw scene.failure("it throws LockError.timedOut", seen: "\(result)")
             }
             let refused = try await lock.tryAcquire()
             try scene.expect(refused == nil, "a request that does not wait returns nil", seen: "a lease")
