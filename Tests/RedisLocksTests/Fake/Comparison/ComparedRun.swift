@@ -75,14 +75,13 @@ struct ComparedRun {
         markers += 1
         let marker = "marker \(markers)"
         try server.send(["ECHO", marker], on: clients[client].link)
-        var replies: [String] = []
-        var messages: [String] = []
-        while let frame = try server.next(on: clients[client].link), frame.value.text != marker {
-            if case .push = frame.value {
-                messages.append(text(frame.value, of: words))
-            } else {
-                replies.append("\(Character(UnicodeScalar(frame.bytes[0])))\(text(frame.value, of: words))")
-            }
+        var frames: [RESPStream.Frame] = []
+        while let frame = try server.next(on: clients[client].link), frame.value.text != marker { frames.append(frame) }
+        // Messages first: servers differ in whether they come before the reply, and times are named as they are read.
+        let push = UInt8(ascii: ">")
+        var messages = frames.filter { $0.bytes[0] == push }.map { text($0.value, of: words) }
+        let replies = frames.filter { $0.bytes[0] != push }.map { frame in
+            "\(Character(UnicodeScalar(frame.bytes[0])))\(text(frame.value, of: words))"
         }
         // Of several patterns that fit, servers begin with any.
         let isOfPattern = { (message: String) in message.contains("pmessage") }
