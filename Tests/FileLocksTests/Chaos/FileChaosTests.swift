@@ -31,8 +31,6 @@ import Testing
             }
         }
         await service.close()
-        print("\n\(report)\n")
-        #expect(report.violations.isEmpty, "\(report.violations.prefix(20).joined(separator: "\n"))")
-        #expect(report.grants > 50, "nothing happened that is worth to be checked")
+        report.check()
     }
 }

@@ -1,5 +1,6 @@
 import DistributedLocks
 import NetworkSupport
+import TestSupport
 import Testing
 
 @testable import RedisLocks
@@ -60,24 +61,5 @@ import Testing
         #expect(RequestFailure.notSent("x").lockError(store: "s") == .unreachable(store: "s", reason: "x"))
         #expect(RequestFailure.refused("too many").lockError(store: "s").kind == "storeFailed")
         #expect("\(RequestFailure.unanswered("x").lockError(store: "s"))".contains("x"))
-    }
-}
-
-extension LockError {
-    /// The name of the case.
-    var kind: String {
-        switch self {
-        case .busy: "busy"
-        case .timedOut: "timedOut"
-        case .lost: "lost"
-        case .released: "released"
-        case .unreachable: "unreachable"
-        case .unsupported: "unsupported"
-        case .denied: "denied"
-        case .storeFailed: "storeFailed"
-        case .invalid: "invalid"
-        case .closed: "closed"
-        @unknown default: "unknown"
-        }
     }
 }

@@ -10,12 +10,8 @@ import Testing
         await RedisSimulation.expectPromises(in: seeds)
     }
 
-    @Test func `The same seed makes the same run`() async { await RedisSimulation.expectRepeatableRuns() }
-
-    @Test func `A simulation leaves nothing in memory`() {
-        for seed: UInt64 in 0..<10 { #expect(RedisSimulation.remains(of: seed) == []) }
+    @Test(arguments: SimulationProperty.allCases)
+    func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
+        try await RedisSimulation.expect(property)
     }
-
-    @Test(.enabled(if: SimulationSeeds.story != nil))
-    func `The run of DLOCK_STORY`() throws { try RedisSimulation.expectPromisesInGivenStory() }
 }

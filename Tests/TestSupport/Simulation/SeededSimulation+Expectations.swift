@@ -1,6 +1,13 @@
 import DistributedLocksTesting
 import Testing
 
+/// What every simulation has to do besides keeping the promises.
+package enum SimulationProperty: CaseIterable, Sendable {
+    case sameSeedMakesSameRun
+    case leavesNothingInMemory
+    case playsGivenStory
+}
+
 /// The tests that the simulation of every store has to pass.
 extension SeededSimulation {
     /// No run of these seeds breaks a promise, and there are grants to look at.
@@ -17,8 +24,16 @@ extension SeededSimulation {
         #expect(grants > 3 * seeds.count || seeds.count < SimulationSeeds.chunkSize, "these are not worth running")
     }
 
+    package static func expect(_ property: SimulationProperty) async throws {
+        switch property {
+        case .sameSeedMakesSameRun: await expectRepeatableRuns()
+        case .leavesNothingInMemory: for seed: UInt64 in 0..<10 { #expect(remains(of: seed) == []) }
+        case .playsGivenStory: try expectPromisesInGivenStory()
+        }
+    }
+
     /// The same seed makes the same run, also within the limits that the seed draws.
-    package static func expectRepeatableRuns() async {
+    private static func expectRepeatableRuns() async {
         for seed: UInt64 in 0..<20 {
             let drawn = Self(seed: seed, isTraced: true)
             let timeline = drawn.timeline()
@@ -31,8 +46,8 @@ extension SeededSimulation {
     }
 
     /// The run of `DLOCK_STORY` breaks no promise.
-    package static func expectPromisesInGivenStory() throws {
-        let text = try #require(SimulationSeeds.story)
+    private static func expectPromisesInGivenStory() throws {
+        guard let text = SimulationSeeds.story else { try Test.cancel("DLOCK_STORY is not set") }
         let simulation = Self(try #require(SimulatedStory(text)), isTraced: true)
         let timeline = simulation.timeline()
         if simulation.violation != nil { Issue.record("\(timeline)") }

@@ -10,12 +10,8 @@ import Testing
         await ZooKeeperSimulation.expectPromises(in: seeds)
     }
 
-    @Test func `The same seed makes the same run`() async { await ZooKeeperSimulation.expectRepeatableRuns() }
-
-    @Test func `A simulation leaves nothing in memory`() {
-        for seed: UInt64 in 0..<10 { #expect(ZooKeeperSimulation.remains(of: seed) == []) }
+    @Test(arguments: SimulationProperty.allCases)
+    func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
+        try await ZooKeeperSimulation.expect(property)
     }
-
-    @Test(.enabled(if: SimulationSeeds.story != nil))
-    func `The run of DLOCK_STORY`() throws { try ZooKeeperSimulation.expectPromisesInGivenStory() }
 }

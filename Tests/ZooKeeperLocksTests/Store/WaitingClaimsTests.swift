@@ -41,4 +41,15 @@ import Testing
         #expect(try await notices(knowing: 0) { _ = claims.close() } == ["\(closed)"])
         #expect(try await notices(knowing: 0) == ["\(closed)"])
     }
+
+    @Test func `The end of lost nodes removes their claim, unless it has asked for others`() throws {
+        let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: owner)
+        for (nodes, stays) in [
+            (ZooKeeperClaims.Nodes.uncertain, true), (.known(["/a/2"]), true), (.known(["/a/1"]), false),
+        ] {
+            claims.note(nodes, of: claim)
+            claims.cleared(ClaimNodes(sessionID: 1, czxid: 1, paths: ["/a/1"]), of: owner)
+            #expect(claims.nodes(of: owner) == (stays ? nodes : nil))
+        }
+    }
 }
