@@ -90,7 +90,7 @@ package struct FaultScene<Server: FaultServer>: Sendable {
         async throws
     {
         let lease = try await otherLock.acquire(timeout: Server.recoveryLimits.handOver)
-        await lease.release()
+        #expect(await lease.release() == .released, sourceLocation: sourceLocation)
         try await waitUntilRemaining(0)
         let tokens = [last, lease.fencingToken, try await lock.waitForTurn()].compactMap(\.self)
         #expect(zip(tokens, tokens.dropFirst()).allSatisfy { $0 < $1 }, "\(tokens)", sourceLocation: sourceLocation)
