@@ -37,9 +37,7 @@ struct ClaimReturn: Sendable {
                 let outcome = try await isKept ? store.release(claim, after: rest) : store.release(claim)
                 if isKept, outcome == .removed { return .deferred }
                 // An earlier attempt whose outcome is not known may have removed the claim.
-                if outcome == .removed || attempts > 1 { return .released }
-                let hasExpired = leaseEnd.map { $0 <= store.clock.now } ?? false
-                return .alreadyLost(hasExpired ? .expired : .removed)
+                return attempts > 1 ? .released : result(of: outcome, leaseEnd: leaseEnd)
             } catch {
                 if let result = finalResult(error, attempts: attempts) { return result }
                 log.releaseFailed(claim, error)
@@ -52,6 +50,13 @@ struct ClaimReturn: Sendable {
             let pause = min(longest, Self.firstPause * (1 << min(attempts - 1, 7)))
             try? await store.clock.sleep(for: pause / 2 + random.jitter(upTo: pause / 2))
         }
+    }
+
+    /// What the store's answer to the first attempt means.
+    func result(of removal: ClaimRemoval, leaseEnd: LeaseClock.Instant?) -> Lease.ReleaseResult {
+        if removal == .removed { return .released }
+        let hasExpired = leaseEnd.map { $0 <= store.clock.now } ?? false
+        return .alreadyLost(hasExpired ? .expired : .removed)
     }
 
     /// The result for an error that a further attempt cannot change; `nil` for an error that may pass.

@@ -16,6 +16,7 @@ final class LeaseKeeper: Sendable {
     let metrics: LockMetrics
     let log: LeaseLog
     private let claimReturn: ClaimReturn
+    private let immediateStore: (any ImmediateReleasing)?
     /// Releases and clean-ups, which closing and draining wait for.
     let releases: BackgroundTasks
     let renewals: BackgroundTasks
@@ -36,6 +37,7 @@ final class LeaseKeeper: Sendable {
         renewals = BackgroundTasks(executor: store.executor)
         log = LeaseLog(logger: configuration.logger)
         claimReturn = ClaimReturn(store: store, random: configuration.random, log: log)
+        immediateStore = store as? any ImmediateReleasing
         metrics = LockMetrics(store: store.label, factory: configuration.metricsFactory)
         lastReturnEnd = Mutex(store.clock.now)
         timers = TimerQueue(clock: store.clock, executor: store.executor)
@@ -168,7 +170,12 @@ extension LeaseKeeper {
     /// Carries out the effects of an event except the renewal, which may go out together with others.
     private func carryOut(_ change: LeaseRecord.Change, of record: LeaseRecord, onCallersThread: Bool = false) {
         if change.effects.contains(.announce) { announce(record, change) }
-        if !change.effects.isDisjoint(with: [.giveBack, .giveBackLater]) {
+        let givesBack = !change.effects.isDisjoint(with: [.giveBack, .giveBackLater])
+        if givesBack, onCallersThread, change.keptUntil == nil,
+            let removal = try? immediateStore?.releaseNow(record.claim)
+        {
+            ended(record, claimReturn.result(of: removal, leaseEnd: record.end))
+        } else if givesBack {
             giveBack(onCallersThread: onCallersThread) {
                 let result = await self.claimReturn.run(
                     record.claim,
