@@ -5,54 +5,50 @@ import Testing
 
 @testable import RedisLocks
 
+extension RedisConfiguration: AddressedConfiguration {}
+
 @Suite struct RedisURLTests {
     static let local = RedisAddress.host("localhost", port: 6_379)
 
-    /// A configuration with some things changed.
-    static func configuration(
-        _ addresses: [RedisAddress],
-        _ change: (inout RedisConfiguration) -> Void = { _ in }
-    ) -> RedisConfiguration {
-        var configuration = RedisConfiguration(addresses: addresses)
-        change(&configuration)
-        return configuration
-    }
-
     /// URLs, what they mean, and how they are written for another process, if that differs.
     static let good: [(url: String, meaning: RedisConfiguration, publicURL: String?)] = [
-        ("redis://localhost:6379", configuration([local]), nil),
-        ("redis://localhost", configuration([local]), "redis://localhost:6379"),
-        ("REDIS://localhost/", configuration([local]), "redis://localhost:6379"),
-        ("redis://db_1.example.org:1", configuration([.host("db_1.example.org", port: 1)]), nil),
-        ("redis://[::1]:7000", configuration([.host("::1", port: 7_000)]), nil),
-        ("redis://[fe80::1%25eth0]:7000", configuration([.host("fe80::1%eth0", port: 7_000)]), nil),
-        ("redis://[::1]", configuration([.host("::1", port: 6_379)]), "redis://[::1]:6379"),
-        ("redis://a:1,b:65535", configuration([.host("a", port: 1), .host("b", port: 65_535)]), nil),
+        ("redis://localhost:6379", RedisConfiguration([local]), nil),
+        ("redis://localhost", RedisConfiguration([local]), "redis://localhost:6379"),
+        ("REDIS://localhost/", RedisConfiguration([local]), "redis://localhost:6379"),
+        ("redis://db_1.example.org:1", RedisConfiguration([.host("db_1.example.org", port: 1)]), nil),
+        ("redis://[::1]:7000", RedisConfiguration([.host("::1", port: 7_000)]), nil),
+        ("redis://[fe80::1%25eth0]:7000", RedisConfiguration([.host("fe80::1%eth0", port: 7_000)]), nil),
+        ("redis://[::1]", RedisConfiguration([.host("::1", port: 6_379)]), "redis://[::1]:6379"),
+        ("redis://a:1,b:65535", RedisConfiguration([.host("a", port: 1), .host("b", port: 65_535)]), nil),
         (
-            "redis://a,[::1],10.0.0.1", configuration(["a", "::1", "10.0.0.1"].map { .host($0, port: 6_379) }),
+            "redis://a,[::1],10.0.0.1", RedisConfiguration(["a", "::1", "10.0.0.1"].map { .host($0, port: 6_379) }),
             "redis://a:6379,[::1]:6379,10.0.0.1:6379"
         ),
-        ("redis://localhost:6379/2", configuration([local]) { $0.database = 2 }, nil),
-        ("redis://localhost:6379/2147483647", configuration([local]) { $0.database = 2_147_483_647 }, nil),
-        ("rediss://localhost:6379", configuration([local]) { $0.tls = RedisTLS() }, nil),
-        ("redis+unix:///run/redis.sock", configuration([.unixSocket("/run/redis.sock")]), nil),
-        ("redis+unix:///run/a%20b.sock?db=1", configuration([.unixSocket("/run/a b.sock")]) { $0.database = 1 }, nil),
+        ("redis://localhost:6379/2", RedisConfiguration([local]) { $0.database = 2 }, nil),
+        ("redis://localhost:6379/2147483647", RedisConfiguration([local]) { $0.database = 2_147_483_647 }, nil),
+        ("rediss://localhost:6379", RedisConfiguration([local]) { $0.tls = RedisTLS() }, nil),
+        ("redis+unix:///run/redis.sock", RedisConfiguration([.unixSocket("/run/redis.sock")]), nil),
         (
-            "unix:///run/redis.sock?db=0", configuration([.unixSocket("/run/redis.sock")]),
+            "redis+unix:///run/a%20b.sock?db=1", RedisConfiguration([.unixSocket("/run/a b.sock")]) { $0.database = 1 },
+            nil
+        ),
+        (
+            "unix:///run/redis.sock?db=0", RedisConfiguration([.unixSocket("/run/redis.sock")]),
             "redis+unix:///run/redis.sock"
         ),
         (
             "redis://:p%40ss@localhost",
-            configuration([local]) { $0.credentials = RedisCredentials(password: "p@ss") }, "redis://localhost:6379"
+            RedisConfiguration([local]) { $0.credentials = RedisCredentials(password: "p@ss") },
+            "redis://localhost:6379"
         ),
         (
             "redis://us%3Aer:p:w@localhost",
-            configuration([local]) { $0.credentials = RedisCredentials(user: "us:er", password: "p:w") },
+            RedisConfiguration([local]) { $0.credentials = RedisCredentials(user: "us:er", password: "p:w") },
             "redis://us%3Aer@localhost:6379"
         ),
         (
             "redis+unix://:pw@/run/redis.sock?db=3",
-            configuration([.unixSocket("/run/redis.sock")]) {
+            RedisConfiguration([.unixSocket("/run/redis.sock")]) {
                 $0.credentials = RedisCredentials(password: "pw")
                 $0.database = 3
             }, "redis+unix:///run/redis.sock?db=3"
@@ -60,7 +56,7 @@ import Testing
         (
             "redis://localhost:6379?prefix=app:%26&timeout=1500ms&connect-timeout=60s&connect-wait=10s"
                 + "&client-name=job-1",
-            configuration([local]) {
+            RedisConfiguration([local]) {
                 $0.keyPrefix = "app:&"
                 $0.clientName = "job-1"
                 $0.requestTimeout = .milliseconds(1_500)
@@ -70,7 +66,7 @@ import Testing
         ),
         (
             "redis://localhost:6379?timeout=1.5m&connect-timeout=2&replicas=2&replica-timeout=300ms",
-            configuration([local]) {
+            RedisConfiguration([local]) {
                 $0.requestTimeout = .seconds(90)
                 $0.connectTimeout = .seconds(2)
                 $0.requiredReplicas = 2
@@ -79,7 +75,7 @@ import Testing
         ),
         (
             "rediss://localhost:6379?ca=/etc/ca.pem&cert=/a%20b&key=c&server-name=db.example.org",
-            configuration([local]) {
+            RedisConfiguration([local]) {
                 var tls = RedisTLS()
                 tls.trustRoots = "/etc/ca.pem"
                 tls.certificateChain = "/a b"
@@ -90,7 +86,7 @@ import Testing
         ),
         (
             "redis://u@localhost:6379?password-env=SECRET",
-            configuration([local]) {
+            RedisConfiguration([local]) {
                 $0.credentials = RedisCredentials(
                     user: "u",
                     secret: Password("from it", source: .variable("SECRET"))
@@ -99,7 +95,7 @@ import Testing
         ),
         (
             "redis://localhost:6379?prefix=\u{301}x&client-name=y",
-            configuration([local]) {
+            RedisConfiguration([local]) {
                 $0.keyPrefix = "\u{301}x"
                 $0.clientName = "y"
             }, "redis://localhost:6379?prefix=%CC%81x&client-name=y"

@@ -8,6 +8,8 @@ struct FakeOptions {
     var isReplyFirst = false
     /// What servers put in the place of a script, by the SHA-1 of that script.
     var replacements: [String: String] = [:]
+    /// Whether replicas confirm what they do not have: a deliberate mistake.
+    var confirmsFalsely = false
     /// The servers' wall clocks at the beginning, in microseconds since 1970.
     var start: Int64 = 1_790_000_000_000_000
 }

@@ -28,7 +28,7 @@ extension FakeRedis {
     func confirmations(of offset: Int, _ primary: FakeInstance) -> Int64 {
         Int64(
             replicas(of: primary).count {
-                confirmsFalsely || $0.isRunning && !$0.isStalled && replication[$0.index].offset >= offset
+                options.confirmsFalsely || $0.isRunning && !$0.isStalled && replication[$0.index].offset >= offset
             }
         )
     }

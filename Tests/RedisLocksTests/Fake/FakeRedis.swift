@@ -22,8 +22,6 @@ final class FakeRedis {
     var onCommand: (([[UInt8]], FakeConnection) -> Void)?
     /// Sees each reply, and may change it: for tests that watch, and for deliberate mistakes.
     var tampering: ((FakeReply, [[UInt8]], FakeConnection) -> FakeReply)?
-    /// Whether replicas confirm what they do not have: a deliberate mistake.
-    var confirmsFalsely = false
     /// What the servers have done so far.
     var work = FakeWork()
     private var outputs: [SimulatedOutput] = []

@@ -240,7 +240,7 @@ final class RedisChecker: SimulationChecker {
     /// A lock of another kind of client stays that client's for as long as it relies on it.
     private func checkForeigners(_ holders: [Seen], _ name: String) {
         guard !conditions.isForgetful else { return }
-        for foreigner in simulation.foreigners
+        for case let foreigner as RedisForeigner in simulation.foreigners
         where foreigner.name == name && !holders.contains(where: { $0.value == foreigner.value }) {
             if let end = foreigner.heldUntil, simulation.now < end {
                 simulation.violate("\(name) is taken from a foreigner, who relies on it")

@@ -54,6 +54,7 @@ extension RedisConditions {
         var servers = FakeOptions(servers: hasReplica ? 2 : 1)
         servers.isReplyFirst = Bool.random(using: &random)
         servers.replacements = flaw?.replacements ?? [:]
+        servers.confirmsFalsely = flaw == .falseConfirmation
         var configuration = RedisConfiguration(addresses: Self.addresses(of: servers))
         configuration.requestTimeout = Self.one(of: [.milliseconds(400), .seconds(1), .seconds(5)], &random)
         configuration.connectTimeout = Self.one(of: [.milliseconds(400), .seconds(5)], &random)
@@ -83,6 +84,7 @@ extension RedisConditions {
     init(_ scene: CutScene, replicas: Int, flaw: RedisFlaw? = nil) {
         var servers = FakeOptions(servers: 1 + replicas)
         servers.replacements = flaw?.replacements ?? [:]
+        servers.confirmsFalsely = flaw == .falseConfirmation
         var configuration = RedisConfiguration(addresses: Self.addresses(of: servers))
         configuration.requestTimeout = .seconds(1)
         configuration.connectTimeout = .seconds(1)

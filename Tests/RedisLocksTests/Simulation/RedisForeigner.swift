@@ -5,7 +5,7 @@ import TestSupport
 
 /// A client of another kind, right beside a server, which takes a lock with `SET NX PX` and deletes the key if it still
 /// has its value.
-final class RedisForeigner {
+final class RedisForeigner: SimulatedForeigner {
     private unowned let simulation: RedisSimulation
     let name: String
     let value: String
@@ -48,6 +48,7 @@ final class RedisForeigner {
 
     /// Something has come for it.
     func take(_ output: SimulatedOutput) {
+        guard output.connection == connection else { return }
         guard case .bytes(let bytes) = output.kind else {
             connection = nil
             return

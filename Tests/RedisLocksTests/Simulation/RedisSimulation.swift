@@ -6,17 +6,13 @@ import TestSupport
 
 /// Processes that use the real store on simulated servers, and all that can go wrong with it.
 final class RedisSimulation: StoreSimulation, SeededSimulation {
-    let flaw: RedisFlaw?
-    let conditions: RedisConditions
+    let setup: SimulationPlan<RedisConditions>
     let redis: FakeRedis
-    var foreigners: [RedisForeigner] = []
     private lazy var ownChecker = RedisChecker(self)
 
     init(_ plan: SimulationPlan<RedisConditions>, isTraced: Bool) {
-        flaw = plan.flaw
-        conditions = plan.conditions
-        redis = FakeRedis(conditions.servers)
-        redis.confirmsFalsely = flaw == .falseConfirmation
+        setup = plan
+        redis = FakeRedis(plan.conditions.servers)
         super.init(redis, plan, isTraced: isTraced)
     }
 
@@ -29,7 +25,6 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     override func repair() {
         redis.faults = []
         RedisServerTrouble(self).repair()
-        for foreigner in foreigners { foreigner.leave() }
     }
 
     /// Long ones are renewed several times.
@@ -54,14 +49,9 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
         super.run()
         redis.onCommand = nil
         redis.tampering = nil
-        foreigners = []
     }
 
     override var cutsMessages: Bool { true }
-
-    override func take(_ output: SimulatedOutput) {
-        foreigners.first { $0.connection == output.connection }?.take(output)
-    }
 
     private func reply(to words: [[UInt8]], _ reply: FakeReply) -> FakeReply {
         let name = words[0].wordText

@@ -6,14 +6,19 @@ package protocol SeededSimulation: StoreSimulation {
     /// What the simulation is about.
     associatedtype Conditions: SimulationConditions
 
-    /// What is wrong.
-    var flaw: Conditions.Flaw? { get }
+    /// The plan that the simulation was made with.
+    var setup: SimulationPlan<Conditions> { get }
 
     /// Makes a simulation that has not begun.
     init(_ plan: SimulationPlan<Conditions>, isTraced: Bool)
 }
 
 extension SeededSimulation {
+    package var conditions: Conditions { setup.conditions }
+
+    /// What is wrong.
+    package var flaw: Conditions.Flaw? { setup.flaw }
+
     /// Makes a simulation that has not begun, of which everything is drawn.
     ///
     /// - Parameters:

@@ -10,6 +10,7 @@ open class StoreSimulation: NetworkSimulation {
     /// What users do; `nil` if that is drawn.
     package let scene: CutScene?
     package private(set) var users: [SimulatedUser] = []
+    package var foreigners: [any SimulatedForeigner] = []
     private lazy var plainChecker = SimulationChecker(self)
 
     /// Makes a simulation that has not begun. If it is traced, events are recorded.
@@ -78,7 +79,11 @@ open class StoreSimulation: NetworkSimulation {
         }
         after(settings.storm) { self.calmDown() }
         super.run()
-        users = []
+        (users, foreigners) = ([], [])
+    }
+
+    override open func take(_ output: SimulatedOutput) {
+        for foreigner in foreigners { foreigner.take(output) }
     }
 
     override open func look() { checker.look() }
@@ -90,6 +95,7 @@ open class StoreSimulation: NetworkSimulation {
         note("=== calm")
         isCalm = true
         repair()
+        for foreigner in foreigners { foreigner.leave() }
         // Processes that stand still, or are cut off, go on in their own time.
         let end = living.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
         checker.faultsEnd(at: end)

@@ -5,58 +5,56 @@ import Testing
 
 @testable import ZooKeeperLocks
 
+extension ZooKeeperConfiguration: AddressedConfiguration {}
+
 @Suite struct ZooKeeperURLTests {
     static let local = ZooKeeperAddress(host: "localhost", port: 2_181)
 
-    /// A configuration with some things changed.
-    static func configuration(
-        _ addresses: [ZooKeeperAddress],
-        _ change: (inout ZooKeeperConfiguration) -> Void = { _ in }
-    ) -> ZooKeeperConfiguration {
-        var configuration = ZooKeeperConfiguration(addresses: addresses)
-        change(&configuration)
-        return configuration
-    }
-
     /// URLs, what they mean, and how they are written for another process, if that differs.
     static let good: [(url: String, meaning: ZooKeeperConfiguration, publicURL: String?)] = [
-        ("zookeeper://localhost:2181", configuration([local]), nil),
-        ("zookeeper://localhost", configuration([local]), "zookeeper://localhost:2181"),
-        ("ZooKeeper://localhost/", configuration([local]), "zookeeper://localhost:2181"),
-        ("zookeeper://zk_1.example.org:1", configuration([.init(host: "zk_1.example.org", port: 1)]), nil),
-        ("zookeeper://[::1]:7000", configuration([.init(host: "::1", port: 7_000)]), nil),
-        ("zookeeper://[fe80::1%25eth0]:7000", configuration([.init(host: "fe80::1%eth0", port: 7_000)]), nil),
+        ("zookeeper://localhost:2181", ZooKeeperConfiguration([local]), nil),
+        ("zookeeper://localhost", ZooKeeperConfiguration([local]), "zookeeper://localhost:2181"),
+        ("ZooKeeper://localhost/", ZooKeeperConfiguration([local]), "zookeeper://localhost:2181"),
+        ("zookeeper://zk_1.example.org:1", ZooKeeperConfiguration([.init(host: "zk_1.example.org", port: 1)]), nil),
+        ("zookeeper://[::1]:7000", ZooKeeperConfiguration([.init(host: "::1", port: 7_000)]), nil),
+        ("zookeeper://[fe80::1%25eth0]:7000", ZooKeeperConfiguration([.init(host: "fe80::1%eth0", port: 7_000)]), nil),
         (
             "zookeeper://a,[::1],10.0.0.1:65535",
-            configuration([.init(host: "a"), .init(host: "::1"), .init(host: "10.0.0.1", port: 65_535)]),
+            ZooKeeperConfiguration([.init(host: "a"), .init(host: "::1"), .init(host: "10.0.0.1", port: 65_535)]),
             "zookeeper://a:2181,[::1]:2181,10.0.0.1:65535"
         ),
-        ("zookeeper://localhost:2181/app", configuration([local]) { $0.chroot = "/app" }, nil),
-        ("zookeeper://localhost:2181/app/locks", configuration([local]) { $0.chroot = "/app/locks" }, nil),
+        ("zookeeper://localhost:2181/app", ZooKeeperConfiguration([local]) { $0.chroot = "/app" }, nil),
+        ("zookeeper://localhost:2181/app/locks", ZooKeeperConfiguration([local]) { $0.chroot = "/app/locks" }, nil),
         (
-            "zookeeper://localhost:2181/app/locks/", configuration([local]) { $0.chroot = "/app/locks" },
+            "zookeeper://localhost:2181/app/locks/", ZooKeeperConfiguration([local]) { $0.chroot = "/app/locks" },
             "zookeeper://localhost:2181/app/locks"
         ),
-        ("zookeeper://localhost:2181/a%20b%2C/%C3%BC%25", configuration([local]) { $0.chroot = "/a b,/ü%" }, nil),
         (
-            "zookeeper://localhost:2181/zookeepers/..a/.b", configuration([local]) { $0.chroot = "/zookeepers/..a/.b" },
+            "zookeeper://localhost:2181/a%20b%2C/%C3%BC%25", ZooKeeperConfiguration([local]) { $0.chroot = "/a b,/ü%" },
+            nil
+        ),
+        (
+            "zookeeper://localhost:2181/zookeepers/..a/.b",
+            ZooKeeperConfiguration([local]) { $0.chroot = "/zookeepers/..a/.b" },
             nil
         ),
         (
             "zookeepers://a,b:1",
-            configuration([.init(host: "a", port: 2_281), .init(host: "b", port: 1)]) { $0.tls = ZooKeeperTLS() },
+            ZooKeeperConfiguration([.init(host: "a", port: 2_281), .init(host: "b", port: 1)]) {
+                $0.tls = ZooKeeperTLS()
+            },
             "zookeepers://a:2281,b:1"
         ),
         (
             "zookeeper://us%40er:p:w%2F@localhost/app",
-            configuration([local]) {
+            ZooKeeperConfiguration([local]) {
                 $0.credentials = ZooKeeperCredentials(user: "us@er", password: "p:w/")
                 $0.chroot = "/app"
             }, "zookeeper://us%40er@localhost:2181/app"
         ),
         (
             "zookeeper://localhost:2181/app?session-timeout=20s&timeout=1500ms&recipe=kazoo&path-mapping=nested",
-            configuration([local]) {
+            ZooKeeperConfiguration([local]) {
                 $0.chroot = "/app"
                 $0.sessionTimeout = .seconds(20)
                 $0.requestTimeout = .milliseconds(1_500)
@@ -64,14 +62,14 @@ import Testing
                 $0.pathMapping = .nested
             }, nil
         ),
-        ("zookeeper://localhost:2181?recipe=both", configuration([local]) { $0.recipe = .both }, nil),
+        ("zookeeper://localhost:2181?recipe=both", ZooKeeperConfiguration([local]) { $0.recipe = .both }, nil),
         (
             "zookeeper://localhost:2181?recipe=curator&path-mapping=escaped&acl=open&timeout=5&session-timeout=30000ms",
-            configuration([local]), "zookeeper://localhost:2181"
+            ZooKeeperConfiguration([local]), "zookeeper://localhost:2181"
         ),
         (
             "zookeeper://u@localhost:2181?acl=creator&password-env=SECRET",
-            configuration([local]) {
+            ZooKeeperConfiguration([local]) {
                 $0.credentials = ZooKeeperCredentials(
                     user: "u",
                     secret: Password("from it", source: .variable("SECRET"))
@@ -81,7 +79,7 @@ import Testing
         ),
         (
             "zookeepers://localhost:2181?acl=creator&ca=/etc/ca.pem&cert=/a%20b&key=c&server-name=zk.example.org",
-            configuration([local]) {
+            ZooKeeperConfiguration([local]) {
                 var tls = ZooKeeperTLS()
                 tls.trustRoots = "/etc/ca.pem"
                 tls.certificateChain = "/a b"

@@ -5,7 +5,7 @@ import TestSupport
 @testable import ZooKeeperLocks
 
 /// A client of another kind, right beside a server, which contends for a lock and ignores notices.
-final class ZooKeeperForeigner {
+final class ZooKeeperForeigner: SimulatedForeigner {
     private unowned let simulation: ZooKeeperSimulation
     private let client: FakeClient
     private let path: String
@@ -61,6 +61,7 @@ final class ZooKeeperForeigner {
 
     /// Something has come for it.
     func take(_ output: SimulatedOutput) {
+        guard output.connection == connection else { return }
         client.take(output)
         _ = client.takeLines()
     }

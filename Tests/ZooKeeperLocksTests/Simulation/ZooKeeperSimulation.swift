@@ -7,17 +7,14 @@ import TestSupport
 
 /// Processes that use the real store on a simulated ensemble, and all that can go wrong with it.
 final class ZooKeeperSimulation: StoreSimulation, SeededSimulation {
-    let flaw: ZooKeeperFlaw?
-    let conditions: ZooKeeperScenario
+    let setup: SimulationPlan<ZooKeeperScenario>
     let zooKeeper: FakeZooKeeper
-    var foreigners: [ZooKeeperForeigner] = []
     private lazy var ownChecker = ZooKeeperChecker(self)
 
     init(_ plan: SimulationPlan<ZooKeeperScenario>, isTraced: Bool) {
-        flaw = plan.flaw
-        conditions = plan.conditions
-        zooKeeper = FakeZooKeeper(conditions.ensemble)
-        zooKeeper.lies = flaw?.lies ?? []
+        setup = plan
+        zooKeeper = FakeZooKeeper(plan.conditions.ensemble)
+        zooKeeper.lies = plan.flaw?.lies ?? []
         super.init(zooKeeper, plan, isTraced: isTraced)
     }
 
@@ -36,12 +33,6 @@ final class ZooKeeperSimulation: StoreSimulation, SeededSimulation {
         zooKeeper.faults = []
         zooKeeper.handshakeFaults = []
         ZooKeeperServerTrouble(simulation: self).repair()
-        for foreigner in foreigners { foreigner.leave() }
-    }
-
-    override func run() {
-        super.run()
-        foreigners = []
     }
 
     override func look() {
@@ -58,10 +49,6 @@ final class ZooKeeperSimulation: StoreSimulation, SeededSimulation {
     }
 
     override var sceneMode: LockMode { conditions.sceneMode }
-
-    override func take(_ output: SimulatedOutput) {
-        foreigners.first { $0.connection == output.connection }?.take(output)
-    }
 
     /// The order in which a process sets several watches again is not always the same.
     override func mayEnd(within messages: [ByteBuffer]) -> Bool {
