@@ -37,8 +37,9 @@ SIMULATIONS = r"(Simulation|Flaw|CutSweep)Tests"
 REDIS_VALUES = (
     r"^RedisLocksTests\.(Answer|GroupConflict|Handshake|Lock(Keys|Value)|Overdue|Pending|RESP|Redis(Command|Configuration|Password|URL)"
     r"|RefusalText|RepeatedPassword|ReplicationIdentity|ReplyQueue|ScriptError|ServerMessage|WaiterQueue"
-    r"|Cost|Outage|Queue|TwoHeartbeats)\w*Tests"
+    r"|SentinelPoll|SlotMap|TopologyURL|Cost|Outage|Queue|TwoHeartbeats)\w*Tests"
 )
+TOPOLOGIES = r"^RedisLocksTests\.(Cluster|Sentinel|TopologyStep|TopologyConformance)Tests"
 ZOOKEEPER_VALUES = (
     r"^ZooKeeperLocksTests\.(Chroot|Contender|ControlFrame|Fake(Fault|Replica|Session)|FrameDecoder|Handshake|Jute|LockPaths|MultiReply"
     r"|Node|OpCode|Operation|PermitContender|Reply|ServerError|Session|SharedOrder|Upgrade|WaitingClaims|Watch|Xid"
@@ -63,11 +64,12 @@ PARTS = [
         r"|ChaosTests|EnsembleTests|ContentionTests|ScaleTests|\.ConformanceTests",
         width=8,
     ),
-    Part("redis", r"^RedisLocksTests\.", rf"{REDIS_VALUES}|Redis{SIMULATIONS}|ChaosTests|ConformanceTests", width=4),
+    Part("redis", r"^RedisLocksTests\.", rf"{REDIS_VALUES}|{TOPOLOGIES}|Redis{SIMULATIONS}|ChaosTests|ConformanceTests", width=4),
     Part("redis-simulation", rf"^RedisLocksTests\.Redis{SIMULATIONS}", only_computes=True),
     Part("command", r"^DLockCommandsTests\.", MANUAL_CLOCK),
     Part("zookeeper-ensembles", r"^ZooKeeperLocksTests\.(Test)?EnsembleTests", width=4),
-    Part("chaos", r"\.(File|Redis|ZooKeeper)ChaosTests", width=1),
+    Part("redis-topologies", TOPOLOGIES, width=5),
+    Part("chaos", r"\.(File|Redis|Topology|ZooKeeper)ChaosTests", width=1),
     Part("protocols", rf"{REDIS_VALUES}|{ZOOKEEPER_VALUES}", is_quick=True),
     Part("zookeeper-contests", r"^ZooKeeperLocksTests\.(\w*ContentionTests|ScaleTests)", width=2),
     Part("redis-fake", r"^RedisLocksTests\.FakeConformanceTests"),

@@ -10,6 +10,7 @@ extension JSONValue {
             "held": .boolean(!status.holders.isEmpty),
             "holders": .array(status.holders.map { JSONValue($0, now: now) }),
             "waiters": .array(status.waiters.map { JSONValue($0, now: now) }),
+            "server": status.server.map(JSONValue.string),
             "last_run": lastRun.map { JSONValue($0) },
         ])
     }

@@ -7,7 +7,8 @@ struct StatusText {
 
     /// A line for the name, and one for each holder and waiter.
     func lines(_ status: LockStatus) -> [String] {
-        let name = style.bold(printable(status.name.text))
+        let name =
+            style.bold(printable(status.name.text)) + (status.server.map { style.dim(" (on \(printable($0)))") } ?? "")
         guard !status.isIdle else { return ["\(name): \(style.green("free"))"] }
         let holders = status.holders.map { "  \(style.yellow("held by")) \(participant($0, holder($0.holder)))" }
         let waiters = status.waiters.enumerated().map { place, waiter in

@@ -206,7 +206,8 @@ extension LeaseKeeper {
                 if change.effects.contains(.renew) { renewals.append(record) }
             }
         }
-        if !renewals.isEmpty { renew(renewals) }
+        let servers = store as? any ServerNaming
+        for batch in renewals.groups(by: { servers?.server(of: $0.name) ?? "" }) { renew(batch) }
     }
 
     /// Sends the renewals of several leases in one batch.

@@ -35,6 +35,9 @@ public struct LockStatus: Hashable, Sendable {
     public var holders: [Participant]
     /// The waiters in their order; empty if the store has no queue.
     public var waiters: [Participant]
+    /// The server that has answered, where the URL of the store does not say it: a node of a cluster, or the primary
+    /// that sentinels name.
+    public var server: String?
 
     /// Describes a name.
     public init(name: LockName, holders: [Participant] = [], waiters: [Participant] = []) {

@@ -34,7 +34,7 @@ package struct HostAddress: Hashable, Sendable {
     }
 
     /// Whether this can be the name or the address of a host.
-    static func isHost(_ host: String) -> Bool {
+    package static func isHost(_ host: String) -> Bool {
         guard (1...maximumHostLength).contains(host.utf8.count) else { return false }
         guard host.utf8.contains(UInt8(ascii: ":")) else { return host.utf8.allSatisfy(isNamePart) }
         let parts = host.utf8.split(separator: UInt8(ascii: "%"), maxSplits: 1, omittingEmptySubsequences: false)

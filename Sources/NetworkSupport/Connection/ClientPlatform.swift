@@ -29,4 +29,9 @@ package struct ClientPlatform: Sendable {
         self.executor = executor
         self.dialer = dialer
     }
+
+    /// The same platform with another dialer, if there is one.
+    package func dialing(by other: (any Dialer)?) -> ClientPlatform {
+        ClientPlatform(clock: clock, random: random, logger: logger, executor: executor, dialer: other ?? dialer)
+    }
 }

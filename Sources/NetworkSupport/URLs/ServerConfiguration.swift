@@ -67,10 +67,10 @@ extension ServerConfiguration {
         return options.isEmpty ? "" : "?" + options.joined(separator: "&")
     }
 
-    /// The URL up to the end of its hosts.
-    package func hostsURL(user: String) -> String {
+    /// The URL up to the end of its hosts; the suffix ends its scheme.
+    package func hostsURL(user: String, suffix: String = "") -> String {
         let hosts = serverNames.map { PercentCoding.encode("\($0)", also: ":[]") }.joined(separator: ",")
-        return "\(tls == nil ? Self.plainScheme : Self.tlsScheme)://\(user)\(hosts)"
+        return "\(tls == nil ? Self.plainScheme : Self.tlsScheme)\(suffix)://\(user)\(hosts)"
     }
 
     /// Checks that there are servers, and that each one is named once and in a valid form.

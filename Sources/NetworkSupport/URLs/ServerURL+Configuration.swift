@@ -34,4 +34,23 @@ extension ServerURL {
         }
         configuration.credentials = password.map { ServerCredentials(user: user, secret: $0) }
     }
+
+    /// The user and password for a second kind of server, by the options `user`, `password-file` and `password-env`
+    /// behind a prefix.
+    package func credentials(prefix: String, environment: ((String) -> String?)?) throws(LockError)
+        -> ServerCredentials?
+    {
+        let user = options[prefix + "user"]
+        let password = try Password.find(
+            written: nil,
+            file: options[prefix + "password-file"],
+            variable: options[prefix + "password-env"],
+            fallback: nil,
+            environment: environment
+        )
+        guard password != nil || user == nil else {
+            throw .invalid("a user needs a password: use \(prefix)password-file or \(prefix)password-env")
+        }
+        return password.map { ServerCredentials(user: user, secret: $0) }
+    }
 }

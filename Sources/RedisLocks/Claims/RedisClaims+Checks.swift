@@ -111,9 +111,17 @@ extension RedisClaims {
             }
         }
         let watches = tracks.load(ordering: .relaxed)
-        for isExclusive in [true, false] {
-            for batch in leases.filter({ $0.isExclusive == isExclusive }).map(\.lease).batches(of: Self.batch) {
-                await check(batch, isWatching: isExclusive && watches)
+        // Side by side: the server of one slot may be silent.
+        await withDiscardingTaskGroup { group in
+            for leases in leases.groups(by: \.lease.keys.slot) {
+                group.addTask {
+                    for isExclusive in [true, false] {
+                        let leases = leases.filter { $0.isExclusive == isExclusive }.map(\.lease)
+                        for batch in leases.batches(of: Self.batch) {
+                            await self.check(batch, isWatching: isExclusive && watches)
+                        }
+                    }
+                }
             }
         }
     }

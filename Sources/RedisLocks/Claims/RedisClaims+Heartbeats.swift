@@ -1,12 +1,13 @@
 import DistributedLocks
 import Logging
+import NetworkSupport
 import Synchronization
 
 extension RedisClaims {
-    /// Sends a heartbeat for each waiter: the server may have forgotten them.
-    func confirmAllWaiters() {
+    /// Sends a heartbeat for each waiter in some slots: the server may have forgotten them.
+    func confirmWaiters(in slots: RouterEvents.Slots) {
         let names = state.withLock { state in
-            let names = state.queues.keys.sorted()
+            let names = state.queues.filter { slots($0.value.waiters.keys.slot) }.keys.sorted()
             for name in names { change(name, &state) { $0.everythingChanged(at: calls.clock.now) } }
             return names
         }
@@ -24,13 +25,11 @@ extension RedisClaims {
         }
         guard let (number, keys) = queue else { return }
         tasks.start {
-            var isKnown = true
-            while let (request, connection) = self.sendHeartbeat(for: name, number, isKnown: isKnown) {
+            var attempt = HeartbeatAttempt(route: Route(slot: keys.slot))
+            while let sent = self.sendHeartbeat(for: name, number, &attempt) {
                 do {
-                    isKnown = try await self.isDone(request, for: keys)
+                    attempt = try await self.nextAttempt(after: sent, attempt, keys)
                 } catch {
-                    // Another address, or the same name a moment later, may lead to the server that can be written to.
-                    if let error = error as? RESPError, error.isReadOnly { self.calls.client.abandon(connection) }
                     self.logger.debug(
                         "Cannot confirm waiters",
                         metadata: ["lock.name": "\(name)", "error": "\(error)"]
@@ -41,18 +40,38 @@ extension RedisClaims {
         }
     }
 
+    /// How the next heartbeat of a queue is sent.
+    private struct HeartbeatAttempt {
+        var route: Route
+        /// Whether it names the same waiters as the last one.
+        var isRepeated = false
+        /// Whether the server knows the script.
+        var isKnown = true
+    }
+
     /// Waits for the answer, which ``answered(_:owners:sent:for:_:)`` has noted before.
     ///
-    /// - Returns: `false` if the server does not know the script.
-    /// - Throws: ``RequestFailure`` or ``RESPError``.
-    private func isDone(_ request: PendingRequest, for keys: LockKeys) async throws -> Bool {
-        let reply = try await request.reply()
-        guard case .error(let error) = reply else {
+    /// - Throws: ``RequestFailure`` or ``RESPError``, unless the heartbeat can be repeated now.
+    private func nextAttempt(
+        after sent: ScriptCalls.SentHeartbeat,
+        _ attempt: HeartbeatAttempt,
+        _ keys: LockKeys
+    ) async throws -> HeartbeatAttempt {
+        var again = HeartbeatAttempt(route: attempt.route, isRepeated: true)
+        do {
+            let reply = try await sent.request.reply()
+            try calls.check(reply, on: sent.connection, of: sent.client)
             if HandOverReply(reply).isUnfinished { await calls.finishHandOver(of: keys) }
-            return true
+            return HeartbeatAttempt(route: Route(slot: keys.slot))
+        } catch let error as RESPError where error.code == "NOSCRIPT" {
+            again.isKnown = false
+        } catch is RequestFailure where calls.router.target(for: keys.slot)?.client !== sent.client {
+            // The slot has got another server meanwhile.
+            again.route.detour = nil
+        } catch {
+            try await calls.router.reroute(&again.route, after: error, until: calls.standardDeadline)
         }
-        guard error.insideScript.code == "NOSCRIPT" else { throw error.insideScript }
-        return false
+        return again
     }
 
     /// Sends one heartbeat, if one is due and there is a connection.
@@ -62,20 +81,21 @@ extension RedisClaims {
     private func sendHeartbeat(
         for name: LockName,
         _ number: UInt64,
-        isKnown: Bool
-    ) -> (request: PendingRequest, connection: RedisConnection)? {
+        _ attempt: inout HeartbeatAttempt
+    ) -> ScriptCalls.SentHeartbeat? {
         state.withLock { state in
             guard state.queues[name]?.number == number else { return nil }
-            let request = change(name, &state) { queue -> (request: PendingRequest, connection: RedisConnection)? in
-                if !isKnown { queue.repeatBatch() }
+            let request = change(name, &state) { queue -> ScriptCalls.SentHeartbeat? in
+                if attempt.isRepeated { queue.repeatBatch() }
                 let batch = queue.nextBatch(at: calls.clock.now)
                 guard !batch.isEmpty else { return nil }
                 let owners = batch.map(\.claim.owner)
                 let request = calls.heartbeat(
                     queue.keys,
                     batch.map(\.claimant),
+                    by: &attempt.route,
                     isWatching: queue.wantsInvalidation,
-                    isKnown: isKnown
+                    isKnown: attempt.isKnown
                 ) { [weak self] answer, sent in
                     self?.answered(answer, owners: owners, sent: sent, for: name, number)
                 }
@@ -93,7 +113,7 @@ extension RedisClaims {
         let now = calls.clock.now
         var refusal: LockError?
         if let error = error as? RESPError, !error.isTransient, !error.isReadOnly {
-            refusal = error.lockError(store: calls.client.configuration.label, doing: "a heartbeat of a waiter")
+            refusal = error.lockError(store: calls.configuration.label, doing: "a heartbeat of a waiter")
         }
         let refused = state.withLock { state -> [WaitSlot<ServerGrant>] in
             guard state.queues[name]?.number == number else { return [] }

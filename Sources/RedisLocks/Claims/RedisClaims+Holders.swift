@@ -25,7 +25,7 @@ extension RedisClaims {
         let slot = try state.withLock { state throws(LockError) in
             let slot = remove(claim.owner, &state)?.wait
             guard state.table.enter(claim, at: keys, .held(holding, signals)) else {
-                throw .closed(store: calls.client.configuration.label)
+                throw .closed(store: calls.configuration.label)
             }
             if claim.mode == .exclusive { watchLater(claim.owner, &state) }
             return slot

@@ -25,7 +25,7 @@ extension RedisClaims {
             change(name, &state) { $0.admit(waiter, blocker, ahead: ahead, at: calls.clock.now) }
             return true
         }
-        if !isAdmitted { slot.open(.closed(calls.client.configuration.label)) }
+        if !isAdmitted { slot.open(.closed(calls.configuration.label)) }
     }
 
     /// Removes a waiter whose task no longer waits.
@@ -38,13 +38,22 @@ extension RedisClaims {
         }
     }
 
-    /// The server says that a waiter has been granted the lock. It is believed if it knows the nonce of the waiter.
-    func granted(_ owner: OwnerID, _ token: FencingToken, nonce: UInt64) {
-        let (slot, waiter) = state.withLock { state in
-            let waiter = state.waiter(owner)
-            return (waiter?.claimant.nonce == nonce ? remove(owner, &state)?.wait : nil, waiter)
+    /// The server of some slots says that a waiter has been granted the lock.
+    ///
+    /// It is believed if it has the waiter's slot, and knows the nonce that the waiter has there. A waiter that has
+    /// come from another node of a cluster still has the nonce of that node, and has to ask.
+    func granted(_ owner: OwnerID, _ token: FencingToken, nonce: UInt64, by slots: RouterEvents.Slots) {
+        let granted = state.withLock { state -> (WaitSlot<ServerGrant>?, Waiter)? in
+            guard let waiter = state.waiter(owner), let slot = state.table[owner]?.place.slot,
+                let target = calls.router.target(for: slot)
+            else { return nil }
+            if slots(slot), waiter.claimant.nonce ^ target.salt == nonce {
+                return (remove(owner, &state)?.wait, waiter)
+            }
+            if target.node != nil { change(waiter.claim.name, &state) { $0.becameFirst(owner, at: calls.clock.now) } }
+            return nil
         }
-        if let waiter { slot?.open(.granted(ServerGrant(token: token, confirmed: waiter.confirmed))) }
+        if let (slot, waiter) = granted { slot?.open(.granted(ServerGrant(token: token, confirmed: waiter.confirmed))) }
     }
 
     /// The server says that a waiter is the first in the queue now.
@@ -63,12 +72,13 @@ extension RedisClaims {
         }
     }
 
-    /// Ends all present waits.
-    func failWaiters(_ error: LockError) {
-        let slots = state.withLock { state in
-            state.table.inOrder.filter { $0.wait != nil }.compactMap { remove($0.claim.owner, &state)?.wait }
+    /// Ends the present waits for the locks in some hash slots.
+    func failWaiters(_ error: LockError, in slots: RouterEvents.Slots) {
+        let waits = state.withLock { state in
+            let waiters = state.table.inOrder.filter { $0.wait != nil && slots($0.place.slot) }
+            return waiters.compactMap { remove($0.claim.owner, &state)?.wait }
         }
-        for slot in slots { slot.open(.failed(error)) }
+        for wait in waits { wait.open(.failed(error)) }
     }
 
     /// Changes the waiters of a lock, and sets the timer for their next heartbeat, which may be due at once.

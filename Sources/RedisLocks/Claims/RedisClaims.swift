@@ -77,10 +77,10 @@ final class RedisClaims: Sendable {
         return entry
     }
 
-    /// Every key may have changed: the connection is new, or the server has been emptied.
-    func everythingChanged() {
-        doubt { $0.table.inOrder.filter { $0.hold != nil }.map(\.claim.owner) }
-        confirmAllWaiters()
+    /// Every key in some slots may have changed: the connection is new, the server is another one, or has been emptied.
+    func everythingChanged(in slots: RouterEvents.Slots) {
+        doubt { $0.table.inOrder.filter { $0.hold != nil && slots($0.place.slot) }.map(\.claim.owner) }
+        confirmWaiters(in: slots)
     }
 
     /// Ends all waits, also those that begin later, and reports the loss to all holders.
@@ -92,7 +92,7 @@ final class RedisClaims: Sendable {
             (state.queues, state.names, state.checks) = ([:], [:], HolderChecks())
             return state.table.close()
         }
-        ended?.announce(.closed) { $0.open(.closed(calls.client.configuration.label)) }
+        ended?.announce(.closed) { $0.open(.closed(calls.configuration.label)) }
         return ended.map { $0.entries.filter { $0.wait != nil } + $0.entries.filter { $0.hold != nil } }
     }
 }

@@ -118,7 +118,7 @@ struct WaiterQueue {
         return batch
     }
 
-    /// The server did not understand the last heartbeat: the next one names the same waiters.
+    /// The server has not carried out the last heartbeat: the next one names the same waiters.
     mutating func repeatBatch() {
         round = (lastBatch + round)[...]
     }

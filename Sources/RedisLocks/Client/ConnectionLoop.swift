@@ -23,6 +23,7 @@ final class ConnectionLoop: ConnectionOwner {
     /// The surveys that have not finished, by the links that they were begun for.
     private var surveys: [Int: GroupSurvey] = [:]
     private var conflicts = GroupConflictRecord()
+    private var isStopped = false
 
     /// Where requests wait for a connection.
     var gate: ConnectionGate<RedisConnection> { reconnector.gate }
@@ -30,7 +31,8 @@ final class ConnectionLoop: ConnectionOwner {
     /// Makes a loop that does nothing yet; see ``RedisClient``.
     init(
         _ configuration: RedisConfiguration,
-        _ channel: String?,
+        _ names: [ServerName],
+        _ purpose: ConnectionPurpose,
         _ platform: ClientPlatform,
         _ timers: Timers,
         _ handlers: RedisClient.Handlers
@@ -39,15 +41,19 @@ final class ConnectionLoop: ConnectionOwner {
         self.platform = platform
         self.timers = timers
         self.handlers = handlers
-        greeter = Greeter(configuration: configuration, channel: channel, platform: platform)
+        greeter = Greeter(configuration: configuration, purpose: purpose, platform: platform)
         reconnector = Reconnector(
             configuration,
-            names: configuration.serverNames,
+            names: names,
             on: platform,
             timers: timers,
             onDenied: handlers.onDenied
         )
         reconnector.owner = self
+        // The sentinels may name another primary at any moment.
+        if configuration.topology.sentinels != nil, purpose != .sentinel {
+            reconnector.longestPause = .milliseconds(250)
+        }
     }
 
     /// Begins to connect.
@@ -55,6 +61,7 @@ final class ConnectionLoop: ConnectionOwner {
 
     /// Closes everything.
     func stop() {
+        isStopped = true
         for (_, survey) in surveys.sorted(by: { $0.key < $1.key }) { survey.stop() }
         surveys = [:]
         reconnector.stop()
@@ -63,6 +70,7 @@ final class ConnectionLoop: ConnectionOwner {
     func receiver(of link: Int) -> TransportReceiver {
         let reader = ReplyReader(clock: platform.clock, configuration: configuration)
         reader.onPush = handlers.onPush
+        reader.suspicion = handlers.suspicion
         reader.onServed = { [weak reconnector] in reconnector?.served() }
         let connection = RedisConnection(reader: reader, eventLoop: platform.executor.eventLoop, timers: timers)
         links[link] = Link(connection: connection, reader: reader)
@@ -127,7 +135,9 @@ final class ConnectionLoop: ConnectionOwner {
     private func accept(_ number: Int, _ profile: ServerProfile) {
         guard let link = links[number] else { return }
         links[number]?.isGreeted = true
-        link.connection.accepted()
+        var profile = profile
+        profile.server = link.endpoint?.name
+        link.connection.accepted(by: profile.server)
         reconnector.greeted(number)
         former = profile.connection
         // The ends of other attempts are not announced.
@@ -161,7 +171,10 @@ final class ConnectionLoop: ConnectionOwner {
     }
 
     private func end(_ link: Link, _ failure: ConnectionFailure) {
-        if link.isGreeted { gate.lost(failure) { $0 === link.connection } }
+        if link.isGreeted {
+            gate.lost(failure) { $0 === link.connection }
+            if !isStopped { handlers.suspicion?.report() }
+        }
         link.connection.end(failure.reason)
     }
 }

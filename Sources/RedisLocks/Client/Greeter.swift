@@ -5,8 +5,7 @@ import NetworkSupport
 /// Sends the first commands on a connection.
 struct Greeter: Sendable {
     let configuration: RedisConfiguration
-    /// The channel to listen to, if any.
-    let channel: String?
+    let purpose: ConnectionPurpose
     let platform: ClientPlatform
 
     /// Sends the first commands, all at once.
@@ -36,20 +35,14 @@ struct Greeter: Sendable {
         _ connection: RedisConnection,
         after former: ServerConnection?
     ) async throws(LockError) -> ServerProfile {
-        let handshake = try Handshake(configuration: configuration, channel: channel, former: former)
+        let handshake = try Handshake(configuration: configuration, purpose: purpose, former: former)
         let now = platform.clock.now
         let deadline = now.advanced(by: configuration.attemptTimeout)
-        let requests = handshake.steps.map { PendingRequest([handshake.command($0)], deadline: deadline, sent: now) }
-        for request in requests { connection.send(request) }
-        var replies: [RESPValue] = []
-        for request in requests {
-            do {
-                replies.append(try await request.reply())
-                // If HELLO is refused, the later replies say nothing new, and may never come.
-                if case .error = replies[0] { break }
-            } catch {
-                throw .unreachable(store: configuration.label, reason: silence(error))
-            }
+        let replies: [RESPValue]
+        do {
+            replies = try await connection.replies(to: handshake.steps.map(handshake.command), at: now, until: deadline)
+        } catch {
+            throw .unreachable(store: configuration.label, reason: silence(error))
         }
         return try handshake.evaluate(replies)
     }

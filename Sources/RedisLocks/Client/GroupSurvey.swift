@@ -92,7 +92,7 @@ final class GroupSurvey {
             guard self.handlers != nil else { return transport.close() }
             reader.transport = transport
             self.connections[number] = connection
-            Greeter(configuration: self.configuration, channel: nil, platform: self.platform).greet(connection) {
+            Greeter(configuration: self.configuration, purpose: .commands, platform: self.platform).greet(connection) {
                 // A replica fails the greeting.
                 self.greeted(number, at: endpoint, try? $0.get().identity)
             }

@@ -6,8 +6,7 @@ import NetworkSupport
 /// All of them leave in one write, so that opening a connection costs one round trip.
 struct Handshake: Sendable {
     let configuration: RedisConfiguration
-    /// The channel to listen to; `nil` for a connection that only sends commands.
-    let channel: String?
+    let purpose: ConnectionPurpose
     /// The last connection of the client, if it may still be open in a server.
     let former: ServerConnection?
     /// The password as it is now, if there are credentials.
@@ -16,9 +15,11 @@ struct Handshake: Sendable {
     /// Reads the password.
     ///
     /// - Throws: `LockError.unreachable` if that cannot be done at the moment.
-    init(configuration: RedisConfiguration, channel: String?, former: ServerConnection? = nil) throws(LockError) {
+    init(configuration: RedisConfiguration, purpose: ConnectionPurpose, former: ServerConnection? = nil)
+        throws(LockError)
+    {
         self.configuration = configuration
-        self.channel = channel
+        self.purpose = purpose
         self.former = former
         do throws(LockError) {
             password = try configuration.credentials?.secret.current()
@@ -47,6 +48,8 @@ struct Handshake: Sendable {
         case probe
         /// Asks for the replication group of the server, where the URL names several hosts.
         case identifyGroup
+        /// Asks a node of a cluster for its slot map.
+        case readSlots
     }
 
     /// What to do, in this order.
@@ -54,14 +57,19 @@ struct Handshake: Sendable {
         var steps: [Step] = [.hello]
         if configuration.database != 0 { steps.append(.select) }
         if former != nil { steps.append(.endFormer) }
-        if channel != nil { steps += [.identifyConnection, .track, .subscribe, .probe] }
-        if configuration.addresses.count > 1 { steps.append(.identifyGroup) }
+        switch purpose {
+        case .locks: steps += [.identifyConnection, .track, .subscribe, .probe]
+        case .sentinel: steps.append(.subscribe)
+        case .slotMap: steps.append(.readSlots)
+        case .commands: break
+        }
+        if configuration.namesGroup { steps.append(.identifyGroup) }
         return steps
     }
 
     /// The command of a step.
     func command(_ step: Step) -> RedisCommand {
-        let channel = channel ?? ""
+        let channel = purpose.channel ?? ""
         return switch step {
         case .hello: hello
         case .select: RedisCommand("SELECT", "\(configuration.database)")
@@ -71,6 +79,7 @@ struct Handshake: Sendable {
         case .subscribe: RedisCommand("SUBSCRIBE", channel)
         case .probe: RedisCommand("PUBLISH", channel, "hello")
         case .identifyGroup: RedisCommand("INFO", "replication")
+        case .readSlots: RedisCommand("CLUSTER", "SLOTS")
         }
     }
 
@@ -104,6 +113,7 @@ struct Handshake: Sendable {
             // A user may lack the right to INFO. Then the group of the server stays unknown.
             case (.identifyGroup, _): profile.identity = reply.text.flatMap { ReplicationIdentity(info: $0) }
             case (_, .error(let error)): throw error.lockError(store: configuration.label, doing: "\(step)")
+            case (.readSlots, _): profile.slots = reply
             default: break
             }
         }
@@ -111,10 +121,14 @@ struct Handshake: Sendable {
     }
 
     private func check(_ profile: ServerProfile) throws(LockError) {
-        if let reason = profile.objection {
+        let mode = purpose.mode(in: configuration.topology)
+        if let reason = profile.objection(expecting: mode) {
             throw .unsupported(store: configuration.label, feature: "this server: \(reason)")
         }
-        if profile.isReplica { throw .unreachable(store: configuration.label, reason: "it is a read-only replica") }
+        // A replica in a cluster redirects to its primary.
+        if profile.isReplica, mode == .standalone {
+            throw .unreachable(store: configuration.label, reason: "it is a read-only replica")
+        }
     }
 
     private func refusal(of error: RESPError) -> LockError {

@@ -72,7 +72,10 @@ extension RESPError {
         case "NOREPLICAS":
             .storeFailed(store: store, reason: "it refuses writes since it has too few replicas")
         case "MOVED", "ASK", "CROSSSLOT":
-            .unsupported(store: store, feature: "servers that are part of a cluster")
+            .unsupported(
+                store: store,
+                feature: "servers that are part of a cluster, unless the URL is redis+cluster://host"
+            )
         case _ where isTransient:
             .unreachable(store: store, reason: "it cannot answer now (\(self))")
         case _ where message.contains("max number of clients"):

@@ -16,6 +16,8 @@ final class RedisClient: Sendable {
         var onConnect: @Sendable (ServerProfile) -> Void = { _ in }
         /// No server accepts this client: all waits end.
         var onDenied: @Sendable (LockError) -> Void = { _ in }
+        /// Hears of a server that is silent, and of a connection that has ended.
+        var suspicion: ReplyReader.Suspicion?
     }
 
     /// A reply, and what it answers.
@@ -27,26 +29,25 @@ final class RedisClient: Sendable {
         let connection: RedisConnection
     }
 
-    let configuration: RedisConfiguration
-    let clock: LeaseClock
+    private let clock: LeaseClock
     private let eventLoop: any EventLoop
     private let timers: Timers
     private let gate: ConnectionGate<RedisConnection>
     private let loop: NIOLoopBoundBox<ConnectionLoop?>
     private let mayStart = Atomic(true)
 
-    /// Makes a client that is not connected; it listens to the channel if there is one.
+    /// Makes a client that is not connected. The names are those of the servers to try, in their order.
     init(
-        configuration: RedisConfiguration,
-        channel: String?,
-        platform: ClientPlatform,
+        _ configuration: RedisConfiguration,
+        to names: [ServerName],
+        for purpose: ConnectionPurpose,
+        on platform: ClientPlatform,
         handlers: Handlers = Handlers()
     ) {
-        self.configuration = configuration
         clock = platform.clock
         eventLoop = platform.executor.eventLoop
         timers = Timers(clock: platform.clock, executor: platform.executor)
-        let connections = ConnectionLoop(configuration, channel, platform, timers, handlers)
+        let connections = ConnectionLoop(configuration, names, purpose, platform, timers, handlers)
         gate = connections.gate
         loop = NIOLoopBoundBox.makeBoxSendingValue(connections, eventLoop: eventLoop)
     }
@@ -158,7 +159,8 @@ final class RedisClient: Sendable {
         gate.lost(nil) { $0 === connection }
     }
 
-    private func start() {
+    /// Begins to connect, unless that has been done.
+    func start() {
         if mayStart.exchange(false, ordering: .relaxed) { eventLoop.execute { [loop] in loop.value?.start() } }
     }
 }

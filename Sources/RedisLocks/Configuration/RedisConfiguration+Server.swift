@@ -6,7 +6,11 @@ extension RedisConfiguration: ServerConfiguration {
     package static let forms =
         "a Redis server is written redis://host, rediss://host (with TLS) or redis+unix:///socket"
     /// Valkey is the same to us.
-    package static let schemes = ["redis", "rediss", "valkey", "valkeys", "redis+unix", "valkey+unix", "unix"]
+    package static let schemes = [
+        "redis", "rediss", "valkey", "valkeys", "redis+unix", "valkey+unix", "unix",
+        "redis+sentinel", "rediss+sentinel", "valkey+sentinel", "valkeys+sentinel",
+        "redis+cluster", "rediss+cluster", "valkey+cluster", "valkeys+cluster",
+    ]
     package static let usualPort = RedisAddress.defaultPort
     package static let needsUser = false
     package static let greetsOneByOne = false
@@ -47,7 +51,7 @@ extension RedisConfiguration: ServerConfiguration {
                 },
                 "how the connection appears in the server's list of clients"
             ),
-        ] + URLOption.security
+        ] + URLOption.security + sentinelOptions
 
     /// A path of a socket cannot be followed by a database, which is therefore an option.
     private static let databaseOption = {

@@ -7,8 +7,10 @@ extension RedisConfiguration {
     /// - `redis://[user[:password]@]host[:port][,host[:port]…][/database][?option=value&…]`
     /// - `rediss://…`: the same with TLS
     /// - `redis+unix:///path/of/socket[?db=number&…]`, or `unix:///…`
+    /// - `redis+sentinel://[user[:password]@]sentinel[:port][,…]/name[/database][?…]`, and `rediss+sentinel://`
+    /// - `redis+cluster://[user[:password]@]node[:port][,…][?…]`, and `rediss+cluster://`
     ///
-    /// `valkey://`, `valkeys://` and `valkey+unix://` are the same.
+    /// `valkey` and `valkeys` may stand for `redis` and `rediss`.
     /// ``urlOptions`` lists the options. Durations are written `500ms`, `5s`, `1m`. Signs that mean something in a URL are written `%40`
     /// and so on.
     ///
@@ -36,6 +38,12 @@ extension RedisConfiguration {
         let parts = try ServerURL<Self>(url)
         try self.init(place: parts)
         try parts.apply(to: &self, fallback: fallbackPasswordVariable, environment: environment)
+        if var sentinels = topology.sentinels {
+            sentinels.credentials = try Self.aboutSentinels { () throws(LockError) in
+                try parts.credentials(prefix: "sentinel-", environment: environment)
+            }
+            topology = .sentinel(sentinels)
+        }
         try validate()
     }
 
@@ -56,7 +64,8 @@ extension RedisConfiguration {
         if case .unixSocket(let path) = addresses.first {
             return "redis+unix://\(user)\(PercentCoding.encode(path, also: "/"))"
         }
-        return hostsURL(user: user) + (database == 0 ? "" : "/\(database)")
+        let name = topology.sentinels.map { "/" + PercentCoding.encode($0.primaryName) } ?? ""
+        return hostsURL(user: user, suffix: topology.schemeSuffix) + name + (database == 0 ? "" : "/\(database)")
     }
 
     /// Reads a socket, or hosts and the database behind them. The error repeats nothing of them.
@@ -70,11 +79,20 @@ extension RedisConfiguration {
             self.init(addresses: [.unixSocket(path)])
             return
         }
-        self.init(addresses: try url.hosts(port: RedisAddress.defaultPort).map { .host($0.host, port: $0.port) })
-        guard let number = url.path.utf8.count > 1 ? decimal(Substring(url.path.utf8.dropFirst())) : 0 else {
+        let hasSentinels = url.scheme.hasSuffix("+sentinel")
+        let hosts = try url.hosts(port: hasSentinels ? RedisSentinels.defaultPort : RedisAddress.defaultPort)
+        self.init(addresses: hosts.map { .host($0.host, port: $0.port) })
+        var path = url.path.utf8.dropFirst()
+        if hasSentinels {
+            let name = path.prefix { $0 != UInt8(ascii: "/") }
+            topology = .sentinel(RedisSentinels(primaryName: PercentCoding.decode(Substring(name)) ?? ""))
+            path = path.dropFirst(name.count + 1)
+        }
+        if url.scheme.hasSuffix("+cluster") { topology = .cluster }
+        guard let number = path.isEmpty ? 0 : decimal(Substring(path)) else {
             throw .invalid("the database of Redis is a number: redis://host/2, or redis+unix:///socket?db=2")
         }
         database = number
-        if ["rediss", "valkeys"].contains(url.scheme) { tls = RedisTLS() }
+        if url.scheme.hasPrefix("rediss") || url.scheme.hasPrefix("valkeys") { tls = RedisTLS() }
     }
 }

@@ -3,8 +3,11 @@ import NetworkSupport
 
 /// Where the Redis server is, and how to talk to it.
 public struct RedisConfiguration: Hashable, Sendable {
-    /// Any number of hosts, which are tried in turn until a writable server answers, or one socket.
+    /// Any number of hosts, which are tried in turn until a writable server answers, or one socket. With another
+    /// ``topology`` they are the sentinels, or some nodes of the cluster.
     public var addresses: [RedisAddress]
+    /// What the addresses stand for.
+    public var topology = RedisTopology.server
     /// The user and password; `nil` if the server wants none.
     public var credentials: RedisCredentials?
     /// Which of the server's databases the locks are in.
@@ -42,8 +45,11 @@ public struct RedisConfiguration: Hashable, Sendable {
     /// How long one attempt to connect may take: of several hosts each gets its share, so that one that does not answer
     /// does not keep requests from the next.
     package var attemptTimeout: Duration {
-        addresses.count == 1 ? connectTimeout : min(connectTimeout, requestTimeout / (addresses.count + 1))
+        namesGroup ? min(connectTimeout, requestTimeout / (addresses.count + 1)) : connectTimeout
     }
+
+    /// Whether the addresses are several servers of one replication group.
+    var namesGroup: Bool { topology == .server && addresses.count > 1 }
 
     /// Checks the configuration without asking a server and without reading files.
     ///
@@ -52,6 +58,7 @@ public struct RedisConfiguration: Hashable, Sendable {
         try validateServers()
         try validateSocket()
         try validateOptions()
+        try validateTopology()
         try limits.validate()
         guard requiredReplicas == 0 || replicaTimeout < requestTimeout else {
             throw .invalid(
@@ -62,6 +69,22 @@ public struct RedisConfiguration: Hashable, Sendable {
 
     /// Whether the server listens on a socket of this machine.
     var isSocket: Bool { if case .unixSocket = addresses.first { true } else { false } }
+
+    private func validateTopology() throws(LockError) {
+        guard topology == .server || !isSocket else {
+            throw .invalid("sentinels and the nodes of a cluster are hosts, and no socket")
+        }
+        guard topology != .cluster || database == 0 else {
+            throw .invalid("a cluster has only the database 0; leave it out, and keep locks apart by ?prefix=")
+        }
+        guard let name = topology.sentinels?.primaryName else { return }
+        guard (1...256).contains(name.utf8.count), name.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7F }) else {
+            throw .invalid(
+                "name the primary that the sentinels watch, without spaces: redis+sentinel://host,host,host/NAME"
+            )
+        }
+        try Self.aboutSentinels { () throws(LockError) in try forSentinels?.validateOptions() }
+    }
 
     private func validateSocket() throws(LockError) {
         let sockets = addresses.count { if case .unixSocket = $0 { true } else { false } }

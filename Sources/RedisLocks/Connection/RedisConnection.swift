@@ -23,6 +23,7 @@ final class RedisConnection: Sendable {
         var written: PendingRequest?
         /// The time of the next check for overdue replies.
         var nextCheck: LeaseClock.Instant?
+        var server: ServerName?
     }
 
     /// The floor of the next fencing tokens.
@@ -32,13 +33,18 @@ final class RedisConnection: Sendable {
     private let reader: NIOLoopBound<ReplyReader>
     /// The timers of the checks for overdue replies.
     private let timers: Timers
+    private let suspicionTime: Duration?
     private let outbox = Mutex(Outbox())
+
+    /// The name of the server, once it has accepted the client.
+    var server: ServerName? { outbox.withLock { $0.server } }
 
     /// Makes a connection around its reader; to be called on the event loop of the reader.
     init(reader: ReplyReader, eventLoop: any EventLoop, timers: Timers) {
         self.eventLoop = eventLoop
         self.reader = NIOLoopBound(reader, eventLoop: eventLoop)
         self.timers = timers
+        suspicionTime = reader.suspicion?.time
         reader.onQuiet = { [weak self] in self?.becameQuiet() }
     }
 
@@ -51,7 +57,7 @@ final class RedisConnection: Sendable {
         let isInLoop = eventLoop.inEventLoop
         let path = outbox.withLock { outbox -> SendPath in
             guard !outbox.isClosed else { return .closed }
-            watch(request.firstCheck, &outbox)
+            watch(request, &outbox)
             defer { outbox.isQuiet = false }
             if outbox.isQuiet, !outbox.isWriting, !isInLoop, !isLocked, let socket = outbox.socket {
                 outbox.isWriting = true
@@ -84,11 +90,11 @@ final class RedisConnection: Sendable {
     private static let burst = 16
 
     /// The server has accepted the client. To be called on the event loop.
-    func accepted() {
+    func accepted(by server: ServerName?) {
         reader.value.isGreeted = true
         let socket = reader.value.transport?.makeDirectSocket()
         outbox.withLock { outbox in
-            outbox.socket = socket
+            (outbox.socket, outbox.server) = (socket, server)
             outbox.isQuiet = outbox.requests.isEmpty && reader.value.isQuiet
         }
     }
@@ -113,7 +119,7 @@ final class RedisConnection: Sendable {
                 outbox.nextCheck = nil
                 if let next { self.watch(next, &outbox) }
                 // Requests that are about to be sent relied on the check that has just ended.
-                for request in outbox.requests { self.watch(request.firstCheck, &outbox) }
+                for request in outbox.requests { self.watch(request, &outbox) }
             }
         }
     }
@@ -133,6 +139,11 @@ final class RedisConnection: Sendable {
     }
 
     private static let endedText = "the connection has ended"
+
+    private func watch(_ request: PendingRequest, _ outbox: inout Outbox) {
+        let check = request.firstCheck
+        watch(suspicionTime.map { min(check, request.sent.advanced(by: $0)) } ?? check, &outbox)
+    }
 
     private func watch(_ deadline: LeaseClock.Instant, _ outbox: inout Outbox) {
         if let next = outbox.nextCheck, next <= deadline { return }

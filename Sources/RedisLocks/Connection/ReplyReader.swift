@@ -5,6 +5,9 @@ import NetworkSupport
 /// Reads the replies to the requests of one connection, and writes the requests. Lives on the event loop of its
 /// connection.
 final class ReplyReader {
+    /// A function that is called again and again while the server has owed a reply, without a word, for that time.
+    typealias Suspicion = (time: Duration, report: @Sendable () -> Void)
+
     /// The shortest time from one look at overdue replies to the next.
     private static let checkInterval = Duration.milliseconds(10)
 
@@ -30,6 +33,8 @@ final class ReplyReader {
     var onServed: () -> Void = {}
     /// Called when the last open request is answered, before its task goes on.
     var onQuiet: () -> Void = {}
+    /// Hears of a silent server long before its connection is given up; to be set before the connection is made.
+    var suspicion: Suspicion?
     /// The connection, while it is open.
     var transport: (any Transport)?
 
@@ -89,7 +94,9 @@ final class ReplyReader {
         let now = clock.now
         var next: LeaseClock.Instant?
         var isTooSilent = false
+        var firstSent: LeaseClock.Instant?
         owed.forEach { request in
+            firstSent = firstSent ?? request.sent
             let end = request.endOfSilence(since: lastArrival, usual: silenceLimit)
             if end <= now { isTooSilent = true }
             if request.deadline <= now { request.fail(.overdue) }
@@ -99,6 +106,14 @@ final class ReplyReader {
         if isTooSilent {
             close(ConnectionFailure(.passing, "the server has been silent for too long"))
             return nil
+        }
+        if let suspicion, let firstSent {
+            var due = max(firstSent, lastArrival).advanced(by: suspicion.time)
+            if due <= now {
+                suspicion.report()
+                due = now.advanced(by: suspicion.time)
+            }
+            next = min(next ?? due, due)
         }
         // Each look is at all requests, so thousands of deadlines in a row must not cause a look each.
         return next.map { max($0, now.advanced(by: Self.checkInterval)) }

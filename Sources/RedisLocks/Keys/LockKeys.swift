@@ -16,6 +16,8 @@ struct LockKeys: Hashable, Sendable {
 
     /// The lock: the prefix and the name, nothing else. Foreign clients know only this key.
     let lock: KeyBytes
+    /// The hash slot of the keys in a cluster; 0 elsewhere.
+    let slot: Int
     /// What the keys beside it begin with: it has the hash tag of the lock, or the lock as its hash tag.
     private let base: [UInt8]
 
@@ -33,12 +35,18 @@ struct LockKeys: Hashable, Sendable {
     /// - Parameters:
     ///   - name: The name of the lock.
     ///   - prefix: What is put before it.
-    /// - Throws: `LockError.invalid` for a name that looks like a key of ours beside a lock.
-    init(_ name: LockName, prefix: String) throws(LockError) {
+    ///   - isClustered: Whether the keys are those of a cluster.
+    /// - Throws: `LockError.invalid` for a name that looks like a key of ours beside a lock, or whose keys would be on
+    ///   two nodes.
+    init(_ name: LockName, prefix: String, isClustered: Bool = false) throws(LockError) {
         var bytes = Array(prefix.utf8)
         if name.isText { bytes.append(contentsOf: name.text.utf8) } else { bytes += name.bytes }
         lock = KeyBytes(bytes: bytes)
         base = Self.hasHashTag(bytes) ? bytes + Self.taggedEnd : [Self.open] + bytes + Self.plainEnd
+        slot = isClustered ? HashSlot.of(bytes) : 0
+        if isClustered, bytes.contains(Self.close), !Self.hasHashTag(bytes) {
+            throw .invalid("in a cluster a name with } needs a hash tag, such as {orders}; leave the } out, or add one")
+        }
         if Self.mayBeCompanion(bytes), Self.lock(besides: lock) != nil {
             throw .invalid("a name that ends with \"\(Self.plainMarker)fence\" or the like is reserved")
         }
@@ -68,13 +76,9 @@ struct LockKeys: Hashable, Sendable {
         }
     }
 
-    /// Whether only a part of the key decides on its slot
-    /// (https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#hash-tags).
+    /// Whether only a part of the key decides on its slot.
     private static func hasHashTag(_ bytes: some RandomAccessCollection<UInt8>) -> Bool {
-        guard let open = bytes.firstIndex(of: open) else { return false }
-        let start = bytes.index(after: open)
-        guard let close = bytes[start...].firstIndex(of: close) else { return false }
-        return close != start
+        HashSlot.tag(of: bytes) != nil
     }
 
     /// What is between the braces that make a hash tag of a lock.

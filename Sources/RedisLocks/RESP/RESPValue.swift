@@ -51,6 +51,12 @@ extension RESPValue {
         return number
     }
 
+    /// The value of a key in a map.
+    subscript(key: String) -> RESPValue? {
+        guard case .map(let entries) = self else { return nil }
+        return stride(from: 0, to: entries.count - 1, by: 2).first { entries[$0].text == key }.map { entries[$0 + 1] }
+    }
+
     /// The elements of a list.
     var elements: [RESPValue]? {
         if case .array(let elements) = self { elements } else { nil }

@@ -14,13 +14,13 @@ struct Claimant: Sendable {
 }
 
 extension RedisCommand {
-    /// Adds the arguments that describe a claim.
-    mutating func append(_ claimant: Claimant) {
+    /// Adds the arguments that describe a claim, for the server with this salt (``RouteTarget/salt``).
+    mutating func append(_ claimant: Claimant, salt: UInt64) {
         append(claimant.claim.owner.description)
         append(claimant.claim.mode.word)
         append(claimant.ttl.milliseconds)
         append(claimant.queuedAt)
-        append(String(claimant.nonce, radix: 16))
+        append(String(claimant.nonce ^ salt, radix: 16))
         append(claimant.text)
     }
 }

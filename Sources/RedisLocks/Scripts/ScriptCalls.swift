@@ -15,9 +15,17 @@ struct ScriptCalls: Sendable {
         let ttl: Duration
     }
 
-    let client: RedisClient
+    /// A heartbeat that is under way.
+    struct SentHeartbeat {
+        let request: PendingRequest
+        let connection: RedisConnection
+        let client: RedisClient
+    }
+
+    let configuration: RedisConfiguration
     /// The clock of deadlines.
-    var clock: LeaseClock { client.clock }
+    let clock: LeaseClock
+    let router: any SlotRouter
 
     /// Ten years: a server refuses an expiry that is much longer.
     private static let longestKeeping = Duration.seconds(315_360_000)
@@ -56,12 +64,12 @@ struct ScriptCalls: Sendable {
             },
             read: { _ in inspected.withLock { $0.take() } },
             isObstructed: { if case .busy = $0 { true } else { false } }
-        ) { connection, command in
+        ) { destination, command in
             onSend()
-            command.append(claimant)
+            command.append(claimant, salt: destination.salt)
             command.append(since)
             command.append(wait ? "1" : "0")
-            floor = connection.tokenFloor.value(at: clock.now)
+            floor = destination.connection.tokenFloor.value(at: clock.now)
             command.append(floor)
         }
         if case .granted(let token, _) = reply.value {
@@ -75,34 +83,39 @@ struct ScriptCalls: Sendable {
     /// - Parameters:
     ///   - keys: The keys of the lock.
     ///   - claimants: The waiters.
+    ///   - route: The way to the server.
     ///   - isWatching: Whether the server has to report the next change of the lock.
     ///   - isKnown: Whether the server knows the script.
     ///   - inspect: Sees the answer before any message that came after it.
-    /// - Returns: The request, and the connection; `nil` if there is none.
+    /// - Returns: `nil` if there is no connection.
     func heartbeat(
         _ keys: LockKeys,
         _ claimants: [Claimant],
+        by route: inout Route,
         isWatching: Bool,
         isKnown: Bool,
         inspect: @escaping @Sendable (HeartbeatAnswer, LeaseClock.Instant) -> Void
-    ) -> (request: PendingRequest, connection: RedisConnection)? {
+    ) -> SentHeartbeat? {
+        guard let target = route.detour ?? router.target(for: keys.slot) else { return nil }
+        route.last = target.node
         let inspection: PendingRequest.Inspection = { value, sent in
             guard let answer = HeartbeatAnswer(HandOverReply(value).answer), answer.places.count == claimants.count
             else { return }
             inspect(answer, sent)
         }
         let silenceLimit = silenceLimit(for: claimants.map(\.ttl))
-        return client.sendNow(until: standardDeadline, silenceLimit: silenceLimit, inspect: inspection) {
+        let sent = target.client.sendNow(until: standardDeadline, silenceLimit: silenceLimit, inspect: inspection) {
             var command = Script.heartbeat.command(keys: 4, isKnown: isKnown)
             command.append(keys)
-            for claimant in claimants { command.append(claimant) }
-            return isWatching ? [Self.watch, command] : [command]
+            for claimant in claimants { command.append(claimant, salt: target.salt) }
+            return route.commands(command, isWatching: isWatching)
         }
+        return sent.map { SentHeartbeat(request: $0, connection: $1, client: target.client) }
     }
 
     /// Gives a lock back that no other claim waits for, and says whether that was so. If not, nothing has changed.
     func free(_ owner: OwnerID, _ keys: LockKeys) async throws -> Bool {
-        try await run(.free, keys: 1, read: Self.flag) { _, command in
+        try await run(.free, keys: 1, in: keys.slot, read: Self.flag) { _, command in
             command.append(keys.lock)
             command.append("\(owner) dlock")
         }.value
@@ -122,8 +135,8 @@ struct ScriptCalls: Sendable {
         }
     }
 
-    /// Extends leases, each to its length. An inspection sees the answer before any message that came after it. With
-    /// one, the server also reports the next change of each lock; the renewal itself comes first.
+    /// Extends leases of one slot, each to its length. An inspection sees the answer before any message that came after
+    /// it. With one, the server also reports the next change of each lock; the renewal itself comes first.
     func renew(
         _ leases: [ServerLease],
         watching inspection: PendingRequest.Inspection? = nil
@@ -131,8 +144,8 @@ struct ScriptCalls: Sendable {
         try await renew(leases, isExtending: true, isWatching: inspection != nil, inspection)
     }
 
-    /// Looks whether leases are held, and changes nothing. With `isWatching` the server reports the next change of each
-    /// lock.
+    /// Looks whether leases of one slot are held, and changes nothing. With `isWatching` the server reports the next
+    /// change of each lock.
     func check(_ leases: [ServerLease], isWatching: Bool) async throws -> [RenewAnswer] {
         try await renew(leases, isExtending: false, isWatching: isWatching, nil).value
     }
@@ -146,6 +159,7 @@ struct ScriptCalls: Sendable {
         try await run(
             .renew,
             keys: 4 * leases.count,
+            in: leases.first?.keys.slot ?? 0,
             isWatching: isWatching,
             silenceLimit: silenceLimit(for: leases.map(\.ttl)),
             inspect: inspection,
@@ -198,7 +212,7 @@ struct ScriptCalls: Sendable {
 
     /// The note beside a lock, and the time of the server.
     func note(_ keys: LockKeys) async throws -> LockNote {
-        try await run(.note, keys: 1, isRepeatable: true, read: Self.readNote) { _, command in
+        try await run(.note, keys: 1, in: keys.slot, isRepeatable: true, read: Self.readNote) { _, command in
             command.append(keys.companion(.note))
         }.value
     }
@@ -219,7 +233,7 @@ struct ScriptCalls: Sendable {
         _ keys: LockKeys,
         keptFor time: Duration
     ) async throws -> Reply<Bool> {
-        try await run(.writeNote, keys: 2, isRepeatable: true, read: Self.flag) { _, command in
+        try await run(.writeNote, keys: 2, in: keys.slot, isRepeatable: true, read: Self.flag) { _, command in
             command.append(keys.lock)
             command.append(keys.companion(.note))
             command.append(owner.description)
@@ -230,10 +244,11 @@ struct ScriptCalls: Sendable {
 
     /// The holders and the waiters of a lock that are at these places. With `isWatching` the server reports the next
     /// change of the lock.
-    func status(_ keys: LockKeys, places: Range<Int>, isWatching: Bool = false) async throws -> StatusAnswer {
+    func status(_ keys: LockKeys, places: Range<Int>, isWatching: Bool = false) async throws -> Reply<StatusAnswer> {
         try await run(
             .status,
             keys: 3,
+            in: keys.slot,
             isWatching: isWatching,
             isRepeatable: true,
             read: StatusAnswer.init
@@ -245,7 +260,7 @@ struct ScriptCalls: Sendable {
                 command.append(Int64(places.lowerBound))
                 command.append(Int64(places.upperBound - 1))
             }
-        }.value
+        }
     }
 
     /// Takes a lock away from all of its holders, or from the one that matches a condition.
@@ -266,13 +281,16 @@ struct ScriptCalls: Sendable {
     /// The names of locks in a part of the key space that may be in use.
     ///
     /// - Parameters:
+    ///   - slot: A slot of the server to look at.
     ///   - cursor: The place to go on at; `0` to begin.
     ///   - prefix: The prefix of the names of all locks.
     ///   - isThorough: Whether to look also for locks that clients of older versions have held for more than an hour.
     /// - Returns: The next cursor, `0` at the end, and names, some perhaps more than once.
     /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
-    func list(from cursor: String, prefix: String, isThorough: Bool) async throws -> (next: String, keys: [KeyBytes]) {
-        let fields = try await run(.list, keys: 0, isRepeatable: true, read: \.elements) { _, command in
+    func list(beside slot: Int, from cursor: String, prefix: String, isThorough: Bool) async throws -> (
+        next: String, keys: [KeyBytes]
+    ) {
+        let fields = try await run(.list, keys: 0, in: slot, isRepeatable: true, read: \.elements) { _, command in
             command.append(cursor)
             command.append(prefix)
             command.append(isThorough ? "1" : "0")
@@ -285,7 +303,7 @@ struct ScriptCalls: Sendable {
     func finishHandOver(of keys: LockKeys) async {
         var isUnfinished = true
         while isUnfinished {
-            let rest = try? await run(.release, keys: 4, read: HandOverReply.init) { _, command in
+            let rest = try? await run(.release, keys: 4, in: keys.slot, read: HandOverReply.init) { _, command in
                 command.append(keys)
                 command.append(Self.unclaimed.description)
             }
@@ -293,104 +311,10 @@ struct ScriptCalls: Sendable {
         }
     }
 
-    /// The owner of no claim: its release only hands a lock over.
-    private static let unclaimed = OwnerID(high: 0, low: 0)
-}
-
-extension ScriptCalls {
-    /// How long a server may be silent before another connection has to be made, so that leases are still renewed in
-    /// time, and waiters miss less than three heartbeats.
-    private func silenceLimit(for leases: [Duration]) -> Duration {
-        let shortest = min(leases.min() ?? .seconds(20), .seconds(20))
-        return min(max(shortest / 4, .milliseconds(500)), client.configuration.requestTimeout * 2)
-    }
-
-    /// The request timeout from now.
-    var standardDeadline: LeaseClock.Instant { clock.now.advanced(by: client.configuration.requestTimeout) }
-
-    /// Has the server report the next change of the keys that the next command reads.
-    private static let watch = RedisCommand("CLIENT", "CACHING", "YES")
-
     private static func flag(_ reply: RESPValue) -> Bool? { reply.number.map { $0 == 1 } }
 
-    /// Runs a script that may hand a lock over, and goes on with the hand-over if one call was not enough.
-    ///
-    /// `isObstructed` says whether an answer means that waiters are in the way. All of them may have been dead, so the
-    /// script then runs once more after the hand-over.
-    private func handOver<Answer: Sendable>(
-        _ script: Script,
-        _ keys: LockKeys,
-        until deadline: LeaseClock.Instant? = nil,
-        isRepeatable: Bool = false,
-        inspect: PendingRequest.Inspection? = nil,
-        read: (RESPValue) -> Answer?,
-        isObstructed: (Answer) -> Bool = { _ in false },
-        _ addParameters: (RedisConnection, inout RedisCommand) -> Void
-    ) async throws -> Reply<Answer> {
-        while true {
-            var isUnfinished = false
-            let reply = try await run(
-                script,
-                keys: 4,
-                until: deadline,
-                isRepeatable: isRepeatable,
-                inspect: inspect,
-                read: { value in
-                    let reply = HandOverReply(value)
-                    isUnfinished = reply.isUnfinished
-                    return read(reply.answer)
-                }
-            ) { connection, command in
-                command.append(keys)
-                addParameters(connection, &command)
-            }
-            guard isUnfinished else { return reply }
-            await finishHandOver(of: keys)
-            guard isObstructed(reply.value) else { return reply }
-        }
-    }
-
-    /// Runs a script, by its SHA-1 if the server knows it. A server that has become a replica is left.
-    private func run<Answer: Sendable>(
-        _ script: Script,
-        keys: Int,
-        until deadline: LeaseClock.Instant? = nil,
-        isWatching: Bool = false,
-        isRepeatable: Bool = false,
-        silenceLimit: Duration? = nil,
-        inspect: PendingRequest.Inspection? = nil,
-        read: (RESPValue) -> Answer?,
-        _ addParameters: (RedisConnection, inout RedisCommand) -> Void
-    ) async throws -> Reply<Answer> {
-        let deadline = deadline ?? standardDeadline
-        var isKnown = true
-        while true {
-            let reply = try await client.send(
-                until: deadline,
-                isRepeatable: isRepeatable,
-                silenceLimit: silenceLimit,
-                inspect: inspect
-            ) { connection in
-                var command = script.command(keys: keys, isKnown: isKnown)
-                addParameters(connection, &command)
-                return isWatching ? [Self.watch, command] : [command]
-            }
-            guard case .error(let text) = reply.value else {
-                guard let answer = read(reply.value) else { throw malformedReply(to: script.name) }
-                return Reply(value: answer, sent: reply.sent, connection: reply.connection)
-            }
-            let error = text.insideScript
-            // Another address, or the same name a moment later, may lead to the server that can be written to.
-            if error.isReadOnly { client.abandon(reply.connection) }
-            guard error.code == "NOSCRIPT", isKnown else { throw error }
-            isKnown = false
-        }
-    }
-
-    private func malformedReply(to request: String) -> LockError {
-        let reason = "the answer to \(request) is malformed; is there a proxy in between?"
-        return .storeFailed(store: client.configuration.label, reason: reason)
-    }
+    /// The owner of no claim: its release only hands a lock over.
+    private static let unclaimed = OwnerID(high: 0, low: 0)
 }
 
 extension Duration {

@@ -16,22 +16,20 @@ final class PushRouter: Sendable {
         set { receiver.withLock { $0.claims = newValue } }
     }
 
-    /// The functions for the client to call.
-    var handlers: RedisClient.Handlers {
-        RedisClient.Handlers(
-            onPush: { self.received(ServerMessage($0)) },
-            onConnect: { profile in
-                self.claims?.tracks.store(profile.tracksKeys, ordering: .relaxed)
-                self.received(.emptied)
-            },
-            onDenied: { self.claims?.failWaiters($0) }
+    /// The functions for the connections to call.
+    var events: RouterEvents {
+        RouterEvents(
+            onPush: { self.received(ServerMessage($0), $1) },
+            onConnect: { self.claims?.tracks.store($0.tracksKeys, ordering: .relaxed) },
+            onChange: { self.received(.emptied, $0) },
+            onDenied: { self.claims?.failWaiters($0, in: $1) }
         )
     }
 
-    private func received(_ message: ServerMessage?) {
+    private func received(_ message: ServerMessage?, _ slots: RouterEvents.Slots) {
         guard let claims, let message else { return }
         switch message {
-        case .granted(let owner, let token, let nonce): claims.granted(owner, token, nonce: nonce)
+        case .granted(let owner, let token, let nonce): claims.granted(owner, token, nonce: nonce, by: slots)
         case .first(let owner): claims.becameFirst(owner)
         case .revoked(let owner): claims.wasRevoked(owner)
         case .changed(let keys):
@@ -41,7 +39,7 @@ final class PushRouter: Sendable {
                 observers.raise(key)
             }
         case .emptied:
-            claims.everythingChanged()
+            claims.everythingChanged(in: slots)
             observers.raiseAll()
         }
     }

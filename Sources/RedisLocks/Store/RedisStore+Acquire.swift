@@ -70,7 +70,7 @@ extension RedisStore {
         while true {
             var wasPending = false
             do {
-                _ = try await calls.client.connection(effort.connectionWait(at: clock.now))
+                _ = try await calls.router.connectedTarget(for: attempt.keys.slot, effort.connectionWait(at: clock.now))
                 let reply = try await send(attempt, slot) { wasPending = claims.willSend(owner) || wasPending }
                 switch reply.value {
                 case .granted(let token, let isUncontended):
@@ -91,7 +91,7 @@ extension RedisStore {
                 // The last refusal of the server says more than an overdue answer.
                 let isOverdue = error as? RequestFailure == .overdue
                 let reason = isOverdue ? refusal ?? error : error
-                try await recover(from: error, or: reason, effort, &backoff)
+                try await recover(from: error, or: reason, attempt, &backoff)
                 refusal = reason
             }
         }
@@ -143,21 +143,22 @@ extension RedisStore {
     /// - Parameters:
     ///   - error: The present error.
     ///   - reason: The error to throw if this was the last attempt.
-    ///   - effort: What the wait limit of the caller means.
+    ///   - attempt: The request.
     ///   - backoff: The source of the pauses.
     /// - Throws: The reason, translated for users; or a cancellation.
     private func recover(
         from error: any Error,
         or reason: any Error,
-        _ effort: AcquireEffort,
+        _ attempt: AcquireAttempt,
         _ backoff: inout Backoff
     ) async throws {
+        let (effort, reason) = (attempt.effort, translate(reason, about: attempt.request.claim.name))
         if claims.isClosed { throw LockError.closed(store: label) }
         switch error {
         case RequestFailure.unanswered:
-            guard effort.mayRepeat(at: clock.now) else { throw translate(reason) }
+            guard effort.mayRepeat(at: clock.now) else { throw reason }
         case RequestFailure.overdue, RequestFailure.notSent, LockError.unreachable:
-            guard effort.isPatient(at: clock.now), calls.client.hasBeenConnected else { throw translate(reason) }
+            guard effort.isPatient(at: clock.now), calls.router.hasBeenConnected else { throw reason }
         case is TooFewReplicas: try await pause(or: reason, effort, &backoff)
         case let error as RESPError where error.isReadOnly || error.isTransient:
             try await pause(or: reason, effort, &backoff)
@@ -165,13 +166,13 @@ extension RedisStore {
         // never there.
         case let error as RESPError where error.lacksReplicas && effort.end != nil:
             try await pause(or: reason, effort, &backoff)
-        default: throw translate(reason)
+        default: throw reason
         }
     }
 
     private func pause(or reason: any Error, _ effort: AcquireEffort, _ backoff: inout Backoff) async throws {
         let pause = backoff.next()
-        guard effort.isPatient(at: clock.now.advanced(by: pause)) else { throw translate(reason) }
+        guard effort.isPatient(at: clock.now.advanced(by: pause)) else { throw reason }
         try await clock.sleep(for: pause)
     }
 
@@ -188,7 +189,7 @@ extension RedisStore {
             // If most of the lease has passed already, the server has to confirm it first.
             case .granted(let granted) where clock.now >= granted.confirmed.advanced(by: attempt.request.ttl * 4 / 5):
                 return .again
-            case .outOfTime: return .outOfTime(try await withdraw(attempt.owner, attempt.keys))
+            case .outOfTime: return .outOfTime(try await withdraw(attempt))
             case let outcome: return outcome
             }
         } catch {
@@ -201,11 +202,12 @@ extension RedisStore {
     /// is given back: the caller's time ended first.
     ///
     /// - Returns: The holders and the waiters ahead, as far as they are known.
-    private func withdraw(_ owner: OwnerID, _ keys: LockKeys) async throws -> Contention {
+    private func withdraw(_ attempt: AcquireAttempt) async throws -> Contention {
+        let (owner, keys) = (attempt.owner, attempt.keys)
         let last = claims.removeWaiter(owner)?.contention ?? Contention()
-        return try await translatingErrors {
+        return try await translatingErrors(about: attempt.request.claim.name) {
             // Without a connection the answer would come too late: the claim is withdrawn after the reconnect.
-            guard calls.client.current != nil else { throw RequestFailure.overdue }
+            guard isConnected(for: keys) else { throw RequestFailure.overdue }
             let deadline = clock.now.advanced(by: AcquireEffort.grace)
             let answer = try await calls.release(owner, keys, deadline: deadline).value
             return if case .queued(let contention) = answer { contention } else { last }
@@ -241,9 +243,9 @@ extension RedisStore {
                 let reply = try await renewed([lease])
                 return reply.value.allSatisfy(\.isHeld) ? reply.sent : nil
             } catch let error as TooFewReplicas where clock.now >= end {
-                throw translate(error)
+                throw translate(error, about: attempt.request.claim.name)
             } catch {
-                try await recover(from: error, or: error, attempt.effort, &backoff)
+                try await recover(from: error, or: error, attempt, &backoff)
             }
         }
     }

@@ -2,19 +2,30 @@ import DistributedLocks
 import NetworkSupport
 
 extension RedisStore {
-    /// Any error of the client as one for users.
-    func translate(_ error: any Error) -> any Error {
+    /// Any error of the client as one for users. In a cluster it names the node that has the lock.
+    func translate(_ error: any Error, about name: LockName?) -> any Error {
+        let translated: LockError
         switch error {
-        case RequestFailure.cancelled: CancellationError()
-        case let failure as RequestFailure: failure.lockError(store: label)
-        case let error as RESPError: error.lockError(store: label, doing: "a script")
-        case let error as TooFewReplicas: LockError.storeFailed(store: label, reason: error.reason)
-        default: error
+        case RequestFailure.cancelled: return CancellationError()
+        case let failure as RequestFailure: translated = failure.lockError(store: label)
+        case let error as RESPError: translated = error.lockError(store: label, doing: "a script")
+        case let error as TooFewReplicas: translated = .storeFailed(store: label, reason: error.reason)
+        default: return error
+        }
+        guard let node = name.flatMap(server(of:)) else { return translated }
+        return switch translated {
+        case .unreachable(let store, let reason): LockError.unreachable(store: store, reason: "\(node): \(reason)")
+        case .storeFailed(let store, let reason): LockError.storeFailed(store: store, reason: "\(node): \(reason)")
+        case .denied(let store, let reason): LockError.denied(store: store, reason: "\(node): \(reason)")
+        default: translated
         }
     }
 
     /// Runs `body`, and translates its errors for users.
-    func translatingErrors<Value: Sendable>(_ body: () async throws -> Value) async throws -> Value {
-        do { return try await body() } catch { throw translate(error) }
+    func translatingErrors<Value: Sendable>(
+        about name: LockName?,
+        _ body: () async throws -> Value
+    ) async throws -> Value {
+        do { return try await body() } catch { throw translate(error, about: name) }
     }
 }

@@ -1,16 +1,16 @@
 public import DistributedLocks
 
 extension RedisStore {
-    /// Extends leases, a hundred in one request; see `LockStore.renew`.
+    /// Extends leases, a hundred of one hash slot in one request; see `LockStore.renew`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
         var answers = [Renewal?](repeating: nil, count: requests.count)
         let watched = replication == nil ? claims.watched(among: requests.map(\.claim.owner)) : []
         let requests = Array(requests.enumerated())
         await withTaskGroup(of: [(Int, Renewal)].self) { group in
             for isWatched in [true, false] {
-                for batch in requests.filter({ watched.contains($1.claim.owner) == isWatched }).batches(
-                    of: RedisClaims.batch
-                ) {
+                let slots = requests.filter { watched.contains($1.claim.owner) == isWatched }
+                    .groups { slot(of: $1.claim.name) }
+                for batch in slots.flatMap({ $0.batches(of: RedisClaims.batch) }) {
                     group.addTask {
                         Array(zip(batch.map(\.offset), await self.renew(batch.map(\.element), isWatched: isWatched)))
                     }
@@ -42,7 +42,9 @@ extension RedisStore {
                 return .refused(.removed)
             }
         } catch {
-            let error = translate(error) as? LockError ?? .unreachable(store: label, reason: "cancelled")
+            let error =
+                translate(error, about: requests.first?.claim.name) as? LockError
+                ?? .unreachable(store: label, reason: "cancelled")
             return requests.map { _ in .unknown(error) }
         }
     }
@@ -78,7 +80,7 @@ extension RedisStore {
         let keys = try keys(of: claim.name)
         guard let ttl = claims.beginModeChange(claim.owner) else { return .notHeld }
         let lease = ScriptCalls.ServerLease(owner: claim.owner, keys: keys, ttl: ttl)
-        return try await translatingErrors {
+        return try await translatingErrors(about: claim.name) {
             let isChange = { (change: ModeChange) in if case .changed = change { true } else { false } }
             let change = try await confirmed(isChange) { try await $0.setMode(mode, lease) }.value
             switch change {
@@ -92,14 +94,14 @@ extension RedisStore {
 
     /// The note beside `name`, and the time of the server; see `LockStore.note`.
     public func note(of name: LockName) async throws -> LockNote {
-        try await translatingErrors { try await calls.note(keys(of: name)) }
+        try await translatingErrors(about: name) { try await calls.note(keys(of: name)) }
     }
 
     /// Replaces the note beside the name of a claim that is held; see `LockStore.writeNote`. The server keeps it for
     /// that time, and ten years at the most.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
         try LockNote.check(bytes)
-        return try await translatingErrors {
+        return try await translatingErrors(about: claim.name) {
             let keys = try keys(of: claim.name)
             return try await confirmed({ $0 }) { try await $0.writeNote(bytes, claim.owner, keys, keptFor: time) }.value
         }

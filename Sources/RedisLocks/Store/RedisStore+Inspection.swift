@@ -1,17 +1,18 @@
 public import DistributedLocks
 import Logging
+import NetworkSupport
 import Synchronization
 
 extension RedisStore {
     /// The holders and waiters of `name`, also if the holder is another program; see `LockStore.status`.
     public func status(of name: LockName) async throws -> LockStatus {
-        try await translatingErrors { try await status(of: name, keys(of: name)) }
+        try await translatingErrors(about: name) { try await status(of: name, keys(of: name)) }
     }
 
     /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`. The server reports it by
     /// client-side caching.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
-        try await translatingErrors {
+        try await translatingErrors(about: name) {
             let keys = try keys(of: name)
             observers.add(signal, for: keys.lock)
             let isWatched = claims.tracks.load(ordering: .relaxed)
@@ -30,9 +31,9 @@ extension RedisStore {
     private static let readInterval = Duration.seconds(1)
 
     /// The names that are held or waited for by our clients, and with a key prefix all others below it too. Goes
-    /// through the whole key space in small steps (SCAN).
+    /// through the whole key space of each primary in small steps (SCAN).
     public func list() async throws -> [LockStatus] {
-        try await translatingErrors {
+        try await translatingErrors(about: nil) {
             var found: [LockStatus] = []
             let prefixLength = configuration.keyPrefix.utf8.count
             let names = try await scan().sorted().compactMap { try? LockName(bytes: $0.bytes.dropFirst(prefixLength)) }
@@ -73,7 +74,9 @@ extension RedisStore {
         var first = 0
         while true {
             let places = first..<first + Self.participantsPerRequest
-            let answer = try await calls.status(keys, places: places, isWatching: isWatching)
+            let reply = try await calls.status(keys, places: places, isWatching: isWatching)
+            let answer = reply.value
+            if configuration.topology != .server { status.server = reply.connection.server?.description }
             // A lock of one holder has no second page.
             if first == 0 || answer.holders.first?.mode != .exclusive { status.holders += answer.holders }
             status.waiters += answer.waiters
@@ -88,12 +91,19 @@ extension RedisStore {
         let isThorough = thoroughScan.isDue(at: clock.now)
         var locks: Set<KeyBytes> = []
         let prefix = configuration.keyPrefix
-        var cursor = "0"
-        repeat {
-            let (next, keys) = try await calls.list(from: cursor, prefix: prefix, isThorough: isThorough)
-            locks.formUnion(keys.filter { $0.bytes.starts(with: prefix.utf8) })
-            cursor = next
-        } while cursor != "0"
+        for slot in try await calls.router.slotsOfAllServers(until: calls.standardDeadline) {
+            var cursor = "0"
+            repeat {
+                let (next, keys) = try await calls.list(
+                    beside: slot,
+                    from: cursor,
+                    prefix: prefix,
+                    isThorough: isThorough
+                )
+                locks.formUnion(keys.filter { $0.bytes.starts(with: prefix.utf8) })
+                cursor = next
+            } while cursor != "0"
+        }
         return isThorough ? thoroughScan.finished(with: locks, at: clock.now) : locks.union(thoroughScan.found)
     }
 }

@@ -2,14 +2,14 @@ public import DistributedLocks
 public import Logging
 import NetworkSupport
 
-/// Locks on one Redis or Valkey server.
+/// Locks on Redis or Valkey: on one server, on the primary that sentinels name, or on a cluster (``RedisTopology``).
 ///
 /// A lock is the plain key that clients of other languages use as well (`SET name owner NX PX ttl`): they exclude us,
 /// and we them. Waiters form a queue in the server, first come first served; a release hands the lock to the first of
 /// them in the same step and sends its client a message, so that no client polls. Every grant has a fencing token that
 /// is larger than all before it.
 ///
-/// One connection serves everything. It is opened when it is first needed.
+/// One connection to a server serves everything. It is opened when it is first needed.
 public final class RedisStore: LockStore {
     /// The address of the server, without user or password.
     public let label: String
@@ -37,6 +37,7 @@ public final class RedisStore: LockStore {
     public let executor: (any TaskExecutor)?
 
     let configuration: RedisConfiguration
+    private let routers: RouterFactory
     let calls: ScriptCalls
     let replication: Replication?
     let claims: RedisClaims
@@ -62,7 +63,12 @@ public final class RedisStore: LockStore {
         random: RandomSource = .system,
         logger: Logger = .current
     ) throws(LockError) {
-        self.init(configuration, on: try ClientPlatform(for: configuration, clock, random, logger))
+        let platform = try ClientPlatform(for: configuration, clock, random, logger)
+        let sentinelDialer = try RedisConfiguration.aboutSentinels { () throws(LockError) -> ChannelDialer? in
+            guard let sentinels = configuration.forSentinels else { return nil }
+            return try ChannelDialer(sentinels, eventLoop: platform.executor.eventLoop)
+        }
+        self.init(configuration, on: platform, sentinelDialer: sentinelDialer)
     }
 
     /// Makes a store for the server at a URL, for example `redis://user:password@db1:6379/0`.
@@ -73,9 +79,9 @@ public final class RedisStore: LockStore {
         try self.init(RedisConfiguration(url: url))
     }
 
-    /// Makes a store on a platform. Other topologies are made of such stores: the platform's dialer finds the address
-    /// of the server, and several stores can share one platform.
-    init(_ configuration: RedisConfiguration, on platform: ClientPlatform) {
+    /// Makes a store on a platform, which several stores can share. Sentinels have a dialer of their own, for their
+    /// TLS.
+    init(_ configuration: RedisConfiguration, on platform: ClientPlatform, sentinelDialer: (any Dialer)? = nil) {
         self.configuration = configuration
         label = configuration.label
         clock = platform.clock
@@ -86,14 +92,9 @@ public final class RedisStore: LockStore {
         tasks = BackgroundTasks(executor: platform.executor)
         timers = Timers(clock: clock, executor: platform.executor)
         let router = PushRouter()
-        let client = RedisClient(
-            configuration: configuration,
-            channel: texts.channel,
-            platform: platform,
-            handlers: router.handlers
-        )
-        calls = ScriptCalls(client: client)
-        replication = Replication(configuration, platform)
+        routers = RouterFactory(configuration, platform, sentinelDialer: sentinelDialer)
+        calls = routers.calls(for: .locks(channel: texts.channel), events: router.events)
+        replication = Replication(configuration, routers)
         claims = RedisClaims(calls: calls, random: random, timers: timers, tasks: tasks, logger: logger)
         observers = router.observers
         router.claims = claims
@@ -107,12 +108,10 @@ public final class RedisStore: LockStore {
     public func close() async {
         guard let ended = claims.close() else { return }
         let deadline = clock.now.advanced(by: Self.closingTime)
-        if calls.client.current != nil {
-            await withTaskGroup(of: Void.self) { group in
-                for entry in ended {
-                    group.addTask {
-                        _ = try? await self.calls.release(entry.claim.owner, entry.place, deadline: deadline)
-                    }
+        await withTaskGroup(of: Void.self) { group in
+            for entry in ended where isConnected(for: entry.place) {
+                group.addTask {
+                    _ = try? await self.calls.release(entry.claim.owner, entry.place, deadline: deadline)
                 }
             }
         }
@@ -121,18 +120,33 @@ public final class RedisStore: LockStore {
 
     private func disconnect() {
         timers.close()
-        calls.client.close()
-        replication?.calls.client.close()
+        calls.router.close()
+        replication?.calls.router.close()
+        routers.close()
     }
 
     /// How long closing waits for the server at the most.
     private static let closingTime = Duration.seconds(1)
 }
 
+extension RedisStore: ServerNaming {
+    package func server(of name: LockName) -> String? {
+        configuration.topology == .cluster ? calls.router.target(for: slot(of: name))?.node?.description : nil
+    }
+}
+
 extension RedisStore {
     func keys(of name: LockName) throws(LockError) -> LockKeys {
-        try LockKeys(name, prefix: configuration.keyPrefix)
+        try LockKeys(name, prefix: configuration.keyPrefix, isClustered: configuration.topology == .cluster)
     }
+
+    /// The slot of ``keys(of:)``.
+    func slot(of name: LockName) -> Int {
+        configuration.topology == .cluster ? HashSlot.of(configuration.keyPrefix.utf8 + name.bytes) : 0
+    }
+
+    /// Whether there is a connection to the server of a lock at this moment.
+    func isConnected(for keys: LockKeys) -> Bool { calls.router.target(for: keys.slot)?.client.current != nil }
 
     /// Sends a request that changes a claim. Where replicas have to know of the change, it goes out on the connection
     /// that can wait for them, and `isChange` says whether an answer stands for a change.

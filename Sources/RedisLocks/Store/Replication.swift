@@ -1,19 +1,18 @@
 import DistributedLocks
-import NetworkSupport
 
 /// Makes sure that grants and renewals have reached enough replicas, if the configuration requires replicas.
 ///
-/// It has a connection of its own: `WAIT` holds up all later commands on its connection. A confirmed write confirms all
-/// writes before it, also those of other connections.
+/// It has a connection of its own to each server: `WAIT` holds up all later commands on its connection. A confirmed
+/// write confirms all writes before it, also those of other connections.
 struct Replication: Sendable {
     let calls: ScriptCalls
     private let required: Int
     private let timeout: Duration
 
     /// Makes an instance if the configuration requires replicas.
-    init?(_ configuration: RedisConfiguration, _ platform: ClientPlatform) {
+    init?(_ configuration: RedisConfiguration, _ routers: RouterFactory) {
         guard configuration.requiredReplicas > 0 else { return nil }
-        calls = ScriptCalls(client: RedisClient(configuration: configuration, channel: nil, platform: platform))
+        calls = routers.calls(for: .commands)
         required = configuration.requiredReplicas
         timeout = configuration.replicaTimeout
     }

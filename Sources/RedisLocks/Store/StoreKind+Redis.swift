@@ -11,7 +11,15 @@ extension StoreKind {
             ),
             Form("rediss://...", "the same with TLS"),
             Form("redis+unix:///socket[?db=number&...], or unix://", "the same through a socket of this machine"),
-            Form("valkey://, valkeys://, valkey+unix://", "other names for these"),
+            Form(
+                "redis+sentinel://[user[:password]@]sentinel[:port][,...]/name[/database][?...], or rediss+sentinel://",
+                "the primary that more than half of the sentinels know by that name"
+            ),
+            Form(
+                "redis+cluster://[user[:password]@]node[:port][,...][?...], or rediss+cluster://",
+                "a cluster; one node, or one name for many, is enough"
+            ),
+            Form("valkey://, valkeys://, valkey+unix://, ...", "other names for these"),
         ],
         passwordVariable: "DLOCK_REDIS_PASSWORD"
     ) { (configuration: RedisConfiguration, logger) throws(LockError) in

@@ -1,5 +1,6 @@
 import DistributedLocks
 import NIOCore
+import NetworkSupport
 
 @testable import RedisLocks
 
@@ -19,22 +20,28 @@ extension FuzzTarget {
     static let redisReplies = FuzzTarget(name: "redis-replies") { bytes in
         let values = try RESPRun([bytes[...]], RESPLimits()).values
         for value in values.prefix(8) { try readAll(value) }
-        let handshake = try Handshake(configuration: RedisConfiguration(), channel: "dlock:1")
+        let handshake = try Handshake(configuration: RedisConfiguration(), purpose: .locks(channel: "dlock:1"))
         _ = try? handshake.evaluate(values)
+        _ = try? SentinelReport(Array(values.prefix(4)))
     }
 
     private static func readAll(_ value: RESPValue) throws {
         if case .granted(let token, _)? = AcquireAnswer(value) {
             try require((1_000_000_000_000_000...1 << 53).contains(token.rawValue), "the token of a grant makes sense")
         }
-        _ = (ForceAnswer(value), ReleaseAnswer(value), ServerProfile(hello: value).objection)
+        _ = (ForceAnswer(value), ReleaseAnswer(value), ServerProfile(hello: value).objection())
         if let places = HeartbeatAnswer(value)?.places, case .array(let fields) = value {
             try require(places.count == fields.count - 2, "a heartbeat has a place for each field")
         }
         if let status = StatusAnswer(value), case .array(let fields) = value {
             try require(status.waiters.count <= fields[3].elements?.count ?? 0, "no more waiters than fields")
         }
-        if case .error(let error) = value { _ = error.lockError(store: "redis://host", doing: "HELLO") }
+        let map = SlotMap(value, from: "host")
+        try require(map.firstSlots.allSatisfy { map.primary(of: $0.slot) == $0.primary }, "a map finds its own slots")
+        if case .error(let error) = value {
+            _ = (error.lockError(store: "redis://host", doing: "HELLO"), Redirection(error, from: "host"))
+        }
+        if case .push(let message) = value { _ = SentinelReport.newPrimary(in: message, primaryName: "main") }
         guard case .push(let message) = value, case .changed(let keys)? = ServerMessage(message) else { return }
         try require(!keys.isEmpty || message.count == 2, "changed keys come from an invalidation")
     }

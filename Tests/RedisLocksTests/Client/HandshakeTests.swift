@@ -12,7 +12,7 @@ import Testing
     ) throws -> Handshake {
         var configuration = try RedisConfiguration(url: "redis://127.0.0.1:6379")
         change(&configuration)
-        return try Handshake(configuration: configuration, channel: channel)
+        return try Handshake(configuration: configuration, purpose: channel.map { .locks(channel: $0) } ?? .commands)
     }
 
     private static func hello(version: String = "7.0.15", mode: String = "standalone", role: String = "master")
@@ -62,7 +62,7 @@ import Testing
     @Test func `The last connection is ended in the server, if it is known there`() throws {
         let former = try #require(ServerConnection(info: "id=7 addr=10.0.0.1:4000 name=x y=z"))
         let configuration = try RedisConfiguration(url: "redis://127.0.0.1:6379")
-        let handshake = try Handshake(configuration: configuration, channel: nil, former: former)
+        let handshake = try Handshake(configuration: configuration, purpose: .commands, former: former)
         #expect(handshake.steps == [.hello, .endFormer])
         #expect("\(handshake.command(.endFormer))" == "CLIENT" && handshake.command(.endFormer).count == 6)
         for reply in [RESPValue.integer(1), .integer(0), .error(RESPError(text: "NOPERM no"))] {
@@ -81,7 +81,7 @@ import Testing
     @Test func `A server that can be used is accepted`() throws {
         let profile = try Self.handshake().evaluate([Self.hello()] + Self.rest)
         #expect(profile.connection == ServerConnection(info: "id=5 addr=127.0.0.1:50123"))
-        #expect(profile.version == "7.0.15" && profile.mode == "standalone" && profile.role == "master")
+        #expect(profile.version == "7.0.15" && profile.mode == .standalone && profile.role == "master")
         #expect(profile.tracksKeys)
     }
 
@@ -99,13 +99,13 @@ import Testing
         ]
     )
     func `Versions below 6.2 are refused`(_ version: String, _ isGood: Bool) throws {
-        #expect((ServerProfile(hello: Self.hello(version: version)).objection == nil) == isGood)
+        #expect((ServerProfile(hello: Self.hello(version: version)).objection() == nil) == isGood)
     }
 
     @Test func `A server that cannot keep locks is refused with advice`() throws {
         let cases: [(RESPValue, String)] = [
-            (Self.hello(mode: "sentinel"), "name the server that it watches"),
-            (Self.hello(mode: "cluster"), "name a server that stands alone"),
+            (Self.hello(mode: "sentinel"), "write redis+sentinel://"),
+            (Self.hello(mode: "cluster"), "write redis+cluster://"),
             (Self.hello(version: "5.0.1"), "6.2 or later"),
         ]
         for (hello, advice) in cases {
@@ -122,7 +122,7 @@ import Testing
         ]
         for value in odd {
             #expect(ServerProfile(hello: value) == ServerProfile())
-            #expect(ServerProfile(hello: value).objection == nil && !ServerProfile(hello: value).isReplica)
+            #expect(ServerProfile(hello: value).objection() == nil && !ServerProfile(hello: value).isReplica)
         }
     }
 

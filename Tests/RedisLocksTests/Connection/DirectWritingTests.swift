@@ -8,8 +8,8 @@ import Testing
 @Suite struct DirectWritingTests {
     @Test func `A request that the system does not take at once arrives whole, and later ones after it`() async throws {
         try await FaultScene.with { scene in
-            let client = scene.store.calls.client
-            let deadline = client.clock.now.advanced(by: .seconds(30))
+            let client = try scene.store.client
+            let deadline = scene.store.clock.now.advanced(by: .seconds(30))
             let size = 20_000_000
             let command = RedisCommand("SET", "large", String(repeating: "7", count: size))
             let isMade = Latch<Void>()
@@ -34,13 +34,13 @@ import Testing
 
     @Test func `Many threads get the replies to their own requests`() async throws {
         try await FaultScene.with { scene in
-            let client = scene.store.calls.client
+            let client = try scene.store.client
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for task in 0..<8 {
                     group.addTask {
                         for number in 0..<300 {
                             let text = "\(task) \(number)"
-                            let deadline = client.clock.now.advanced(by: .seconds(30))
+                            let deadline = scene.store.clock.now.advanced(by: .seconds(30))
                             let reply = try await client.send(until: deadline) { _ in [RedisCommand("ECHO", text)] }
                             #expect(reply.value.text == text)
                         }

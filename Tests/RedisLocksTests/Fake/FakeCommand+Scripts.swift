@@ -2,12 +2,12 @@ extension FakeCommand {
     /// Scripts.
     static var scripts: [FakeCommand] {
         [
-            FakeCommand("eval", -3, .notInScripts) { call in
+            FakeCommand("eval", -3, .notInScripts, .counted) { call in
                 try check(call)
                 let sha = try call.instance.load(call.words[1])
                 return try run(sha, call)
             },
-            FakeCommand("evalsha", -3, .notInScripts) { call in
+            FakeCommand("evalsha", -3, .notInScripts, .counted) { call in
                 try check(call)
                 return try run(call.option(1), call)
             },

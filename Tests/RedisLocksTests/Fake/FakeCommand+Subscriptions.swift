@@ -3,7 +3,8 @@ extension FakeCommand {
     static var subscriptions: [FakeCommand] {
         [
             FakeCommand("publish", 3, .whileLoading) { call in
-                .integer(call.instance.publish(call.words[2], on: call.words[1]))
+                call.instance.redis.onPublish?(call.words[2], call.words[1], call.instance)
+                return .integer(call.instance.publish(call.words[2], on: call.words[1]))
             },
             FakeCommand("pubsub", -2, .whileLoading) { call in
                 guard call.option(1) == "numsub" else {

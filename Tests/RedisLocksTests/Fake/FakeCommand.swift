@@ -23,6 +23,8 @@ struct FakeCommand {
         case none
         case first
         case all
+        /// As many as the second argument says.
+        case counted
     }
 
     /// In small letters.
@@ -56,12 +58,15 @@ struct FakeCommand {
         case .none: []
         case .first: Array(words.dropFirst().prefix(1))
         case .all: Array(words.dropFirst())
+        case .counted: Array(words.dropFirst(3).prefix(max(0, Int(words[2].wordNumber ?? 0))))
         }
     }
 
     /// All commands, by their names.
     static func all() -> [String: FakeCommand] {
-        let lists = [strings, keys, hashes, sortedSets, connections, subscriptions, scripts, servers]
+        let lists = [
+            strings, keys, hashes, sortedSets, connections, subscriptions, scripts, servers, cluster, [sentinel],
+        ]
         return lists.joined().reduce(into: [:]) { $0[$1.name] = $1 }
     }
 }

@@ -15,6 +15,8 @@ final class FakeConnection {
     var isTracking = false
     /// Whether the next command's keys are to be remembered (`CLIENT CACHING YES`).
     var isCaching = false
+    /// Whether the next command may be one for a slot that is being imported (`ASKING`).
+    var isAsking = false
     /// How many commands were read from the client.
     var commands = 0
     /// What has arrived and was not understood yet.

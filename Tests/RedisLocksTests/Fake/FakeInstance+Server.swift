@@ -6,14 +6,19 @@ extension FakeInstance {
         .map([
             .text("server"), .text("redis"), .text("version"), .text(redis.options.version), .text("proto"),
             .integer(Int64(connection.version)), .text("id"), .integer(Int64(connection.number)), .text("mode"),
-            .text("standalone"), .text("role"), .text(primary == nil ? "master" : "replica"), .text("modules"),
+            .text(mode), .text("role"), .text(primary == nil ? "master" : "replica"), .text("modules"),
             .array([]),
         ])
     }
 
+    private var mode: String {
+        sentinel != nil ? "sentinel" : redis.options.topology == .cluster ? "cluster" : "standalone"
+    }
+
     /// The reply to INFO.
     var information: String {
-        [
+        if let sentinel { return "# Sentinel\r\nsentinel_tilt:\(sentinel.isTilted ? 1 : 0)\r\n" }
+        return [
             "# Server", "redis_version:\(redis.options.version)", "redis_mode:standalone", "# Clients",
             "connected_clients:\(connections.count)", "# Replication", "role:\(primary == nil ? "master" : "slave")",
             "connected_slaves:\(redis.replicas(of: self).count)", "master_replid:\(history.current)",

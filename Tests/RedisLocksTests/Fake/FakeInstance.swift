@@ -20,6 +20,8 @@ final class FakeInstance {
     var clockError: Int64 = 0
     /// The server that this one follows; `nil` for a primary.
     var primary: Int?
+    /// What it knows, if it is a sentinel.
+    var sentinel: FakeSentinel?
     var history = FakeReplicationHistory()
     /// The compiled scripts by their SHA-1.
     var functions: [String: Int32] = [:]
@@ -135,6 +137,9 @@ final class FakeInstance {
         do throws(FakeRefusal) {
             let command = try checked(words)
             defer { if command.name != "client" { connection.isCaching = false } }
+            let isAsking = connection.isAsking
+            connection.isAsking = false
+            try checkSlot(of: command.keys(words), isAsking: isAsking)
             return carryOut(command, FakeCall(words: words, instance: self, connection: connection, isInScript: false))
         } catch {
             return error.reply

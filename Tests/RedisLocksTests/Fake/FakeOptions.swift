@@ -1,7 +1,18 @@
 /// How a ``FakeRedis`` is made.
 struct FakeOptions {
-    /// How many servers there are; the others are replicas of the first.
+    /// What the servers are to each other.
+    enum Topology: CaseIterable {
+        /// The others are replicas of the first.
+        case group
+        /// A primary, its replica, and sentinels.
+        case sentinel
+        /// Two primaries, and their replicas in turn.
+        case cluster
+    }
+
+    /// How many servers there are.
     var servers = 1
+    var topology = Topology.group
     /// What the servers say that they are.
     var version = "7.0.15"
     /// Whether a message to the client whose command is carried out comes after the reply.

@@ -84,6 +84,8 @@ extension FakeRedis {
         instance.history.current = makeHistory()
         replication[server].pending = []
         instance.setClock()
+        heads[group(of: instance)] = server
+        onPromotion?()
     }
 
     /// A server becomes a replica of another one, whose data it takes in the place of its own.

@@ -4,8 +4,8 @@ import NIOCore
 import Synchronization
 import TestSupport
 
-/// Redis servers without I/O, in a time that is set from outside: a primary and its replicas. They run the real scripts
-/// on a real Lua, and send the bytes that real servers would send.
+/// Redis servers without I/O, in a time that is set from outside: primaries, their replicas, and sentinels. They run
+/// the real scripts on a real Lua, and send the bytes that real servers would send.
 final class FakeRedis {
     private static let hashes = Mutex<[[UInt8]: String]>([:])
 
@@ -29,22 +29,56 @@ final class FakeRedis {
     private var lastConnection = 0
     var replication: [FakeReplication]
     private var lastHistory = 0
+    /// The server of each replication group that has become a primary last.
+    var heads: [Int]
+    var cluster = FakeCluster()
+    /// Called when a replica has become a primary.
+    var onPromotion: (() -> Void)?
+    /// Called with each message that a client of a cluster publishes, its channel, and the node.
+    var onPublish: (([UInt8], [UInt8], FakeInstance) -> Void)?
 
     init(_ options: FakeOptions = FakeOptions()) {
         self.options = options
         commands = FakeCommand.all()
         replication = Array(repeating: FakeReplication(), count: options.servers)
+        heads = options.topology == .cluster ? [0, 1] : [0]
         for index in 0..<options.servers {
             let instance = FakeInstance(self, index: index)
             instances.append(instance)
-            instance.primary = index == 0 ? nil : 0
+            if options.topology == .sentinel, index > 1 {
+                instance.sentinel = FakeSentinel()
+            } else if !heads.contains(index) {
+                instance.primary = group(of: instance)
+            }
         }
         let history = makeHistory()
         for instance in instances { instance.history.current = history }
     }
 
-    /// The server that takes writes; the first one if there are several.
-    var leader: FakeInstance? { instances.first { $0.isRunning && $0.primary == nil } }
+    var sentinels: [FakeInstance] { instances.filter { $0.sentinel != nil } }
+
+    /// The number of the replication group of a server with data.
+    func group(of server: FakeInstance) -> Int { server.index % heads.count }
+
+    /// The servers of a replication group.
+    func members(of group: Int) -> [FakeInstance] {
+        instances.filter { $0.sentinel == nil && self.group(of: $0) == group }
+    }
+
+    /// The server of a replication group that takes writes. Of several, it is the one that the topology names; without
+    /// a topology it is the first one.
+    func leader(of group: Int) -> FakeInstance? {
+        let candidates = options.topology == .group ? instances : [instances[heads[group]]]
+        return candidates.first { $0.isRunning && $0.primary == nil }
+    }
+
+    /// The server that takes writes for the key of a lock.
+    func leader(for name: String) -> FakeInstance? {
+        leader(of: options.topology == .cluster ? cluster.owners[FakeCluster.quarter(of: .init(word: name))] : 0)
+    }
+
+    /// The servers that take writes.
+    var leaders: [FakeInstance] { heads.indices.compactMap(leader(of:)) }
 
     /// The identifier of a history that no server has had.
     func makeHistory() -> String {

@@ -35,7 +35,7 @@ import Testing
             let service = LockService(store)
             await (try await service.lock("job").acquire()).release()
             try await server.stop()
-            try await waitUntil("the end of the connection") { store.calls.client.current == nil }
+            try await waitUntil("the end of the connection") { try store.client.current == nil }
             let start = ContinuousClock.now
             await #expect(throws: LockError.self) { try await service.lock("job").acquire(timeout: .milliseconds(300)) }
             #expect(ContinuousClock.now - start < .seconds(1))

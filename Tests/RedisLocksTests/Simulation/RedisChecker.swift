@@ -23,9 +23,8 @@ final class RedisChecker: SimulationChecker {
     private var seen: [String: [String: (lock: Seen, since: Int64)]] = [:]
     /// Since when locks are free.
     private var freeSince: [String: Int64] = [:]
-    private var seenLeader = 0
-    /// How often keys of the primary had changed at the last look, and when the next key expires.
-    private var seenState = (changes: -1, expiry: Int64.max)
+    /// For each lock at the last look: its primary, how often keys had changed there, and when the next key expires.
+    private var seenStates: [String: (leader: Int, changes: Int, expiry: Int64)] = [:]
     /// The tokens that no longer promise anything, by the names of the locks.
     private var forgiven: [String: Set<FencingToken>] = [:]
     /// Since when the locks of users belong to other owners or are free in the server, by the users' numbers.
@@ -44,11 +43,14 @@ final class RedisChecker: SimulationChecker {
 
     // MARK: The server
 
+    private func value(_ key: [UInt8], on server: FakeInstance) -> FakeValue? {
+        simulation.redis.place(of: key, at: server).keyspace.peek(key)?.value
+    }
+
     /// What a server knows of the holders of a lock.
     private func holders(of name: String, on server: FakeInstance) -> [Seen] {
         server.setClock()
-        let keyspace = server.keyspace
-        switch keyspace.peek(.init(word: name))?.value {
+        switch value(.init(word: name), on: server) {
         case nil: return []
         case .string(let value): return [Seen(value: value.wordText)]
         case .sortedSet: return sharers(of: name, on: server).filter { !$0.hasExpired }.map(\.lock)
@@ -59,7 +61,7 @@ final class RedisChecker: SimulationChecker {
     /// The readers, or the holders of permits, that are written down: each expires by itself, and is removed by the
     /// next script.
     private func sharers(of name: String, on server: FakeInstance) -> [(lock: Seen, hasExpired: Bool)] {
-        guard case .sortedSet(let set)? = server.keyspace.peek(.init(word: name))?.value else { return [] }
+        guard case .sortedSet(let set)? = value(.init(word: name), on: server) else { return [] }
         let texts = texts(of: name, on: server)
         return set.members.map { member in
             let text = texts?[.init(word: "held:") + member.name]?.wordText ?? member.name.wordText
@@ -68,7 +70,7 @@ final class RedisChecker: SimulationChecker {
     }
 
     private func texts(of name: String, on server: FakeInstance) -> FakeHash? {
-        guard case .hash(let hash)? = server.keyspace.peek(Self.key(name, "clients"))?.value else { return nil }
+        guard case .hash(let hash)? = value(Self.key(name, "clients"), on: server) else { return nil }
         return hash
     }
 
@@ -79,13 +81,13 @@ final class RedisChecker: SimulationChecker {
     /// The owners in the queue for a lock.
     private func queue(_ name: String, on server: FakeInstance) -> [String] {
         server.setClock()
-        guard case .sortedSet(let set)? = server.keyspace.peek(Self.key(name, "queue"))?.value else { return [] }
+        guard case .sortedSet(let set)? = value(Self.key(name, "queue"), on: server) else { return [] }
         return set.members.map(\.name.wordText)
     }
 
     override var remains: [String] {
-        guard let server = simulation.redis.leader else { return ["no server"] }
-        return conditions.names.flatMap { name in
+        conditions.names.flatMap { name -> [String] in
+            guard let server = simulation.redis.leader(for: name) else { return ["no server"] }
             var found = queue(name, on: server).map { "\($0) in the queue for \(name)" }
             found += holders(of: name, on: server).map { "\(name) is \($0.value)" }
             let fields = texts(of: name, on: server)?.fields.map(\.name.wordText) ?? []
@@ -129,11 +131,12 @@ final class RedisChecker: SimulationChecker {
         record(.revoked(name: name, token))
     }
 
-    /// The clock of a server is about to be set back: who has expired, and is still written down, counts again for a
-    /// while. That keeps others waiting, and breaks no promise.
-    func clockIsSetBack(of server: FakeInstance) {
-        server.setClock()
+    /// The clocks of the servers are about to be set back: who has expired, and is still written down, counts again for
+    /// a while. That keeps others waiting, and breaks no promise.
+    func clockIsSetBack() {
         for name in conditions.names {
+            let server = simulation.redis.leader(for: name) ?? simulation.redis.instances[0]
+            server.setClock()
             for (lock, hasExpired) in sharers(of: name, on: server) where hasExpired { revived.insert(lock.owner) }
         }
     }
@@ -152,7 +155,7 @@ final class RedisChecker: SimulationChecker {
     /// Nothing of a claim remains, as its process says.
     override func ended(_ user: SimulatedUser) {
         guard !user.process.isStoreClosed, user.loss == nil, !conditions.isForgetful,
-            let owner = user.owner, let server = simulation.redis.leader
+            let owner = user.owner, let server = simulation.redis.leader(for: user.name)
         else { return }
         if holders(of: user.name, on: server).contains(where: { $0.owner == owner.description }) {
             simulation.violate("\(user) is done, and its lock is left")
@@ -174,16 +177,18 @@ final class RedisChecker: SimulationChecker {
     override func look() {
         super.look()
         checkMissing()
-        guard let server = simulation.redis.leader, !server.isStalled else { return }
-        let isSameServer = server.index == seenLeader
-        seenLeader = server.index
-        let isOld =
-            isSameServer && server.changes == seenState.changes
-            && server.wallMicroseconds / 1_000 < seenState.expiry && !conditions.troubles.isEmpty
-        guard !isOld else { return }
-        server.setClock()
-        seenState = (server.changes, server.keyspace.nextExpiry ?? .max)
-        for name in conditions.names { look(at: name, on: server, isSameServer: isSameServer) }
+        for name in conditions.names {
+            guard let server = simulation.redis.leader(for: name), !server.isStalled else { continue }
+            let last = seenStates[name] ?? (server.index, -1, .max)
+            let isOld =
+                server.index == last.leader && server.changes == last.changes
+                && simulation.redis.cluster.migration == nil
+                && server.wallMicroseconds / 1_000 < last.expiry && !conditions.troubles.isEmpty
+            guard !isOld else { continue }
+            server.setClock()
+            seenStates[name] = (server.index, server.changes, server.keyspace.nextExpiry ?? .max)
+            look(at: name, on: server, isSameServer: server.index == last.leader)
+        }
     }
 
     private func look(at name: String, on server: FakeInstance, isSameServer: Bool) {
@@ -232,6 +237,7 @@ final class RedisChecker: SimulationChecker {
     private func checkListener(of lock: Seen, _ name: String, on server: FakeInstance) {
         guard !conditions.has(.requests), simulation.scene == nil, let value = LockValue(lock.value) else { return }
         let channel: [UInt8] = .init(word: "dlock:\(value.client.client)")
+        let server = simulation.redis.place(of: .init(word: name), at: server)
         if !server.connections.values.contains(where: { $0.channels.contains(channel) }) {
             simulation.violate("\(name) is handed to \(lock.owner), whose client does not listen")
         }

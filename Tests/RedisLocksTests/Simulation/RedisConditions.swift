@@ -38,7 +38,7 @@ struct RedisConditions: SimulationConditions {
     /// For people.
     var description: String {
         """
-        \(servers.servers) servers, lease \(leaseTime), requests \(configuration.requestTimeout), connecting \
+        \(servers.servers) servers (\(servers.topology)), lease \(leaseTime), requests \(configuration.requestTimeout), connecting \
         \(configuration.connectTimeout), \(configuration.requiredReplicas) required replicas, \(processes) processes, latency \
         \(latency), clocks ±\(clockError) ppm, storm \(storm), replies first: \(servers.isReplyFirst), all modes: \(isMixed), troubles: \
         \(troubles.sorted().joined(separator: " "))
@@ -78,6 +78,26 @@ extension RedisConditions {
         leaseTime = ttl
         handOverLimit = ttl / 5 + latency * 6
         isMixed = Bool.random(using: &random)
+        // The flaws are those of scripts and users, and the same in each topology.
+        if flaw == nil { become(Self.one(of: FakeOptions.Topology.allCases, &random), &random) }
+    }
+
+    /// Makes the servers those of a topology. The URL names one sentinel or node, or all of them.
+    private mutating func become(_ topology: FakeOptions.Topology, _ random: inout SeededGenerator) {
+        guard topology != .group else { return }
+        (servers.topology, servers.servers) = (topology, topology == .cluster ? 4 : 5)
+        let addresses = Self.addresses(of: servers).dropFirst(topology == .cluster ? 0 : 2)
+        configuration.addresses = Array(Bool.random(using: &random) ? addresses : addresses.prefix(1))
+        configuration.topology =
+            topology == .cluster ? .cluster : .sentinel(RedisSentinels(primaryName: FakeSentinel.primaryName))
+        configuration.requiredReplicas = Int.random(in: 0...1, using: &random)
+        configuration.replicaTimeout = configuration.requestTimeout / 2
+        // Two polls of the sentinels, and the connections for them, have to fit in.
+        configuration.connectTimeout = max(configuration.connectTimeout, latency * 25)
+        guard !troubles.isEmpty else { return }
+        troubles.formUnion(
+            TopologyTrouble.allCases.map(\.rawValue).filter { _ in Int.random(in: 0..<3, using: &random) > 0 }
+        )
     }
 
     /// The servers and processes of a scene.

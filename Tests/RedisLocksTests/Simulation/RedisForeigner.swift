@@ -28,7 +28,7 @@ final class RedisForeigner: SimulatedForeigner {
 
     /// Polls for the lock, holds it and releases it, until it leaves.
     func contend(for duration: Duration) {
-        guard let server = simulation.redis.leader else { return }
+        guard let server = simulation.redis.leader(for: name) else { return }
         connection = simulation.redis.connect(to: server.index)
         simulation.note("a foreigner comes, for \(name)")
         poll()

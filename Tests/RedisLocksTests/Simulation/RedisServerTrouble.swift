@@ -13,13 +13,18 @@ struct RedisServerTrouble {
         redis = simulation.redis
     }
 
+    /// One of the servers that take writes.
+    private var leader: FakeInstance? {
+        redis.heads.count == 1 ? redis.leaders.first : simulation.choice(redis.leaders)
+    }
+
     func make(_ trouble: RedisTrouble, lasting duration: Duration) {
-        guard let leader = redis.leader else { return }
+        guard let leader else { return }
         switch trouble {
         case .restarts: restart(leader, keepingData: true, after: duration)
         case .losses: restart(leader, keepingData: false, after: duration)
         case .failovers: failOver(leader, after: duration)
-        case .lags: delay(for: duration)
+        case .lags: delay(replicaOf: leader, for: duration)
         case .refusals: refuse(leader, for: duration)
         case .evictions: evict(leader)
         case .clocks: setBack(leader, by: duration)
@@ -44,16 +49,21 @@ struct RedisServerTrouble {
 
     /// The primary ends, the replica takes over, and the former primary becomes a replica of it.
     private func failOver(_ primary: FakeInstance, after duration: Duration) {
-        guard let replica = redis.replicas(of: primary).first, replica.isRunning else { return }
+        // A migration that a failover interrupts has to be mended by hand.
+        guard let replica = redis.replicas(of: primary).first, replica.isRunning, redis.cluster.migration == nil
+        else { return }
         let isGraceful = simulation.chance(50)
         simulation.note(
             "s\(replica.index) takes over from s\(primary.index)\(isGraceful ? ", which is a replica now" : "")"
         )
-        if simulation.conditions.isReplicated {
+        // Keys that have moved were confirmed by the replicas of their former primary only.
+        let lacksMovedKeys = redis.options.topology == .cluster && !redis.replication[replica.index].pending.isEmpty
+        if simulation.conditions.isReplicated, !lacksMovedKeys {
             simulation.checker.orderIsLost()
         } else {
             simulation.checker.forgiveAll()
         }
+        if isGraceful, mayBeStale, simulation.chance(60) { return supersede(primary, by: replica, for: duration) }
         if isGraceful {
             redis.promote(replica.index)
             return redis.follow(primary.index, replica.index)
@@ -68,6 +78,21 @@ struct RedisServerTrouble {
         }
     }
 
+    /// Whether a former primary that goes on taking writes can grant nothing.
+    private var mayBeStale: Bool {
+        redis.options.topology == .sentinel && simulation.conditions.isReplicated
+            && !simulation.conditions.has(.foreigners)
+    }
+
+    /// The replica takes over, and the former primary learns of that only later.
+    private func supersede(_ primary: FakeInstance, by replica: FakeInstance, for duration: Duration) {
+        simulation.note("s\(primary.index) does not know that")
+        redis.promote(replica.index)
+        simulation.after(duration) {
+            if primary.primary == nil, redis.heads == [replica.index] { redis.follow(primary.index, replica.index) }
+        }
+    }
+
     private func rejoin(_ server: FakeInstance, _ primary: FakeInstance) {
         guard !server.isRunning else { return }
         simulation.note("s\(server.index) runs again, as a replica")
@@ -76,8 +101,10 @@ struct RedisServerTrouble {
         redis.follow(server.index, primary.index)
     }
 
-    private func delay(for duration: Duration) {
-        guard let replica = redis.instances.first(where: { $0.primary != nil }) else { return }
+    private func delay(replicaOf leader: FakeInstance, for duration: Duration) {
+        guard let replica = redis.members(of: redis.group(of: leader)).first(where: { $0.primary != nil }) else {
+            return
+        }
         let isHeld = simulation.chance(30)
         let most = simulation.conditions.leaseTime / 3
         let lag: FakeReplication.Lag = isHeld ? .held : .delay(simulation.time(.zero...most).nanoseconds)
@@ -125,7 +152,8 @@ struct RedisServerTrouble {
         simulation.note("the clock of s\(server.index) is set back by \(duration)")
         // What has expired, and was not looked at since, would be back.
         server.dropExpired()
-        simulation.checker.clockIsSetBack(of: server)
+        for other in redis.leaders where other !== server { other.dropExpired() }
+        simulation.checker.clockIsSetBack()
         for instance in redis.instances { instance.clockError -= duration.nanoseconds / 1_000 }
     }
 
@@ -140,7 +168,7 @@ struct RedisServerTrouble {
 
     /// An operator deletes a key, or all of them.
     func deleteKeys() {
-        guard let server = redis.leader, !server.isStalled else { return }
+        guard let server = leader, !server.isStalled else { return }
         if simulation.chance(10) { return deleteAll() }
         server.setClock()
         simulation.checker.forgiveAll()
@@ -153,7 +181,7 @@ struct RedisServerTrouble {
 
     /// An operator deletes all keys.
     func deleteAll() {
-        guard let server = redis.leader, !server.isStalled else { return }
+        guard let server = leader, !server.isStalled else { return }
         server.setClock()
         simulation.checker.forgiveAll()
         simulation.note("an operator deletes all keys")
@@ -161,19 +189,26 @@ struct RedisServerTrouble {
         server.finish(nil)
     }
 
-    /// All servers run, and one of them is the primary.
+    /// All servers run, and one of each replication group is its primary.
     func repair() {
         for server in redis.instances {
             cure(server)
             redis.setLag(server.index, .none)
         }
-        if let leader = redis.leader {
-            for server in redis.instances where server !== leader && !server.isRunning { rejoin(server, leader) }
-        } else if let primary = redis.instances.first(where: { $0.primary == nil }) {
+        for group in redis.heads.indices { repair(redis.members(of: group), leader: redis.leader(of: group)) }
+    }
+
+    private func repair(_ servers: [FakeInstance], leader: FakeInstance?) {
+        let primaries = servers.filter { $0.primary == nil }
+        if let leader {
+            for server in servers where server !== leader && !server.isRunning { rejoin(server, leader) }
+        } else if let primary = primaries.first(where: {
+            redis.options.topology == .group || redis.heads.contains($0.index)
+        }) {
             // Which of them was the last to lead is not asked: what that one has confirmed may be lost.
-            if redis.instances.count(where: { $0.primary == nil }) > 1 { simulation.checker.forgiveAll() }
+            if primaries.count > 1 { simulation.checker.forgiveAll() }
             redis.start(primary.index, keepingData: true)
-            for server in redis.instances where server !== primary && server.primary != primary.index {
+            for server in servers where server !== primary && server.primary != primary.index {
                 rejoin(server, primary)
             }
         }

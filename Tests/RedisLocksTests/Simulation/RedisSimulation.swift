@@ -20,11 +20,15 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
 
     override func addProcess() { _ = RedisProcess(self) }
 
-    override func beginTroubles() { plan { RedisChaos(simulation: self).make($0) } }
+    override func beginTroubles() {
+        plan { RedisChaos(simulation: self).make($0) }
+        plan { TopologyChaos(simulation: self).make($0) }
+    }
 
     override func repair() {
         redis.faults = []
         RedisServerTrouble(self).repair()
+        TopologyChaos(simulation: self).repair()
     }
 
     /// Long ones are renewed several times.
@@ -46,7 +50,12 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     override func run() {
         redis.onCommand = { [unowned self] in checker.serving($0, $1) }
         redis.tampering = { [unowned self] reply, words, _ in self.reply(to: words, reply) }
+        redis.onPromotion = { [unowned self] in TopologyChaos(simulation: self).announceFailover() }
+        if conditions.servers.topology == .cluster {
+            redis.onPublish = { [unowned self] in TopologyChaos(simulation: self).copy($0, on: $1, from: $2) }
+        }
         super.run()
+        (redis.onPromotion, redis.onPublish) = (nil, nil)
         redis.onCommand = nil
         redis.tampering = nil
     }

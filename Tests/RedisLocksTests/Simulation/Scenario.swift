@@ -113,7 +113,7 @@ final class Scenario {
     /// Another client sends a command to the primary, and stays connected.
     func send(_ words: [String], at time: Duration) {
         at(time) { [self] in
-            guard let server = redis.leader, let connection = redis.connect(to: server.index) else { return }
+            guard let server = redis.leader(of: 0), let connection = redis.connect(to: server.index) else { return }
             redis.receive(ByteBuffer(bytes: RedisConnection.encode(words)), on: connection, at: simulation.instant)
         }
     }
@@ -139,7 +139,7 @@ final class Scenario {
         simulation.after(.milliseconds(10)) { [self] in
             guard !simulation.isCalm else { return }
             let isAwaited = simulation.users.contains { $0.stage == .acquiring && !$0.process.isDead }
-            if isAwaited, let server = redis.leader {
+            if isAwaited, let server = redis.leader(of: 0) {
                 server.setClock()
                 if server.keyspace.peek(.init(word: name)) == nil { meter.value += 10 }
             }

@@ -23,7 +23,7 @@ import Testing
         try await StoreScene.with(kind, stores: 1) { scene in
             let losses = try await watchedLosses(of: try StoreScene.request(ttl: .seconds(3_600)), scene)
             let calls = scene.stores[0].calls
-            let reply = try await calls.client.send(until: calls.standardDeadline) { _ in
+            let reply = try await scene.stores[0].client.send(until: calls.standardDeadline) { _ in
                 [RedisCommand("DEL", FaultScene.name)]
             }
             #expect(reply.value == .integer(1))

@@ -1,5 +1,6 @@
 import DistributedLocks
 import Synchronization
+import Testing
 
 @testable import RedisLocks
 
@@ -8,4 +9,7 @@ extension RedisStore {
     var allClaims: [RedisClaims.Table.Entry] { claims.state.withLock { Array($0.table.all) } }
 
     var waiters: [RedisClaims.Table.Entry] { allClaims.filter { $0.wait != nil } }
+
+    /// The client of the only server.
+    var client: RedisClient { get throws { try #require(calls.router.target(for: 0)).client } }
 }

@@ -12,6 +12,15 @@ extension TestRedisServer {
             case snapshots
         }
 
+        enum Role: Sendable {
+            case standalone
+            /// A node of a cluster, which gives up on another node after that time.
+            case node(timeout: Duration)
+            /// A sentinel, with the file ``TestRedisServer/sentinelFile``.
+            case sentinel
+        }
+
+        var role = Role.standalone
         /// The data that the server keeps when it ends.
         var persistence = Persistence.none
         /// Other arguments, such as `["--maxmemory", "10mb"]`.
@@ -31,6 +40,9 @@ extension TestRedisServer {
         /// The disk with its data, if a test fills that.
         var disk: SmallDisk?
     }
+
+    /// The name of the configuration of a sentinel, in its folder.
+    static let sentinelFile = "sentinel.conf"
 
     /// All arguments of the server.
     var arguments: [String] {
@@ -53,6 +65,16 @@ extension TestRedisServer {
         }
         if let primary = options.primary { words += replication(of: primary) }
         if let tls = options.tls, let tlsPort { words += encryption(tls, tlsPort) }
+        switch options.role {
+        case .standalone: break
+        case .sentinel: words = [folder.file(Self.sentinelFile), "--sentinel"] + words
+        case .node(let timeout):
+            words += [
+                "--cluster-enabled", "yes", "--cluster-config-file", folder.file("nodes.conf"),
+                "--cluster-port", "\(busPort ?? 0)", "--cluster-node-timeout", "\(Int(timeout / .milliseconds(1)))",
+                "--cluster-allow-replica-migration", "no", "--cluster-replica-validity-factor", "0",
+            ]
+        }
         return words + options.arguments
     }
 

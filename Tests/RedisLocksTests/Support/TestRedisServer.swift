@@ -11,8 +11,12 @@ final class TestRedisServer: TestServer {
     let kind: ServerKind
     let options: Options
     let process: ServerProcess
+    /// The port at which a node of a cluster hears the other nodes.
+    let busPort: Int?
 
-    private init(_ kind: ServerKind, _ options: Options) throws {
+    /// Makes a server that does not run yet.
+    init(_ kind: ServerKind, _ options: Options) throws {
+        busPort = if case .node = options.role { try Descriptors.freePort() } else { nil }
         self.kind = kind
         self.options = options
         process = try ServerProcess(hasTLS: options.tls != nil, disk: options.disk)
@@ -51,13 +55,13 @@ final class TestRedisServer: TestServer {
     // MARK: Life
 
     /// Starts it, and waits until it answers.
-    private func start() async throws {
+    func start() async throws {
         let before = log.count
         try process.launch((options.clock?.words ?? []) + [try kind.executable] + arguments)
         try await blocking { [self] in
             // The log is checked too: another server may answer at a port that was taken.
             try process.wait {
-                log.dropFirst(before).contains("Ready to accept connections")
+                ["Ready to accept connections", "Sentinel ID is"].contains { log.dropFirst(before).contains($0) }
                     && (try? connection().exchange(["PING"])) == .status("PONG")
             }
         }

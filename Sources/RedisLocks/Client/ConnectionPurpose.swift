@@ -1,0 +1,25 @@
+/// What a connection is for. That decides how the server is greeted, and which server is good enough.
+enum ConnectionPurpose: Hashable, Sendable {
+    /// Scripts, and the messages on the channel of the client.
+    case locks(channel: String)
+    /// Commands without messages.
+    case commands
+    /// The first slot map of a cluster, which comes with the greeting.
+    case slotMap
+    /// Questions to a sentinel, and its messages about failovers.
+    case sentinel
+
+    /// The channel to listen to.
+    var channel: String? {
+        switch self {
+        case .locks(let channel): channel
+        case .sentinel: "+switch-master"
+        case .commands, .slotMap: nil
+        }
+    }
+
+    /// The kind of server that a connection has to find in a topology.
+    func mode(in topology: RedisTopology) -> ServerProfile.Mode {
+        self == .sentinel ? .sentinel : topology == .cluster ? .cluster : .standalone
+    }
+}

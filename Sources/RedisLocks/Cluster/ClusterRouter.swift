@@ -1,0 +1,201 @@
+import DistributedLocks
+import Logging
+import NetworkSupport
+import Synchronization
+
+/// The router of a cluster: the slot map, and one client for each primary that is in use.
+///
+/// The map may be wrong. That does no harm, since a node carries out no request for a slot of another node.
+final class ClusterRouter: SlotRouter {
+    private struct State {
+        var map: SlotMap?
+        var targets: [HostAddress: RouteTarget] = [:]
+        /// The client for the first map, to the addresses of the URL.
+        var seed: RedisClient?
+        var hasBeenConnected = false
+        var isClosed = false
+    }
+
+    /// How long a node may be silent, or without a connection, before the map is in doubt.
+    private static let suspicionTime = Duration.milliseconds(250)
+
+    let platform: ClientPlatform
+    let watch: SlotMapWatch
+    private let configuration: RedisConfiguration
+    private let purpose: ConnectionPurpose
+    private let events: RouterEvents
+    private let timers: Timers
+    private let state = Mutex(State())
+
+    /// Makes a router that connects when it is first needed.
+    init(
+        _ configuration: RedisConfiguration,
+        _ purpose: ConnectionPurpose,
+        _ platform: ClientPlatform,
+        _ events: RouterEvents
+    ) {
+        self.configuration = configuration
+        self.purpose = purpose
+        self.platform = platform
+        self.events = events
+        timers = Timers(clock: platform.clock, executor: platform.executor)
+        watch = SlotMapWatch(configuration, platform, timers)
+        let owner = SlotMapWatch.Owner(
+            candidates: { [weak self] in self?.candidates ?? [] },
+            adopt: { [weak self] map in self?.changeMap { $0 = map } },
+            lacksConnection: { [weak self] in self?.unconnected.isEmpty == false }
+        )
+        watch.serve(owner)
+    }
+
+    var hasBeenConnected: Bool { state.withLock { $0.hasBeenConnected } }
+
+    var isClosed: Bool { state.withLock { $0.isClosed } }
+
+    func target(for slot: Int) -> RouteTarget? {
+        state.withLock { state in state.map?.primary(of: slot).flatMap { target(at: $0, &state) } }
+    }
+
+    /// A node, whether or not the map gives it a slot.
+    func target(at node: HostAddress) -> RouteTarget? { state.withLock { target(at: node, &$0) } }
+
+    func connectedTarget(for slot: Int, _ wait: ConnectionWait) async throws -> RouteTarget {
+        while true {
+            try await awaitMap(wait)
+            guard let target = target(for: slot) else {
+                guard !isClosed else { throw LockError.closed(store: configuration.label) }
+                watch.doubt()
+                throw RESPError(code: "CLUSTERDOWN", message: "No primary is known for the hash slot \(slot)")
+            }
+            do {
+                _ = try await target.client.connection(wait)
+                return target
+            } catch LockError.closed {
+                // The node has lost slots.
+            }
+        }
+    }
+
+    func slotsOfAllServers(until deadline: LeaseClock.Instant) async throws -> [Int] {
+        // No redirection would show a primary that an old map lacks.
+        if state.withLock({ $0.map != nil }), let read = watch.doubt() {
+            let waiter = read.enter()
+            let ticket = timers.schedule(at: deadline) { read.giveUp(waiter) }
+            defer { timers.cancel(ticket) }
+            await withTaskCancellationHandler {
+                _ = await read.value(for: waiter)
+            } onCancel: {
+                read.giveUp(waiter)
+            }
+        }
+        try await awaitMap(.usual(until: deadline))
+        // Without any primary, the request for a slot says so.
+        let slots = state.withLock { $0.map?.firstSlots.map(\.slot) } ?? []
+        return slots.isEmpty ? [0] : slots
+    }
+
+    func close() {
+        let former = state.withLock { state in
+            defer { state = State(hasBeenConnected: state.hasBeenConnected, isClosed: true) }
+            return state
+        }
+        watch.serve(nil)
+        timers.close()
+        former.seed?.close()
+        for target in Self.inOrder(former.targets) { target.client.close() }
+    }
+
+    /// Changes the map, and reports the slots that have another primary now.
+    ///
+    /// The client of a node without slots is closed, and so is one without a connection that has lost slots. The
+    /// requests that wait for these clients then look for their primaries anew.
+    func changeMap(_ change: (inout SlotMap?) -> Void) {
+        let changed = state.withLock { state -> (old: SlotMap?, new: SlotMap, unneeded: [RedisClient])? in
+            let old = state.map
+            if !state.isClosed { change(&state.map) }
+            guard let new = state.map else { return nil }
+            let primaries = Set(new.firstSlots.map(\.primary))
+            let losers = old?.primaries(withSlotsMissingIn: new) ?? []
+            let gainers = old.map(new.primaries(withSlotsMissingIn:)) ?? []
+            var unneeded = [state.seed.take()].compactMap(\.self)
+            for target in Self.inOrder(state.targets) {
+                guard let node = target.node else { continue }
+                if !primaries.contains(node) || losers.contains(node) && target.client.current == nil {
+                    unneeded.append(target.client)
+                    state.targets[node] = nil
+                } else if gainers.contains(node) {
+                    state.targets[node]?.salt = platform.random.next()
+                }
+            }
+            return (losers.isEmpty && gainers.isEmpty ? nil : old, new, unneeded)
+        }
+        guard let (old, new, unneeded) = changed else { return }
+        for client in unneeded { client.close() }
+        guard let old else { return }
+        platform.logger.debug("Hash slots have moved")
+        events.onChange { old.primary(of: $0) != new.primary(of: $0) }
+    }
+}
+
+extension ClusterRouter {
+    /// The primaries that are in use, and have no connection.
+    private var unconnected: [HostAddress] {
+        state.withLock { $0.targets.filter { $0.value.client.current == nil }.map(\.key) }
+    }
+
+    private var candidates: [HostAddress] {
+        let unconnected = unconnected
+        return state.withLock { $0.map?.nodes ?? [] }.filter { !unconnected.contains($0) }
+    }
+
+    private static func inOrder(_ targets: [HostAddress: RouteTarget]) -> [RouteTarget] {
+        targets.sorted { ($0.key.host, $0.key.port) < ($1.key.host, $1.key.port) }.map(\.value)
+    }
+
+    /// Waits for the first map, as for the first connection to a server.
+    private func awaitMap(_ wait: ConnectionWait) async throws {
+        let seed = try state.withLock { state throws(LockError) -> RedisClient? in
+            guard !state.isClosed else { throw .closed(store: configuration.label) }
+            if state.map == nil, state.seed == nil { state.seed = makeSeed() }
+            return state.seed
+        }
+        do {
+            _ = try await seed?.connection(wait)
+        } catch LockError.closed where !isClosed {
+            // The map has come.
+        }
+    }
+
+    private func makeSeed() -> RedisClient {
+        let handlers = RedisClient.Handlers(onConnect: { [weak self] profile in
+            guard case .host(let node) = profile.server else { return }
+            self?.changeMap { $0 = SlotMap(profile.slots, from: node.host) }
+        })
+        return RedisClient(
+            configuration,
+            to: configuration.serverNames,
+            for: .slotMap,
+            on: platform,
+            handlers: handlers
+        )
+    }
+
+    /// The client of a node, which begins to connect when it is made.
+    private func target(at node: HostAddress, _ state: inout State) -> RouteTarget? {
+        guard !state.isClosed, state.targets[node] == nil else { return state.targets[node] }
+        var handlers = events.handlers { [weak self] slot in self?.state.withLock { $0.map?.primary(of: slot) } == node
+        }
+        handlers.onConnect = { [weak self, onConnect = handlers.onConnect] profile in
+            self?.state.withLock { $0.hasBeenConnected = true }
+            onConnect(profile)
+        }
+        handlers.suspicion = (Self.suspicionTime, { [weak watch] in watch?.doubt(suspect: node) })
+        let client = RedisClient(configuration, to: [.host(node)], for: purpose, on: platform, handlers: handlers)
+        client.start()
+        timers.schedule(at: platform.clock.now.advanced(by: Self.suspicionTime)) { [weak self] in
+            if self?.unconnected.contains(node) == true { self?.watch.doubt(suspect: node) }
+        }
+        state.targets[node] = RouteTarget(client: client, node: node, salt: platform.random.next())
+        return state.targets[node]
+    }
+}

@@ -1,0 +1,84 @@
+import NetworkSupport
+
+/// Which primary of a cluster has which hash slots, as one node has said.
+struct SlotMap: Hashable, Sendable {
+    /// Slots that follow each other, and their primary.
+    struct Run: Hashable, Sendable {
+        let slots: Range<Int>
+        let primary: HostAddress
+    }
+
+    /// In order. Neighbours with the same primary are one run.
+    private var runs: [Run] = []
+    /// All nodes that the answer has named, replicas too.
+    private(set) var nodes: [HostAddress] = []
+
+    /// Reads the reply to `CLUSTER SLOTS`; `CLUSTER SHARDS` would need Redis 7.0. A slot whose entry makes no sense has
+    /// no primary.
+    ///
+    /// - Parameters:
+    ///   - reply: The reply.
+    ///   - host: The host that was asked, which counts for nodes without a host.
+    init(_ reply: RESPValue, from host: String) {
+        var (found, seen): ([Run], Set<HostAddress>) = ([], [])
+        for entry in reply.elements?.compactMap(\.elements) ?? [] where entry.count >= 3 {
+            let members = entry.dropFirst(2).map { node -> HostAddress? in
+                guard let fields = node.elements, fields.count >= 2 else { return nil }
+                let name = fields[0].text ?? ""
+                return HostAddress(announced: name.isEmpty ? host : name, port: fields[1].number)
+            }
+            nodes += members.compactMap(\.self).filter { seen.insert($0).inserted }
+            guard let first = entry[0].number, let last = entry[1].number, let primary = members[0],
+                0 <= first, first <= last, last < HashSlot.all.upperBound
+            else { continue }
+            found.append(Run(slots: Int(first)..<Int(last) + 1, primary: primary))
+        }
+        for run in found.sorted(by: { $0.slots.lowerBound < $1.slots.lowerBound }) { append(run) }
+    }
+
+    /// The primary of a slot; `nil` if it has none.
+    func primary(of slot: Int) -> HostAddress? { run(with: slot)?.primary }
+
+    /// The first slot of each primary.
+    var firstSlots: [(slot: Int, primary: HostAddress)] {
+        var seen: Set<HostAddress> = []
+        return runs.filter { seen.insert($0.primary).inserted }.map { ($0.slots.lowerBound, $0.primary) }
+    }
+
+    /// Gives one slot to a primary.
+    mutating func move(_ slot: Int, to primary: HostAddress) {
+        let former = runs
+        runs = []
+        for run in former { append(Run(slots: run.slots.clamped(to: 0..<slot), primary: run.primary)) }
+        append(Run(slots: slot..<slot + 1, primary: primary))
+        let later = slot + 1..<HashSlot.all.upperBound
+        for run in former { append(Run(slots: run.slots.clamped(to: later), primary: run.primary)) }
+    }
+
+    /// The primaries that have a slot here which they do not have in another map.
+    func primaries(withSlotsMissingIn other: SlotMap) -> Set<HostAddress> {
+        let changed = runs.filter { run in
+            guard let same = other.run(with: run.slots.lowerBound) else { return true }
+            return same.primary != run.primary || same.slots.upperBound < run.slots.upperBound
+        }
+        return Set(changed.map(\.primary))
+    }
+
+    private func run(with slot: Int) -> Run? {
+        var (low, high) = (0, runs.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if runs[middle].slots.upperBound <= slot { low = middle + 1 } else { high = middle }
+        }
+        return low < runs.count && runs[low].slots.contains(slot) ? runs[low] : nil
+    }
+
+    /// Leaves out a run that is empty, or begins within the last one.
+    private mutating func append(_ run: Run) {
+        guard !run.slots.isEmpty, run.slots.lowerBound >= runs.last?.slots.upperBound ?? 0 else { return }
+        guard let last = runs.last, last.primary == run.primary, last.slots.upperBound == run.slots.lowerBound else {
+            return runs.append(run)
+        }
+        runs[runs.count - 1] = Run(slots: last.slots.lowerBound..<run.slots.upperBound, primary: run.primary)
+    }
+}

@@ -1,0 +1,24 @@
+/// The part of a cluster's key space that a key belongs to
+/// (https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#key-distribution-model).
+enum HashSlot {
+    /// All slots.
+    static let all = 0..<16_384
+
+    /// The slot of a key: CRC-16/XMODEM of its hash tag, or of all of it.
+    static func of(_ key: [UInt8]) -> Int {
+        var crc: UInt16 = 0
+        for byte in tag(of: key) ?? key[...] {
+            crc ^= UInt16(byte) << 8
+            for _ in 0..<8 { crc = crc & 0x8000 == 0 ? crc << 1 : crc << 1 ^ 0x1021 }
+        }
+        return Int(crc) % all.count
+    }
+
+    /// The part of a key between its first `{` and the next `}`; `nil` if there is none, or if it is empty.
+    static func tag<Bytes: RandomAccessCollection<UInt8>>(of key: Bytes) -> Bytes.SubSequence? {
+        guard let open = key.firstIndex(of: UInt8(ascii: "{")) else { return nil }
+        let start = key.index(after: open)
+        guard let close = key[start...].firstIndex(of: UInt8(ascii: "}")), close != start else { return nil }
+        return key[start..<close]
+    }
+}

@@ -1,0 +1,63 @@
+import DistributedLocks
+import NetworkSupport
+
+/// Knows which server has the keys of a hash slot. Outside of a cluster all keys are in slot 0, on one server.
+protocol SlotRouter: Sendable {
+    /// Whether there has ever been a connection to a server with keys.
+    var hasBeenConnected: Bool { get }
+
+    /// The server of a slot; `nil` if it is not known at this moment. The caller may hold a lock.
+    func target(for slot: Int) -> RouteTarget?
+
+    /// The server of a slot, as soon as there is a connection to it.
+    ///
+    /// - Throws: As ``RedisClient/connection(_:)``; ``RESPError`` if no server has the slot.
+    func connectedTarget(for slot: Int, _ wait: ConnectionWait) async throws -> RouteTarget
+
+    /// Prepares a request for another attempt, if its error says that it belongs elsewhere or has to come later. Such
+    /// a request has not been carried out.
+    ///
+    /// - Throws: The error, if it is another one or the deadline is too near; `CancellationError`.
+    func reroute(_ route: inout Route, after error: any Error, until deadline: LeaseClock.Instant) async throws
+
+    /// One slot of each server with keys.
+    func slotsOfAllServers(until deadline: LeaseClock.Instant) async throws -> [Int]
+
+    /// Ends all connections.
+    func close()
+}
+
+/// The server that a request goes to.
+struct RouteTarget: Sendable {
+    let client: RedisClient
+    /// The address, if the server is one of several.
+    var node: HostAddress?
+    /// Mixed into the nonces of the waiters that are sent there. A cluster copies each message to all nodes, some
+    /// copies late; a copy from another node then does not have the right nonce.
+    var salt: UInt64 = 0
+}
+
+/// The way of one request to its server.
+struct Route: Sendable {
+    let slot: Int
+    /// The node of the last attempt.
+    var last: HostAddress?
+    /// The node that is taking the slot over, for the next attempt only.
+    var detour: RouteTarget?
+    /// How many attempts have failed.
+    var failures = 0
+
+    /// The commands of an attempt. `ASKING` and `CLIENT CACHING` each count only for the very next command, so keys are
+    /// not watched on a detour.
+    ///
+    /// - Parameters:
+    ///   - command: The request.
+    ///   - isWatching: Whether the server has to report the next change of the keys that the request reads.
+    /// - Returns: The request, and what has to go before it.
+    func commands(_ command: RedisCommand, isWatching: Bool) -> [RedisCommand] {
+        detour != nil ? [Self.asking, command] : isWatching ? [Self.watch, command] : [command]
+    }
+
+    private static let asking = RedisCommand("ASKING")
+    private static let watch = RedisCommand("CLIENT", "CACHING", "YES")
+}

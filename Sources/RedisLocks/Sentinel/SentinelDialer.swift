@@ -1,0 +1,114 @@
+import DistributedLocks
+import Logging
+import NIOCore
+import NetworkSupport
+import Synchronization
+
+/// The network of a client whose server is named by sentinels: every name stands for the present primary.
+///
+/// A former primary may go on taking writes, and still calls itself a primary. So connections are opened only to the
+/// server that the sentinels have named last, and are closed as soon as one sentinel reports another one.
+final class SentinelDialer: Dialer {
+    /// A connection that is open, or is being opened.
+    private struct Link {
+        let server: ServerName
+        let opened: EventLoopFuture<any Transport>
+        let promise: EventLoopPromise<any Transport>
+    }
+
+    private struct State {
+        var trusted: HostAddress?
+        /// The last failover that a sentinel has reported, and how many it has been.
+        var lastSwitch: (primary: HostAddress?, count: Int) = (nil, 0)
+        var links: [Int: Link] = [:]
+        var lastLink = 0
+    }
+
+    private static let replaced = ConnectionFailure(.passing, "the sentinels have named another primary")
+
+    private let sentinels: SentinelGroup
+    /// The platform with the network for the servers.
+    private let platform: ClientPlatform
+    private let tasks: BackgroundTasks
+    private let state = Mutex(State())
+
+    /// Makes a dialer that asks the sentinels when it is first used.
+    init(_ sentinels: SentinelGroup, _ platform: ClientPlatform) {
+        self.sentinels = sentinels
+        self.platform = platform
+        tasks = BackgroundTasks(executor: platform.executor)
+        sentinels.listen { [weak self] in self?.heard($0) }
+    }
+
+    /// Ends the connections to the sentinels.
+    func close() { sentinels.close() }
+
+    func resolve(_ name: ServerName) -> EventLoopFuture<[Endpoint]> {
+        let promise = platform.executor.eventLoop.makePromise(of: HostAddress.self)
+        tasks.start {
+            do throws(ConnectionFailure) {
+                promise.succeed(try await self.findPrimary())
+            } catch {
+                promise.fail(error.at("the sentinels of \(self.sentinels.primaryName)"))
+            }
+        }
+        return promise.futureResult.flatMap { [dialer = platform.dialer] primary in
+            dialer.resolve(.host(primary)).flatMapErrorThrowing {
+                throw ($0 as? ConnectionFailure)?.at("\(primary)") ?? $0
+            }
+        }
+    }
+
+    func open(_ endpoint: Endpoint, _ receiver: TransportReceiver) -> EventLoopFuture<any Transport> {
+        let eventLoop = platform.executor.eventLoop
+        let number = state.withLock { state -> Int? in
+            state.lastLink += 1
+            return state.trusted.map(ServerName.host) == endpoint.name ? state.lastLink : nil
+        }
+        guard let number else { return eventLoop.makeFailedFuture(Self.replaced) }
+        let forget: @Sendable () -> Void = { [weak self] in self?.state.withLock { $0.links[number] = nil } }
+        let watched = TransportReceiver(onBytes: receiver.onBytes) { failure in
+            forget()
+            receiver.onEnd(failure)
+        }
+        let opened = platform.dialer.open(endpoint, watched)
+        let promise = eventLoop.makePromise(of: (any Transport).self)
+        state.withLock { $0.links[number] = Link(server: endpoint.name, opened: opened, promise: promise) }
+        opened.whenFailure { _ in forget() }
+        opened.cascade(to: promise)
+        return promise.futureResult
+    }
+
+    private func findPrimary() async throws(ConnectionFailure) -> HostAddress {
+        let switches = state.withLock { $0.lastSwitch.count }
+        let primary = try await sentinels.primary()
+        try state.withLock { state throws(ConnectionFailure) in
+            // Some answers are older than that message.
+            guard state.lastSwitch.count == switches || state.lastSwitch.primary == primary else { throw Self.replaced }
+            state.trusted = primary
+        }
+        dropConnections(except: primary)
+        return primary
+    }
+
+    private func heard(_ news: SentinelGroup.News) {
+        guard case .switched(let primary) = news else { return tasks.start { _ = try? await self.findPrimary() } }
+        state.withLock { state in
+            state.lastSwitch = (primary, state.lastSwitch.count + 1)
+            if state.trusted != primary { state.trusted = nil }
+        }
+        dropConnections(except: primary)
+    }
+
+    private func dropConnections(except primary: HostAddress) {
+        let links = state.withLock { state in
+            defer { state.links = state.links.filter { $0.value.server == .host(primary) } }
+            return state.links.sorted { $0.key < $1.key }.map(\.value).filter { $0.server != .host(primary) }
+        }
+        if !links.isEmpty { platform.logger.info("The primary has changed", metadata: ["redis.address": "\(primary)"]) }
+        for link in links {
+            link.promise.fail(Self.replaced)
+            link.opened.whenSuccess { $0.close() }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+import NetworkSupport
+
+/// One round of questions to the sentinels, and what their answers mean together: a value without I/O.
+///
+/// A primary is trusted if more than half of the known sentinels name it. The known ones are those of the URL, and
+/// those that the answers name. A sentinel in TILT counts only if all known sentinels agree: then no sentinel knows of
+/// a failover that it could have missed.
+struct SentinelPoll: Sendable {
+    private let listed: [ServerName]
+    private var reports: [(sentinel: ServerName, report: SentinelReport)] = []
+    private var failures: [ConnectionFailure] = []
+
+    /// Begins a poll without answers, with the sentinels of the URL.
+    init(listed: [ServerName]) {
+        self.listed = listed
+    }
+
+    /// A sentinel has answered, or has failed.
+    mutating func note(_ result: Result<SentinelReport, ConnectionFailure>, of sentinel: ServerName) {
+        switch result {
+        case .success(let report): reports.append((sentinel, report))
+        case .failure(let failure): failures.append(failure)
+        }
+    }
+
+    /// The primary that may be trusted; `nil` if there is none yet.
+    var primary: HostAddress? {
+        let votes = votes
+        return votes.compactMap(\.primary).first { primary in
+            let agreeing = votes.filter { $0.primary == primary }
+            return agreeing.count == knownCount || agreeing.count { !$0.isTilted } > knownCount / 2
+        }
+    }
+
+    /// Whether more than half of the known sentinels have answered.
+    var hasHeardMajority: Bool { votes.count > knownCount / 2 }
+
+    /// The sentinels that the answers name, by their identifiers.
+    var peers: [String: HostAddress] {
+        reports.reduce(into: [:]) { $0.merge($1.report.peers) { first, _ in first } }
+    }
+
+    /// Whether a sentinel has answered under an address of the URL.
+    func hasHeardListed(_ id: String) -> Bool {
+        reports.contains { $0.report.id == id && listed.contains($0.sentinel) }
+    }
+
+    /// Why no primary may be trusted.
+    var failure: ConnectionFailure {
+        if failures.isEmpty, votes.allSatisfy({ $0.primary == nil }) {
+            return ConnectionFailure(
+                .unusable,
+                "no sentinel watches a primary of this name; the name stands behind `sentinel monitor` in their files"
+            )
+        }
+        let lasting = failures.filter { $0.kind != .passing }
+        if let last = lasting.last, 2 * lasting.count >= knownCount { return last }
+        let answers = reports.map { sentinel, report in
+            "\(sentinel) names \(report.primary?.description ?? "none")\(report.isTilted ? " (TILT)" : "")"
+        }
+        let hint =
+            knownCount > listed.count ? "; if some are gone for good, SENTINEL RESET has the others forget them" : ""
+        let details = (answers.sorted() + failures.map(\.reason).sorted()).joined(separator: "; ")
+        let needed = knownCount / 2 + 1
+        return ConnectionFailure(.passing, "\(needed) of \(knownCount) have to agree on the primary: \(details)\(hint)")
+    }
+
+    /// One report of each sentinel, under however many addresses it has answered.
+    private var votes: [SentinelReport] {
+        var seen: Set<String> = []
+        return reports.map(\.report).filter { seen.insert($0.id).inserted }
+    }
+
+    private var knownCount: Int {
+        let ids = reports.filter { listed.contains($0.sentinel) }.map(\.report.id)
+        let aliases = ids.count - Set(ids).count
+        return max(Set(reports.map(\.report.id)).union(peers.keys).count, listed.count - aliases)
+    }
+}

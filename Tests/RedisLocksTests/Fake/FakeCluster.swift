@@ -1,0 +1,103 @@
+import TestSupport
+
+@testable import RedisLocks
+
+/// What the nodes of a fake cluster know together. The slots are four quarters, and a quarter moves as a whole.
+struct FakeCluster {
+    /// The replication group of each quarter.
+    var owners = [0, 0, 1, 1]
+    /// The quarter whose keys are on their way to another group.
+    var migration: (quarter: Int, to: Int)?
+    /// The primaries of the quarters, as nodes believe that have not heard the news.
+    var oldViews: [Int: [Int]] = [:]
+    /// The nodes that call the cluster down.
+    var down: Set<Int> = []
+
+    static let quarterSize = HashSlot.all.count / 4
+
+    static func quarter(of key: [UInt8]) -> Int { HashSlot.of(key) / quarterSize }
+}
+
+extension FakeRedis {
+    /// The primary of each quarter.
+    var view: [Int] { cluster.owners.map { heads[$0] } }
+
+    /// The primaries of the quarters, as a node believes. No node is wrong about what it has itself.
+    func view(of node: FakeInstance) -> [Int] {
+        zip(view, cluster.oldViews[node.index] ?? view).map { $0 == node.index || $1 == node.index ? $0 : $1 }
+    }
+
+    /// The server that has a key: the given one, unless the key has been moved away from there.
+    func place(of key: [UInt8], at server: FakeInstance) -> FakeInstance {
+        guard let (quarter, group) = cluster.migration, quarter == FakeCluster.quarter(of: key),
+            server.index == view[quarter], server.keyspace.peek(key) == nil
+        else { return server }
+        instances[heads[group]].setClock()
+        return instances[heads[group]]
+    }
+
+    /// Moves one key of the migration, or ends the migration. Nothing happens while one of the two nodes is away.
+    func migrateKey() {
+        guard let (quarter, group) = cluster.migration else { return }
+        let (source, target) = (instances[view[quarter]], instances[heads[group]])
+        guard [source, target].allSatisfy({ $0.isRunning && !$0.isStalled }) else { return }
+        for node in [source, target] { node.setClock() }
+        guard let key = source.keyspace.keys.first(where: { FakeCluster.quarter(of: $0) == quarter }),
+            let entry = source.keyspace.peek(key)
+        else {
+            (cluster.owners[quarter], cluster.migration) = (group, nil)
+            return
+        }
+        target.keyspace.put(key, entry)
+        source.keyspace.remove(key)
+        for node in [source, target] { node.finish(nil) }
+    }
+}
+
+extension FakeInstance {
+    /// Refuses a command whose keys this node must not serve, as `getNodeByQuery` of a real server does.
+    func checkSlot(of keys: [[UInt8]], isAsking: Bool) throws(FakeRefusal) {
+        guard redis.options.topology == .cluster, let slot = keys.first.map(HashSlot.of) else { return }
+        guard keys.allSatisfy({ HashSlot.of($0) == slot }) else { throw FakeRefusal("CROSSSLOT Keys in request") }
+        guard !redis.cluster.down.contains(index) else { throw FakeRefusal("CLUSTERDOWN The cluster is down") }
+        let quarter = slot / FakeCluster.quarterSize
+        let owner = redis.view(of: self)[quarter]
+        let target = redis.cluster.migration.flatMap { $0.quarter == quarter ? redis.heads[$0.to] : nil }
+        let missing = keys.count { keyspace.peek($0) == nil }
+        let later = FakeRefusal("TRYAGAIN Multiple keys request during rehashing of slot")
+        if owner == index, let target, missing > 0 {
+            throw missing < keys.count ? later : FakeRefusal("ASK \(slot) s\(target):6379")
+        } else if target == index, isAsking {
+            if missing > 0, keys.count > 1 { throw later }
+        } else if owner != index {
+            throw FakeRefusal("MOVED \(slot) s\(owner):6379")
+        }
+    }
+}
+
+extension FakeCommand {
+    /// Commands of a cluster.
+    static var cluster: [FakeCommand] {
+        [
+            FakeCommand("asking", 1, .notInScripts) { call in
+                call.connection.isAsking = true
+                return .ok
+            },
+            FakeCommand("cluster", 2, [.whileLoading, .notInScripts]) { call in
+                let (redis, node) = (call.instance.redis, call.instance)
+                let state = redis.cluster.down.contains(node.index) ? "fail" : "ok"
+                guard call.option(1) == "slots" else { return .text("cluster_state:\(state)\r\n") }
+                return .array(
+                    redis.view(of: node).enumerated().map { quarter, primary in
+                        let first = Int64(quarter * FakeCluster.quarterSize)
+                        let members = [primary] + redis.replicas(of: redis.instances[primary]).map(\.index)
+                        let slots: [FakeReply] = [
+                            .integer(first), .integer(first + Int64(FakeCluster.quarterSize) - 1),
+                        ]
+                        return .array(slots + members.map { .array([.text("s\($0)"), .integer(6_379)]) })
+                    }
+                )
+            },
+        ]
+    }
+}
