@@ -108,12 +108,13 @@ final class SlotMapWatch: Sendable {
         if goesOn { tasks.start { await self.read() } }
     }
 
-    /// The client for the questions: to some of the known nodes, or else to those of the URL.
+    /// The client for the questions: to a few of the known nodes, beginning at random, or else to those of the URL.
     private func scout(among candidates: [HostAddress]) -> RedisClient? {
         state.withLock { state in
             guard state.owner != nil, state.scout == nil else { return state.scout }
-            let nodes = candidates.filter { $0 != state.suspect }.map(ServerName.host)
-            let start = Int(platform.random.next() % UInt64(max(1, nodes.count)))
+            let known = candidates.filter { $0 != state.suspect }.map(ServerName.host)
+            let nodes = known.isEmpty ? configuration.serverNames : known
+            let start = Int(platform.random.next() % UInt64(nodes.count))
             let chosen = Array((nodes[start...] + nodes[..<start]).prefix(Self.nodesPerScout))
             let names = chosen + configuration.serverNames.filter { !chosen.contains($0) }
             state.scout = RedisClient(configuration, to: names, for: .commands, on: platform)

@@ -75,7 +75,7 @@ import Testing
     }
 
     /// The rights that the documentation recommends.
-    private static func recommended() throws -> String {
+    static func recommended() throws -> String {
         let text = try String(contentsOfFile: "\(PackageRoot.path)/docs/redis.md", encoding: .utf8)
         let start = "ACL SETUSER locks on >secret "
         let line = text.split(separator: "\n").first { $0.hasPrefix(start) }

@@ -154,4 +154,28 @@ import Testing
             }
         }
     }
+
+    @Test func `A node that announces no host is used with TLS, and with the rights in the documentation`() async throws
+    {
+        let certificates = try await TestCertificates.make()
+        var options = TestRedisServer.Options(role: .node(timeout: .seconds(60)), arguments: ["--tls-cluster", "yes"])
+        let rights = try DeniedTests.recommended() + " +asking +cluster|slots +cluster|info"
+        options.accessRules = ["user default on nopass ~* &* +@all", "user locks on >secret \(rights)"]
+        options.tls = .init(certificates: certificates, clients: .must)
+        try await TestRedisServer.with(.redis7, options) { node in
+            let address = "localhost:\(try #require(node.tlsPort))"
+            let store = try RedisStore("rediss+cluster://locks:secret@\(address)?prefix=app:&\(certificates.query)")
+            try await closing(LockService.quiet(store)) { client in
+                await expectError("unreachable", saying: "No primary is known") {
+                    try await client.lock("job").tryAcquire()
+                }
+                try await node.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
+                let lease = try await client.acquire("job", ttl: Self.ttl, timeout: .seconds(60))
+                let waiter = try await client.lock("job").queue()
+                #expect(try await client.list().map(\.server) == [address])
+                await lease.release()
+                try await waiter.turn(after: lease)
+            }
+        }
+    }
 }
