@@ -32,7 +32,8 @@ extension ClusterRouter {
         }
         let limit = min(Self.firstPause * (1 << min(route.failures - 1, 5)), Self.longestPause)
         let pause = isPrompt ? .zero : limit / 2 + platform.random.jitter(upTo: limit / 2)
-        guard platform.clock.now.advanced(by: pause) < deadline else {
+        // The next attempt needs time for its answer, too.
+        guard platform.clock.now.advanced(by: pause * 2) < deadline else {
             let moving = RESPError(code: "TRYAGAIN", message: "The hash slot \(route.slot) is being moved")
             throw redirection == .down && refusal.isTransient ? refusal : moving
         }

@@ -152,7 +152,7 @@ extension RedisStore {
         _ attempt: AcquireAttempt,
         _ backoff: inout Backoff
     ) async throws {
-        let (effort, reason) = (attempt.effort, translate(reason, about: attempt.request.claim.name))
+        let (effort, reason) = (attempt.effort, translate(reason, in: attempt.keys.slot))
         if claims.isClosed { throw LockError.closed(store: label) }
         switch error {
         case RequestFailure.unanswered:
@@ -205,7 +205,7 @@ extension RedisStore {
     private func withdraw(_ attempt: AcquireAttempt) async throws -> Contention {
         let (owner, keys) = (attempt.owner, attempt.keys)
         let last = claims.removeWaiter(owner)?.contention ?? Contention()
-        return try await translatingErrors(about: attempt.request.claim.name) {
+        return try await translatingErrors(in: attempt.keys.slot) {
             // Without a connection the answer would come too late: the claim is withdrawn after the reconnect.
             guard isConnected(for: keys) else { throw RequestFailure.overdue }
             let deadline = clock.now.advanced(by: AcquireEffort.grace)
@@ -243,7 +243,7 @@ extension RedisStore {
                 let reply = try await renewed([lease])
                 return reply.value.allSatisfy(\.isHeld) ? reply.sent : nil
             } catch let error as TooFewReplicas where clock.now >= end {
-                throw translate(error, about: attempt.request.claim.name)
+                throw translate(error, in: attempt.keys.slot)
             } catch {
                 try await recover(from: error, or: error, attempt, &backoff)
             }

@@ -2,8 +2,8 @@ import DistributedLocks
 import NetworkSupport
 
 extension RedisStore {
-    /// Any error of the client as one for users. In a cluster it names the node that has the lock.
-    func translate(_ error: any Error, about name: LockName?) -> any Error {
+    /// Any error of the client as one for users. In a cluster it names the node that has the slot.
+    func translate(_ error: any Error, in slot: Int?) -> any Error {
         let translated: LockError
         switch error {
         case RequestFailure.cancelled: return CancellationError()
@@ -12,7 +12,7 @@ extension RedisStore {
         case let error as TooFewReplicas: translated = .storeFailed(store: label, reason: error.reason)
         default: return error
         }
-        guard let node = name.flatMap(server(of:)) else { return translated }
+        guard let node = slot.flatMap(calls.router.target)?.node else { return translated }
         return switch translated {
         case .unreachable(let store, let reason): LockError.unreachable(store: store, reason: "\(node): \(reason)")
         case .storeFailed(let store, let reason): LockError.storeFailed(store: store, reason: "\(node): \(reason)")
@@ -23,9 +23,9 @@ extension RedisStore {
 
     /// Runs `body`, and translates its errors for users.
     func translatingErrors<Value: Sendable>(
-        about name: LockName?,
+        in slot: Int?,
         _ body: () async throws -> Value
     ) async throws -> Value {
-        do { return try await body() } catch { throw translate(error, about: name) }
+        do { return try await body() } catch { throw translate(error, in: slot) }
     }
 }

@@ -43,7 +43,7 @@ extension RedisStore {
             }
         } catch {
             let error =
-                translate(error, about: requests.first?.claim.name) as? LockError
+                translate(error, in: requests.first.map { slot(of: $0.claim.name) }) as? LockError
                 ?? .unreachable(store: label, reason: "cancelled")
             return requests.map { _ in .unknown(error) }
         }
@@ -80,7 +80,7 @@ extension RedisStore {
         let keys = try keys(of: claim.name)
         guard let ttl = claims.beginModeChange(claim.owner) else { return .notHeld }
         let lease = ScriptCalls.ServerLease(owner: claim.owner, keys: keys, ttl: ttl)
-        return try await translatingErrors(about: claim.name) {
+        return try await translatingErrors(in: slot(of: claim.name)) {
             let isChange = { (change: ModeChange) in if case .changed = change { true } else { false } }
             let change = try await confirmed(isChange) { try await $0.setMode(mode, lease) }.value
             switch change {
@@ -94,14 +94,14 @@ extension RedisStore {
 
     /// The note beside `name`, and the time of the server; see `LockStore.note`.
     public func note(of name: LockName) async throws -> LockNote {
-        try await translatingErrors(about: name) { try await calls.note(keys(of: name)) }
+        try await translatingErrors(in: slot(of: name)) { try await calls.note(keys(of: name)) }
     }
 
     /// Replaces the note beside the name of a claim that is held; see `LockStore.writeNote`. The server keeps it for
     /// that time, and ten years at the most.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
         try LockNote.check(bytes)
-        return try await translatingErrors(about: claim.name) {
+        return try await translatingErrors(in: slot(of: claim.name)) {
             let keys = try keys(of: claim.name)
             return try await confirmed({ $0 }) { try await $0.writeNote(bytes, claim.owner, keys, keptFor: time) }.value
         }

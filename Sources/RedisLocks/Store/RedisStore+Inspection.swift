@@ -6,13 +6,13 @@ import Synchronization
 extension RedisStore {
     /// The holders and waiters of `name`, also if the holder is another program; see `LockStore.status`.
     public func status(of name: LockName) async throws -> LockStatus {
-        try await translatingErrors(about: name) { try await status(of: name, keys(of: name)) }
+        try await translatingErrors(in: slot(of: name)) { try await status(of: name, keys(of: name)) }
     }
 
     /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`. The server reports it by
     /// client-side caching.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
-        try await translatingErrors(about: name) {
+        try await translatingErrors(in: slot(of: name)) {
             let keys = try keys(of: name)
             observers.add(signal, for: keys.lock)
             let isWatched = claims.tracks.load(ordering: .relaxed)
@@ -33,7 +33,7 @@ extension RedisStore {
     /// The names that are held or waited for by our clients, and with a key prefix all others below it too. Goes
     /// through the whole key space of each primary in small steps (SCAN).
     public func list() async throws -> [LockStatus] {
-        try await translatingErrors(about: nil) {
+        try await translatingErrors(in: nil) {
             var found: [LockStatus] = []
             let prefixLength = configuration.keyPrefix.utf8.count
             let names = try await scan().sorted().compactMap { try? LockName(bytes: $0.bytes.dropFirst(prefixLength)) }
@@ -94,12 +94,9 @@ extension RedisStore {
         for slot in try await calls.router.slotsOfAllServers(until: calls.standardDeadline) {
             var cursor = "0"
             repeat {
-                let (next, keys) = try await calls.list(
-                    beside: slot,
-                    from: cursor,
-                    prefix: prefix,
-                    isThorough: isThorough
-                )
+                let (next, keys) = try await translatingErrors(in: slot) {
+                    try await calls.list(beside: slot, from: cursor, prefix: prefix, isThorough: isThorough)
+                }
                 locks.formUnion(keys.filter { $0.bytes.starts(with: prefix.utf8) })
                 cursor = next
             } while cursor != "0"

@@ -28,7 +28,7 @@ extension RedisStore {
         let start = clock.now
         // Not every server reports changes.
         defer { observers.raise(keys.lock) }
-        return try await translatingErrors(about: claim.name) {
+        return try await translatingErrors(in: keys.slot) {
             if isUncontended, kept == nil, try await calls.free(claim.owner, keys) { return .held }
             let found = try await calls.release(claim.owner, keys, keptFor: kept).value
             let rest = (kept ?? .zero) - start.duration(to: clock.now)
@@ -53,7 +53,7 @@ extension RedisStore {
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         let keys = try keys(of: name)
         defer { observers.raise(keys.lock) }
-        return try await translatingErrors(about: name) {
+        return try await translatingErrors(in: keys.slot) {
             switch try await calls.force(keys, from: condition) {
             case .taken(let holders): return holders
             case .spared(let holders): throw LockError.busy(name, Contention(holders: holders))

@@ -131,7 +131,7 @@ public final class RedisStore: LockStore {
 
 extension RedisStore: ServerNaming {
     package func server(of name: LockName) -> String? {
-        configuration.topology == .cluster ? calls.router.target(for: slot(of: name))?.node?.description : nil
+        calls.router.target(for: slot(of: name))?.node?.description
     }
 }
 

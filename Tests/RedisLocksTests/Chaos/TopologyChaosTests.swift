@@ -9,7 +9,7 @@ struct TopologyChaosTests {
     private let options = ChaosOptions()
 
     @Test func `With sentinels`() async throws {
-        try await TestSentinels.with(kind, downAfter: .seconds(1)) { group in
+        try await TestSentinels.with(kind) { group in
             let sentinel: @Sendable () -> TestRedisServer = { group.sentinels.randomElement() ?? group.sentinels[0] }
             let failover = ChaosFault("a failover by hand, beside the living primary") { _ in
                 try await group.forceFailover()
@@ -20,7 +20,7 @@ struct TopologyChaosTests {
     }
 
     @Test func `With a cluster`() async throws {
-        try await TestCluster.with(kind, downAfter: .seconds(1)) { cluster in
+        try await TestCluster.with(kind) { cluster in
             var faults = [[], ["FORCE"], ["TAKEOVER"]].map { manner in
                 ChaosFault("a failover by hand\(manner.map { " (\($0))" }.joined())") { _ in
                     try await cluster.failOver(name, manner)
@@ -71,6 +71,7 @@ struct TopologyChaosTests {
                 try await servers.settle()
             },
         ]
+        try await servers.setDownAfter(milliseconds: 1_000)
         let report = try await ChaosRun.run(
             at: [ChaosPlace(url)],
             options,
@@ -90,6 +91,8 @@ struct TopologyChaosTests {
         ChaosFault("a primary \(words) until a replica has taken over") { duration in
             let name = name
             let primary = try await servers.primary(of: name)
+            // A node that was started again has the usual time.
+            try await servers.setDownAfter(milliseconds: 1_000)
             try await begin(primary)
             try await servers.successor(of: primary, for: name)
             try await Task.sleep(for: duration)

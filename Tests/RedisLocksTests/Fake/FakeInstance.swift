@@ -129,7 +129,9 @@ final class FakeInstance {
     func finish(_ connection: FakeConnection?) {
         let changes = running.changes
         running = Running()
-        if !changes.isEmpty { connection?.writeOffset = redis.replicate(changes, from: self) }
+        guard !changes.isEmpty else { return }
+        let offset = redis.replicate(changes, from: self)
+        connection?.writeOffset = offset
     }
 
     /// Checks a command as a server does, and carries it out.

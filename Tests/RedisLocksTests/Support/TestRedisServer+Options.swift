@@ -14,8 +14,8 @@ extension TestRedisServer {
 
         enum Role: Sendable {
             case standalone
-            /// A node of a cluster, which gives up on another node after that time.
-            case node(timeout: Duration)
+            /// A node of a cluster.
+            case node
             /// A sentinel, with the file ``TestRedisServer/sentinelFile``.
             case sentinel
         }
@@ -68,10 +68,10 @@ extension TestRedisServer {
         switch options.role {
         case .standalone: break
         case .sentinel: words = [folder.file(Self.sentinelFile), "--sentinel"] + words
-        case .node(let timeout):
+        case .node:
             words += [
                 "--cluster-enabled", "yes", "--cluster-config-file", folder.file("nodes.conf"),
-                "--cluster-port", "\(busPort ?? 0)", "--cluster-node-timeout", "\(Int(timeout / .milliseconds(1)))",
+                "--cluster-port", "\(busPort ?? 0)", "--cluster-node-timeout", "60000",
                 "--cluster-allow-replica-migration", "no", "--cluster-replica-validity-factor", "0",
             ]
         }

@@ -16,7 +16,7 @@ final class TestRedisServer: TestServer {
 
     /// Makes a server that does not run yet.
     init(_ kind: ServerKind, _ options: Options) throws {
-        busPort = if case .node = options.role { try Descriptors.freePort() } else { nil }
+        busPort = options.role == .node ? try Descriptors.freePort() : nil
         self.kind = kind
         self.options = options
         process = try ServerProcess(hasTLS: options.tls != nil, disk: options.disk)

@@ -90,12 +90,16 @@ import Testing
                 for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: Self.ttl) }
                 let (source, target) = try await (cluster.primary(of: "job"), cluster.otherPrimary(than: "job"))
                 try await cluster.migrate("job", to: target) {
-                    await expectError("unreachable", saying: source.address, "is being moved") {
-                        try await clients[1].lock("job").tryAcquire()
+                    // The last attempt may run out of time instead.
+                    try await waitUntil("the reason", within: .seconds(60)) {
+                        await expectError("unreachable", saying: source.address) {
+                            try await clients[1].lock("job").tryAcquire()
+                        }.contains("is being moved")
                     }
                     for name in Self.names { try await clients[1].lock(name).waitForTurn() }
                 }
                 try await target.waitForClients(3)
+                try await clients[0].waitFor(target, of: "job", waiters: 4)
                 // The waiters have the nonces of the former node.
                 #expect(await lease.release() == .released)
                 let turns = try await line.finish()
@@ -124,7 +128,7 @@ import Testing
                 // As if the replica had never got this lock.
                 try await replica.must("DEL", "{job}:young")
                 try await waitUntil("the loss", within: .seconds(30)) { young.state == .lost(.removed) }
-                try await replica.waitForClients(3)
+                try await clients[0].waitFor(replica, of: "job", waiters: 4)
                 #expect(await lease.release() == .released)
                 let turns = try await line.finish()
                 #expect(turns.map(\.number) == Array(0..<4))
@@ -158,7 +162,7 @@ import Testing
     @Test func `A node that announces no host is used with TLS, and with the rights in the documentation`() async throws
     {
         let certificates = try await TestCertificates.make()
-        var options = TestRedisServer.Options(role: .node(timeout: .seconds(60)), arguments: ["--tls-cluster", "yes"])
+        var options = TestRedisServer.Options(role: .node, arguments: ["--tls-cluster", "yes"])
         let rights = try DeniedTests.recommended() + " +asking +cluster|slots +cluster|info"
         options.accessRules = ["user default on nopass ~* &* +@all", "user locks on >secret \(rights)"]
         options.tls = .init(certificates: certificates, clients: .must)

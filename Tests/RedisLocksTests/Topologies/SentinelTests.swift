@@ -32,7 +32,7 @@ import Testing
                     }
                 }
                 #expect(try await group.forceFailover() === first)
-                try await first.waitForClients(3)
+                try await clients[0].waitFor(first, of: "job", waiters: 4)
                 #expect(await lease.release() == .released)
                 let turns = try await line.finish()
                 #expect(turns.map(\.number) == Array(0..<4))

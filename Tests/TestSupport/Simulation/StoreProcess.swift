@@ -110,10 +110,9 @@ open class StoreProcess: NetworkProcess {
         ttl: Duration? = nil,
         isKept: Bool = false
     ) {
-        let options = LockOptions(
-            ttl: ttl,
-            holdAtLeast: isKept ? wanted + simulation.settings.leaseTime / 2 : nil
-        )
+        // A hold is cut short when faults end. The checker takes the time that then remains for a vacancy.
+        let lease = simulation.settings.leaseTime
+        let options = LockOptions(ttl: ttl, holdAtLeast: isKept ? min(wanted + lease / 2, lease + .seconds(5)) : nil)
         let number = simulation.users.count
         let user = SimulatedUser(
             self,

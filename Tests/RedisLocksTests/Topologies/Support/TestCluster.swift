@@ -8,18 +8,16 @@ struct TestCluster: TestTopology {
     /// Runs them as long as the body runs.
     static func with(
         _ kind: ServerKind = .redis7,
-        downAfter: Duration = .seconds(60),
         _ body: (TestCluster) async throws -> Void
     ) async throws {
-        try await run({ try await start(kind, downAfter, $0) }, body)
+        try await run({ try await start(kind, $0) }, body)
     }
 
     private static func start(
         _ kind: ServerKind,
-        _ downAfter: Duration,
         _ made: Shared<[TestRedisServer]>
     ) async throws -> TestCluster {
-        let nodes = try (0..<6).map { _ in try TestRedisServer(kind, .init(role: .node(timeout: downAfter))) }
+        let nodes = try (0..<6).map { _ in try TestRedisServer(kind, .init(role: .node)) }
         made.withLock { $0 += nodes }
         for (index, node) in nodes.enumerated() {
             try await node.start()

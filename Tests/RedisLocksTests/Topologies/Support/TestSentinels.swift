@@ -10,15 +10,13 @@ struct TestSentinels: TestTopology {
     /// Runs them as long as the body runs. The sentinels know each other from their files, which spares some seconds.
     static func with(
         _ kind: ServerKind = .redis7,
-        downAfter: Duration = .seconds(60),
         _ body: (TestSentinels) async throws -> Void
     ) async throws {
-        try await run({ try await start(kind, downAfter, $0) }, body)
+        try await run({ try await start(kind, $0) }, body)
     }
 
     private static func start(
         _ kind: ServerKind,
-        _ downAfter: Duration,
         _ made: Shared<[TestRedisServer]>
     ) async throws -> TestSentinels {
         let primary = try TestRedisServer(kind, .init())
@@ -30,7 +28,7 @@ struct TestSentinels: TestTopology {
         func id(_ sentinel: TestRedisServer) -> String { String(repeating: "\(sentinel.port)", count: 8) }
         for sentinel in sentinels {
             var lines = ["myid \(id(sentinel))", "monitor \(name) 127.0.0.1 \(primary.port) 2"]
-            lines += ["down-after-milliseconds \(name) \(Int(downAfter / .milliseconds(1)))"]
+            lines += ["down-after-milliseconds \(name) 60000"]
             lines += ["failover-timeout \(name) 5000"]
             lines += replicas.map { "known-replica \(name) 127.0.0.1 \($0.port)" }
             lines += sentinels.filter { $0 !== sentinel }.map {
@@ -79,9 +77,13 @@ struct TestSentinels: TestTopology {
     @discardableResult
     func forceFailover() async throws -> TestRedisServer {
         let former = try await replicate("")
-        try await waitUntil("a failover that begins", within: .seconds(60), details: { logs }) {
+        // A failover may be turned down, or may run out of time.
+        try await waitUntil("a failover", within: .seconds(120), details: { logs }) {
             try await Task.sleep(for: .milliseconds(20))
-            return try await sentinels[0].command(["SENTINEL", "FAILOVER", Self.name]) == .status("OK")
+            let own = try await sentinels[0].command(["SENTINEL", "MASTER", Self.name])
+            guard own["port"] == "\(former.port)" else { return true }
+            if own["flags"] == "master" { try await sentinels[0].command(["SENTINEL", "FAILOVER", Self.name]) }
+            return try await primary(of: "") !== former
         }
         return try await successor(of: former, for: "")
     }

@@ -25,15 +25,14 @@ protocol TestTopology: Sendable {
 enum TopologyKind: CaseIterable, Sendable {
     case sentinel, cluster
 
-    /// Runs the servers as long as the body runs. They give up on a silent primary after `downAfter`.
+    /// Runs the servers as long as the body runs.
     func with(
         _ kind: ServerKind = .redis7,
-        downAfter: Duration = .seconds(60),
         _ body: (any TestTopology) async throws -> Void
     ) async throws {
         switch self {
-        case .sentinel: try await TestSentinels.with(kind, downAfter: downAfter) { try await body($0) }
-        case .cluster: try await TestCluster.with(kind, downAfter: downAfter) { try await body($0) }
+        case .sentinel: try await TestSentinels.with(kind) { try await body($0) }
+        case .cluster: try await TestCluster.with(kind) { try await body($0) }
         }
     }
 }
@@ -49,6 +48,17 @@ extension TestTopology {
             let topology = try await onFreePorts { try await start(made) }
             try await topology.settle()
             try await body(topology)
+        }
+    }
+
+    /// Sets after how long the servers give up on a silent one. At first that is a minute, so that no stall of a busy
+    /// machine begins a failover.
+    func setDownAfter(milliseconds: Int) async throws {
+        for sentinel in sentinels where sentinel.isAwake {
+            try await sentinel.must("SENTINEL", "SET", TestSentinels.name, "down-after-milliseconds", "\(milliseconds)")
+        }
+        for node in servers where sentinels.isEmpty && node.isAwake {
+            try await node.must("CONFIG", "SET", "cluster-node-timeout", "\(milliseconds)")
         }
     }
 
@@ -116,6 +126,14 @@ extension Logger {
 }
 
 extension LockService {
+    /// Waits until the client uses a server for a name, and so many waiters are alive there.
+    func waitFor(_ server: TestRedisServer, of name: String, waiters: Int? = nil) async throws {
+        try await waitUntil("\(name) at \(server.address)", within: .seconds(60)) {
+            guard let status = try? await status(of: name) else { return false }
+            return status.server == server.address && (waiters == nil || status.waiters.count == waiters)
+        }
+    }
+
     /// A service that logs nothing.
     static func quiet(_ store: RedisStore) -> LockService {
         var configuration = LockConfiguration()

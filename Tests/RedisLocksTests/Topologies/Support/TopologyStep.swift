@@ -64,7 +64,7 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
 
     /// Both clients get their turns, one at a time and with growing tokens, and nothing is left.
     func play() async throws {
-        try await topology.with(kind, downAfter: .seconds(2)) { servers in
+        try await topology.with(kind) { servers in
             try await TopologyProxies.with(servers) { proxies in
                 let stores = [
                     try proxies.store(servers.url),
@@ -94,10 +94,21 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         try await rule.happened()
         // What the replicas lack would be lost with the primary: that is the stated window.
         try await servers.replicate(Self.name)
-        let repair = try await begin(servers, proxies, primary)
+        try await servers.setDownAfter(milliseconds: 2_000)
+        let victim = try await begin(servers, proxies, primary)
         rule.letGo()
         if turns.count == 1 { turns.append(Task { try await turn(locks[1], history) }) }
-        try await repair()
+        if part == .primary, fault != .partition {
+            let successor = try await servers.successor(of: primary, for: Self.name)
+            // A primary that goes on is stale, and would grant a lock to a client that still asks it.
+            for client in clients where fault == .freeze { try await client.waitFor(successor, of: Self.name) }
+        } else {
+            try await Task.sleep(for: .seconds(4))
+        }
+        if fault == .kill { try await victim.restart(keepingData: false) }
+        victim.resume()
+        try proxies.before(victim).flow()
+        try await servers.setDownAfter(milliseconds: 60_000)
         mayRelease.open(())
         for turn in turns { try await turn.value }
         for lock in locks { try await turn(lock, history) }
@@ -119,12 +130,12 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
 
     /// Lets the fault begin.
     ///
-    /// - Returns: A function that waits for the failover, if there is one, and ends the fault.
+    /// - Returns: The server that it has hit.
     private func begin(
         _ servers: any TestTopology,
         _ proxies: TopologyProxies,
         _ primary: TestRedisServer
-    ) async throws -> () async throws -> Void {
+    ) async throws -> TestRedisServer {
         let victim: TestRedisServer
         switch part {
         case .primary: victim = primary
@@ -137,16 +148,7 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         case .freeze: try await victim.pause()
         case .partition: try proxies.before(victim).stall()
         }
-        return {
-            if part == .primary, fault != .partition {
-                try await servers.successor(of: primary, for: Self.name)
-            } else {
-                try await Task.sleep(for: .seconds(4))
-            }
-            if fault == .kill { try await victim.restart(keepingData: false) }
-            victim.resume()
-            try proxies.before(victim).flow()
-        }
+        return victim
     }
 
     /// Takes the lock, and gives it back. A lease that is lost on its way to the user does not count.
