@@ -31,6 +31,9 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
         TopologyChaos(simulation: self).repair()
     }
 
+    /// A clock that is set back makes all leases so much longer.
+    override var aftermath: Duration { .microseconds(-redis.instances[0].clockError) }
+
     /// Long ones are renewed several times.
     override func longestHold() -> Duration {
         let ttl = conditions.leaseTime

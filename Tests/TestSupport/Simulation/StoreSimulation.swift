@@ -43,6 +43,9 @@ open class StoreSimulation: NetworkSimulation {
     /// All is well again with the servers, or will be in a moment.
     open func repair() {}
 
+    /// For how long faults have effects after their end.
+    open var aftermath: Duration { .zero }
+
     /// How long a user wants to hold a lock, at most.
     open func longestHold() -> Duration { chance(70) ? settings.leaseTime / 5 : settings.leaseTime }
 
@@ -98,7 +101,7 @@ open class StoreSimulation: NetworkSimulation {
         for foreigner in foreigners { foreigner.leave() }
         // Processes that stand still, or are cut off, go on in their own time.
         let end = living.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
-        checker.faultsEnd(at: end)
+        checker.faultsEnd(at: end + aftermath.nanoseconds)
         for user in users { user.endSoon() }
         after(settings.livenessLimit) { self.checker.livenessLimitReached() }
         watchForEnd(isQuiet: false)
