@@ -122,18 +122,19 @@ package enum Descriptors {
         }
     }
 
-    /// Connects to a port of the loopback interface.
+    /// Connects to a port.
     ///
     /// - Parameters:
     ///   - port: The port.
+    ///   - host: The loopback interface, or an end of the cable of a ``NetworkNamespace``.
     ///   - waitLimit: How many seconds one `receive` waits at most; for ever if it is 0.
     /// - Returns: The descriptor.
     /// - Throws: ``TestFailure`` if no server listens there.
-    package static func connect(_ port: Int, waitLimit: Int = 0) throws -> Int32 {
+    package static func connect(_ port: Int, at host: String = "127.0.0.1", waitLimit: Int = 0) throws -> Int32 {
         let descriptor = try socket()
         var time = timeval(tv_sec: waitLimit, tv_usec: 0)
         setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &time, socklen_t(MemoryLayout<timeval>.size))
-        guard withAddress(port, "127.0.0.1", { Glibc.connect(descriptor, $0, $1) }) == 0 else {
+        guard withAddress(port, host, { Glibc.connect(descriptor, $0, $1) }) == 0 else {
             defer { close(descriptor) }
             throw TestFailure("connecting to port \(port): errno \(errno)")
         }

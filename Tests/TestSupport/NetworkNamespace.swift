@@ -6,6 +6,9 @@ import Glibc
 package final class NetworkNamespace: Sendable {
     /// The address of this machine at its end of the cable.
     package let address: String
+    /// The address of that machine.
+    package let ownAddress: String
+    private let plugged = Shared(true)
     /// The namespace lives as long as a process in it.
     private let keeper: ChildProgram
     /// The name of the cable's end here; there it is `eth0`.
@@ -23,13 +26,14 @@ package final class NetworkNamespace: Sendable {
         let network = "10.\(200 + number >> 14 & 31).\(number >> 6 & 255)"
         let place = number % 64 * 4
         (self.keeper, cable, address) = (keeper, "dlock\(number)", "\(network).\(place + 1)")
+        ownAddress = "\(network).\(place + 2)"
         for _ in 0..<5_000 where keeper.isRunning && !Self.isApart(keeper.pid) { usleep(1_000) }
         guard keeper.isRunning else { return nil }
         do {
             try run("link add \(cable) type veth peer name eth0 netns \(number)")
             try run("address add \(address)/30 dev \(cable)")
             try run("link set \(cable) up")
-            try runThere("address add \(network).\(place + 2)/30 dev eth0")
+            try runThere("address add \(ownAddress)/30 dev eth0")
             for interface in ["lo", "eth0"] { try runThere("link set \(interface) up") }
         } catch {
             return nil
@@ -55,6 +59,15 @@ package final class NetworkNamespace: Sendable {
         try ChildProgram.run(self.words + ["ip"] + words.split(separator: " ").map(String.init))
     }
 
+    /// Whether the cable is plugged in there.
+    package var isPlugged: Bool { plugged.withLock { $0 } }
+
+    /// Pulls the cable out there, or plugs it in. Each machine still reaches its own address.
+    package func setPlugged(_ isPlugged: Bool) async throws {
+        try await blocking { [self] in try runThere("link set eth0 \(isPlugged ? "up" : "down")") }
+        plugged.withLock { $0 = isPlugged }
+    }
+
     /// What happens to the network of that machine.
     package var faults: [ChaosFault] {
         [
@@ -66,9 +79,9 @@ package final class NetworkNamespace: Sendable {
             },
             // It has no way to anywhere, and knows that.
             ChaosFault("a machine without a network") { [self] duration in
-                try await blocking { [self] in try runThere("link set eth0 down") }
+                try await setPlugged(false)
                 try await Task.sleep(for: duration)
-                try await blocking { [self] in try runThere("link set eth0 up") }
+                try await setPlugged(true)
             },
         ]
     }

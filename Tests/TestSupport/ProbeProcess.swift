@@ -43,8 +43,9 @@ package final class ProbeProcess: Sendable {
     }
 
     /// Waits for a grant.
-    package func granted(_ key: String) async throws -> FencingToken {
-        FencingToken(rawValue: UInt64(try await expect("granted \(key) ").first ?? "") ?? 0)
+    package func granted(_ key: String, within limit: Duration = .seconds(40)) async throws -> FencingToken {
+        let words = try await process.line("granted \(key) ", within: limit).split(separator: " ")
+        return FencingToken(rawValue: UInt64(words.first ?? "") ?? 0)
     }
 
     /// Takes a lock by the order `acquire KEY ARGUMENTS`, and begins to work under it.

@@ -39,7 +39,7 @@ REDIS_VALUES = (
     r"|RefusalText|RepeatedPassword|ReplicationIdentity|ReplyQueue|ScriptError|ServerMessage|WaiterQueue"
     r"|SentinelPoll|SlotMap|TopologyURL|Cost|Outage|Queue|TwoHeartbeats)\w*Tests"
 )
-TOPOLOGIES = r"^RedisLocksTests\.(Cluster|Sentinel|Topology(Step|Conformance|Command))Tests"
+TOPOLOGIES = r"^RedisLocksTests\.(Cluster|Partition|Sentinel|Topology(Step|Conformance|Command))Tests"
 ZOOKEEPER_VALUES = (
     r"^ZooKeeperLocksTests\.(Chroot|Contender|ControlFrame|Fake(Fault|Replica|Session)|FrameDecoder|Handshake|Jute|LockPaths|MultiReply"
     r"|Node|OpCode|Operation|PermitContender|Reply|ServerError|Session|SharedOrder|Upgrade|WaitingClaims|Watch|Xid"

@@ -9,9 +9,9 @@ final class RedisConnection: Sendable {
     private let descriptor: Int32
     private let stream = Mutex(RESPStream())
 
-    /// Connects to a port of the loopback interface.
-    init(port: Int) throws {
-        descriptor = try Descriptors.connect(port, waitLimit: 10)
+    /// Connects to a port.
+    init(port: Int, at host: String = "127.0.0.1") throws {
+        descriptor = try Descriptors.connect(port, at: host, waitLimit: 10)
     }
 
     deinit {

@@ -39,6 +39,8 @@ extension TestRedisServer {
         var clock: FakeClock?
         /// The disk with its data, if a test fills that.
         var disk: SmallDisk?
+        /// The machine at whose cable it listens, and whether it runs there or here.
+        var cable: (machine: NetworkNamespace, isThere: Bool)?
     }
 
     /// The name of the configuration of a sentinel, in its folder.
@@ -47,9 +49,9 @@ extension TestRedisServer {
     /// All arguments of the server.
     var arguments: [String] {
         var words = [
-            "--port", "\(port)", "--bind", "127.0.0.1", "--unixsocket", socketPath, "--dir", process.dataFolder,
+            "--port", "\(port)", "--bind", host, "--unixsocket", socketPath, "--dir", process.dataFolder,
             "--daemonize", "no", "--shutdown-timeout", "0", "--repl-diskless-sync-delay", "0",
-            "--enable-debug-command", "local",
+            "--enable-debug-command", "local", "--protected-mode", "no",
         ]
         switch options.persistence {
         case .none: words += ["--save", "", "--appendonly", "no"]
@@ -87,7 +89,7 @@ extension TestRedisServer {
     }
 
     private func replication(of primary: TestRedisServer) -> [String] {
-        var words = ["--replicaof", "127.0.0.1", "\(primary.port)"]
+        var words = ["--replicaof", primary.host, "\(primary.port)"]
         if let user = primary.options.user { words += ["--masteruser", user] }
         if let password = primary.options.password { words += ["--masterauth", password] }
         return words

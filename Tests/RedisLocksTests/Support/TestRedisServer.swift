@@ -46,6 +46,13 @@ final class TestRedisServer: TestServer {
         return try await withCleanup({ try await server.stop() }) { try await body(server) }
     }
 
+    /// The machine that it runs on, if it is not this one.
+    var machine: NetworkNamespace? { options.cable.flatMap { $0.isThere ? $0.machine : nil } }
+
+    var host: String { machine?.ownAddress ?? options.cable?.machine.address ?? "127.0.0.1" }
+
+    var address: String { "\(host):\(port)" }
+
     /// The URL of a store on it.
     var url: String { "redis://\(address)" }
 
@@ -57,7 +64,7 @@ final class TestRedisServer: TestServer {
     /// Starts it, and waits until it answers.
     func start() async throws {
         let before = log.count
-        try process.launch((options.clock?.words ?? []) + [try kind.executable] + arguments)
+        try process.launch((machine?.words ?? []) + (options.clock?.words ?? []) + [try kind.executable] + arguments)
         try await blocking { [self] in
             // The log is checked too: another server may answer at a port that was taken.
             try process.wait {
@@ -109,7 +116,7 @@ final class TestRedisServer: TestServer {
     }
 
     private func connection() throws -> RedisConnection {
-        let connection = try RedisConnection(port: port)
+        let connection = try RedisConnection(port: port, at: host)
         guard let password = options.password else { return connection }
         let reply = try connection.exchange(["AUTH"] + (options.user.map { [$0] } ?? []) + [password])
         guard reply == .status("OK") else { throw TestFailure("AUTH: \(reply)") }

@@ -8,16 +8,20 @@ struct TestCluster: TestTopology {
     /// Runs them as long as the body runs.
     static func with(
         _ kind: ServerKind = .redis7,
+        firstPrimaryOn machine: NetworkNamespace? = nil,
         _ body: (TestCluster) async throws -> Void
     ) async throws {
-        try await run({ try await start(kind, $0) }, body)
+        try await run({ try await start(kind, machine, $0) }, body)
     }
 
     private static func start(
         _ kind: ServerKind,
+        _ machine: NetworkNamespace?,
         _ made: Shared<[TestRedisServer]>
     ) async throws -> TestCluster {
-        let nodes = try (0..<6).map { _ in try TestRedisServer(kind, .init(role: .node)) }
+        let nodes = try (0..<6).map { index in
+            try TestRedisServer(kind, .init(role: .node, cable: machine.map { ($0, index == 0) }))
+        }
         made.withLock { $0 += nodes }
         for (index, node) in nodes.enumerated() {
             try await node.start()
@@ -25,7 +29,7 @@ struct TestCluster: TestTopology {
             let (first, end) = (index * 16_384 / 3, (index + 1) * 16_384 / 3)
             if index < 3 { try await node.must("CLUSTER", "ADDSLOTSRANGE", "\(first)", "\(end - 1)") }
             for other in nodes[..<index] {
-                try await node.must("CLUSTER", "MEET", "127.0.0.1", "\(other.port)", "\(other.busPort ?? 0)")
+                try await node.must("CLUSTER", "MEET", other.host, "\(other.port)", "\(other.busPort ?? 0)")
             }
         }
         for (primary, replica) in zip(nodes, nodes[3...]) {
@@ -85,7 +89,7 @@ struct TestCluster: TestTopology {
             guard let next = try await source.command(["CLUSTER", "GETKEYSINSLOT", slot, "1"]).items.first?.text else {
                 break
             }
-            try await source.must("MIGRATE", "127.0.0.1", "\(target.port)", next, "0", "10000")
+            try await source.must("MIGRATE", target.host, "\(target.port)", next, "0", "10000")
             if moved == 0 { try await halfway() }
         }
         for node in [target, source] { try await node.must("CLUSTER", "SETSLOT", slot, "NODE", targetID) }

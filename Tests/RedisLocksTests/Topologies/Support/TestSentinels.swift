@@ -10,29 +10,32 @@ struct TestSentinels: TestTopology {
     /// Runs them as long as the body runs. The sentinels know each other from their files, which spares some seconds.
     static func with(
         _ kind: ServerKind = .redis7,
+        firstPrimaryOn machine: NetworkNamespace? = nil,
         _ body: (TestSentinels) async throws -> Void
     ) async throws {
-        try await run({ try await start(kind, $0) }, body)
+        try await run({ try await start(kind, machine, $0) }, body)
     }
 
     private static func start(
         _ kind: ServerKind,
+        _ machine: NetworkNamespace?,
         _ made: Shared<[TestRedisServer]>
     ) async throws -> TestSentinels {
-        let primary = try TestRedisServer(kind, .init())
-        let replicas = try (0..<2).map { _ in try TestRedisServer(kind, .init(primary: primary)) }
-        let sentinels = try (0..<3).map { _ in try TestRedisServer(kind, .init(role: .sentinel)) }
+        let here = machine.map { ($0, false) }
+        let primary = try TestRedisServer(kind, .init(cable: machine.map { ($0, true) }))
+        let replicas = try (0..<2).map { _ in try TestRedisServer(kind, .init(primary: primary, cable: here)) }
+        let sentinels = try (0..<3).map { _ in try TestRedisServer(kind, .init(role: .sentinel, cable: here)) }
         made.withLock { $0 += [primary] + replicas + sentinels }
         for server in [primary] + replicas { try await server.start() }
         for replica in replicas { try await replica.waitForPrimary() }
         func id(_ sentinel: TestRedisServer) -> String { String(repeating: "\(sentinel.port)", count: 8) }
         for sentinel in sentinels {
-            var lines = ["myid \(id(sentinel))", "monitor \(name) 127.0.0.1 \(primary.port) 2"]
+            var lines = ["myid \(id(sentinel))", "monitor \(name) \(primary.host) \(primary.port) 2"]
             lines += ["down-after-milliseconds \(name) 60000"]
             lines += ["failover-timeout \(name) 5000"]
-            lines += replicas.map { "known-replica \(name) 127.0.0.1 \($0.port)" }
+            lines += replicas.map { "known-replica \(name) \($0.host) \($0.port)" }
             lines += sentinels.filter { $0 !== sentinel }.map {
-                "known-sentinel \(name) 127.0.0.1 \($0.port) \(id($0))"
+                "known-sentinel \(name) \($0.host) \($0.port) \(id($0))"
             }
             try sentinel.folder.write(lines.map { "sentinel \($0)\n" }.joined(), to: TestRedisServer.sentinelFile)
             try await sentinel.start()

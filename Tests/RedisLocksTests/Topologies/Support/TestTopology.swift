@@ -28,11 +28,12 @@ enum TopologyKind: CaseIterable, Sendable {
     /// Runs the servers as long as the body runs.
     func with(
         _ kind: ServerKind = .redis7,
+        firstPrimaryOn machine: NetworkNamespace? = nil,
         _ body: (any TestTopology) async throws -> Void
     ) async throws {
         switch self {
-        case .sentinel: try await TestSentinels.with(kind) { try await body($0) }
-        case .cluster: try await TestCluster.with(kind) { try await body($0) }
+        case .sentinel: try await TestSentinels.with(kind, firstPrimaryOn: machine) { try await body($0) }
+        case .cluster: try await TestCluster.with(kind, firstPrimaryOn: machine) { try await body($0) }
         }
     }
 }
@@ -149,11 +150,11 @@ extension TestRedisServer {
         if case .error(let text) = reply { throw TestFailure("\(words.prefix(4)) at \(address): \(text)") }
     }
 
-    /// Whether the process runs, and is not frozen.
+    /// Whether the process runs, and is neither frozen nor cut off.
     var isAwake: Bool {
         guard let pid, let status = try? String(contentsOfFile: "/proc/\(pid)/stat", encoding: .utf8) else {
             return false
         }
-        return !status.contains(") T ")
+        return !status.contains(") T ") && machine?.isPlugged != false
     }
 }
