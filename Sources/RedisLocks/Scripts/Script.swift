@@ -25,7 +25,7 @@ struct Script: Hashable, Sendable {
     static let release = Script(
         "release",
         PackageResources.release_lua,
-        sha1: "32d1592198b9b1ce3838d0ef3081faf89993195a"
+        sha1: "6814007d335b7fa3201050b2409f14f8aa5df918"
     )
     /// Extends leases.
     static let renew = Script("renew", PackageResources.renew_lua, sha1: "b9a278458e89ea32ce45e706740171f32428ec41")

@@ -175,4 +175,15 @@ import Testing
             await store.close()
         }
     }
+
+    @Test func `A reader whose text was evicted leaves no key for ever`() async throws {
+        try await StoreScene.with(stores: 1) { scene in
+            let request = try StoreScene.request(mode: .shared)
+            _ = try await scene.take(request, on: 0)
+            let texts = "{\(Self.name)}:dlock:clients"
+            #expect(try await scene.server.command(["DEL", texts]) == .integer(1))
+            #expect(try await scene.stores[0].release(request.claim, after: .seconds(30)) == .removed)
+            #expect(try await scene.server.command(["PTTL", texts]).number ?? 0 > 30_000)
+        }
+    }
 }

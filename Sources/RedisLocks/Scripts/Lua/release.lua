@@ -51,6 +51,8 @@ if ending then
         keep(clients, 2 * time + 60000)
         call('ZADD', lock, digits(now_ms + time), owner)
         call('HSET', clients, 'held:' .. owner, owner .. ' later' .. string.sub(held, 39))
+        -- The hash is new if it had been evicted.
+        keep(clients, 2 * time + 60000)
         end_with_last(lock)
         hand_over(true)
         return answer(1)
