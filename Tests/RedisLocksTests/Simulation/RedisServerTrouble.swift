@@ -151,8 +151,11 @@ struct RedisServerTrouble {
         guard simulation.conditions.setsClocksBack else { return }
         simulation.note("the clock of s\(server.index) is set back by \(duration)")
         // What has expired, and was not looked at since, would be back.
-        server.dropExpired()
-        for other in redis.leaders where other !== server { other.dropExpired() }
+        for primary in redis.instances where primary.primary == nil {
+            primary.setClock()
+            primary.keyspace.dropExpired()
+            primary.finish(nil)
+        }
         simulation.checker.clockIsSetBack()
         for instance in redis.instances { instance.clockError -= duration.nanoseconds / 1_000 }
     }
