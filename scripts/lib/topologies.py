@@ -52,7 +52,8 @@ class Server:
 
     def ask(self, *words: object) -> str:
         command = ["redis-cli", "-p", str(self.port), *map(str, words)]
-        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30).stdout.strip()
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=False)
+        return done.stdout.strip()
 
     def takes_writes(self, key: str) -> bool:
         return self.ask("SET", f"{{{key}}}:probe", "1", "PX", "1000") == "OK"
@@ -83,14 +84,19 @@ def with_sentinels() -> Iterator[Topology]:
 def with_cluster() -> Iterator[Topology]:
     with contextlib.ExitStack() as stack:
         buses = [free_port() for _ in range(6)]
-        nodes = [Server(stack, "cluster-enabled yes", f"cluster-port {bus}", f"cluster-node-timeout {DOWN_AFTER_MS}") for bus in buses]
+        nodes = [
+            Server(stack, "cluster-enabled yes", f"cluster-port {bus}", f"cluster-node-timeout {DOWN_AFTER_MS}") for bus in buses
+        ]
         for index, node in enumerate(nodes):
             node.ask("CLUSTER", "SET-CONFIG-EPOCH", index + 1)
             if index < 3:
                 node.ask("CLUSTER", "ADDSLOTSRANGE", index * 16384 // 3, (index + 1) * 16384 // 3 - 1)
             for other, bus in zip(nodes[:index], buses):
                 node.ask("CLUSTER", "MEET", "127.0.0.1", other.port, bus)
-        wait_until("replicas", lambda: all(nodes[i + 3].ask("CLUSTER", "REPLICATE", nodes[i].ask("CLUSTER", "MYID")) == "OK" for i in range(3)))
+        wait_until(
+            "replicas",
+            lambda: all(nodes[i + 3].ask("CLUSTER", "REPLICATE", nodes[i].ask("CLUSTER", "MYID")) == "OK" for i in range(3)),
+        )
         wait_until("cluster", lambda: all(node.ask("CLUSTER", "NODES").count("slave") == 3 for node in nodes))
         wait_until("cluster", lambda: all("cluster_state:ok" in node.ask("CLUSTER", "INFO") for node in nodes))
         index = int(nodes[0].ask("CLUSTER", "KEYSLOT", "job")) * 3 // 16384

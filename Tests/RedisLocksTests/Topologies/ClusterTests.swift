@@ -182,4 +182,28 @@ import Testing
             }
         }
     }
+
+    @Test func `A late copy of a message from the former node of a waiter is no grant`() async throws {
+        try await TestCluster.with { cluster in
+            try await cluster.withClients(2) { clients in
+                let lease = try await clients[0].acquire("job", ttl: Self.ttl)
+                let waiter = try await clients[1].lock("job").queue(timeout: .seconds(200))
+                let (source, target) = try await (cluster.primary(of: "job"), cluster.otherPrimary(than: "job"))
+                let owner = try #require(
+                    try await source.command(["ZRANGE", "{job}:dlock:queue", "0", "0"]).items[0].text
+                )
+                // MODE TTL NONCE ASKED CLIENT …
+                let entry = try #require(try await source.command(["HGET", "{job}:dlock:clients", owner]).text)
+                let words = entry.split(separator: " ")
+                try await cluster.migrate("job", to: target)
+                try await clients[1].waitFor(target, of: "job", waiters: 1)
+                let message = "granted \(owner) \(lease.number) \(words[2])"
+                #expect(try await target.command(["PUBLISH", "dlock:\(words[4])", message]) == .integer(1))
+                // The answer comes behind the message.
+                try await clients[1].waitFor(target, of: "job")
+                await lease.release()
+                try await waiter.turn(after: lease)
+            }
+        }
+    }
 }

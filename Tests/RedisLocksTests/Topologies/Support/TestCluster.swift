@@ -46,7 +46,12 @@ struct TestCluster: TestTopology {
     func primary(of key: String) async throws -> TestRedisServer {
         guard let node = servers.first(where: \.isAwake) else { throw TestFailure("no node runs") }
         let slot = try await slot(of: key)
-        let port = try await node.slotMap.first { $0.slots.contains(slot) }?.port
+        var port: Int?
+        // During a failover a node may know no primary for a moment.
+        try await waitUntil("a primary", within: .seconds(60), details: { logs }) {
+            port = try await node.slotMap.first { $0.slots.contains(slot) }?.port
+            return port != nil
+        }
         guard let primary = servers.first(where: { $0.port == port }) else { throw TestFailure("no primary: \(logs)") }
         return primary
     }
