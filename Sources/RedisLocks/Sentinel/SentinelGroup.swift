@@ -132,8 +132,14 @@ final class SentinelGroup: Sendable {
         var failure: ConnectionFailure
         do {
             let connection = try await client.connection(.oneRound(until: deadline))
-            let replies = try await connection.replies(to: commands, at: platform.clock.now, until: deadline)
-            return .success(try SentinelReport(replies))
+            do {
+                let replies = try await connection.replies(to: commands, at: platform.clock.now, until: deadline)
+                return .success(try SentinelReport(replies))
+            } catch RequestFailure.overdue {
+                // A connection that only listens may have been dead for long.
+                client.abandon(connection)
+                throw RequestFailure.overdue
+            }
         } catch {
             let store = configuration.label
             let lockError =
