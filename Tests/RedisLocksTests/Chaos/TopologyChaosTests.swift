@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// Many processes on sentinels and on a cluster, with `replicas=1`. Only `scripts/chaos` runs these.
+/// Many processes on sentinels and on a cluster, with `replicas=` for all replicas. Only `scripts/chaos` runs these.
 @Suite(.serialized, .enabled(if: ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"] != nil))
 struct TopologyChaosTests {
     private let kind = ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"].flatMap(ServerKind.init) ?? .redis7
@@ -49,7 +49,9 @@ struct TopologyChaosTests {
     private var name: String { options.allNames.randomElement() ?? "" }
 
     private func run(_ servers: any TestTopology, _ own: [ChaosFault]) async throws {
-        let url = servers.url + "?replicas=1&replica-timeout=500ms&timeout=1s&connect-timeout=2s"
+        let url =
+            servers.url
+            + "?replicas=\(servers.sentinels.isEmpty ? 1 : 2)&replica-timeout=500ms&timeout=1s&connect-timeout=2s"
         let replica: @Sendable () async throws -> TestRedisServer = {
             try #require(try await servers.replicas(of: servers.primary(of: name)).first)
         }
