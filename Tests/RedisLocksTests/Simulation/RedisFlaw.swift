@@ -53,17 +53,17 @@ enum RedisFlaw: String, CaseIterable {
     /// seed.
     var firstSeed: UInt64 {
         switch self {
-        case .unconditionalAcquire: 19
+        case .unconditionalAcquire: 20
         case .deadHandOver: 47
-        case .ignoredWithdrawal: 38
+        case .ignoredWithdrawal, .unfairQueue: 71
         case .ignoredRelease: 41
-        case .unconditionalRenewal: 48
-        case .deaf, .noHandOver: 63
-        case .unfairQueue: 71
+        case .unconditionalRenewal: 54
+        case .deaf: 63
+        case .noHandOver: 76
         case .forgottenGrant: 78
         case .forgetfulToken: 213
-        case .falseConfirmation: 253
-        case .revivingRenewal: 276
+        case .falseConfirmation: 238
+        case .revivingRenewal: 288
         default: 0
         }
     }
