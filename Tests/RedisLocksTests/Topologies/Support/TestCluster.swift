@@ -61,6 +61,8 @@ struct TestCluster: TestTopology {
         var primaries = 0
         for node in servers {
             let others = try await node.command(["CLUSTER", "NODES"]).text ?? ""
+            // A node gives no vote to a replica whose primary it does not know yet.
+            guard !others.contains("slave -"), !others.contains("handshake") else { return false }
             guard try await node.command(["CLUSTER", "INFO"]).text?.contains("cluster_state:ok") == true,
                 try await node.slotMap == map, !others.contains("fail"), !others.contains("disconnected"),
                 others.split(separator: "\n").count(where: { $0.contains("slave") }) == 3
