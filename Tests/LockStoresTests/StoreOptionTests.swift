@@ -9,8 +9,9 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
     let kind: StoreKind
     let option: StoreOption
 
+    /// The options for sentinels depend on each other; `TopologyURLTests` has them.
     static let all = StoreRegistry.standard.kinds.flatMap { kind in
-        kind.options.map { OptionCase(kind: kind, option: $0) }
+        kind.options.filter { !$0.name.hasPrefix("sentinel-") }.map { OptionCase(kind: kind, option: $0) }
     }
 
     var testDescription: String { "\(kind.name) \(option.name)" }
