@@ -9,18 +9,24 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
     let kind: StoreKind
     let option: StoreOption
 
-    /// The options for sentinels depend on each other; `TopologyURLTests` has them.
     static let all = StoreRegistry.standard.kinds.flatMap { kind in
-        kind.options.filter { !$0.name.hasPrefix("sentinel-") }.map { OptionCase(kind: kind, option: $0) }
+        kind.options.map { OptionCase(kind: kind, option: $0) }
     }
 
     var testDescription: String { "\(kind.name) \(option.name)" }
+
+    var isForSentinels: Bool { option.name.hasPrefix("sentinel-") }
+
+    /// The name of the option, or of the same option for the servers.
+    var plainName: String { String(option.name.trimmingPrefix("sentinel-")) }
 
     /// A URL that is valid with this option, as far as that can be checked without files; no server listens at its
     /// port.
     func url(_ query: String) -> String {
         switch (kind.name, option.name) {
         case ("Redis", "db"): "unix:///nowhere?\(query)"
+        case ("Redis", "sentinel-user"): "redis+sentinel://127.0.0.1:1/main?\(query)&sentinel-password-env=SECRET"
+        case ("Redis", _) where isForSentinels: "redis+sentinel://127.0.0.1:1/main?\(query)"
         case (_, "ca"), (_, "cert"), (_, "key"), (_, "server-name"): "\(tlsScheme)://127.0.0.1:1?\(query)"
         case ("ZooKeeper", _): "zookeeper://user@127.0.0.1:1?\(query)"
         default: "redis://127.0.0.1:1?\(query)"
@@ -69,18 +75,21 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
     private func `A file, a name or a text that cannot be is refused with the option`(_ test: OptionCase) {
         let option = test.option
         let bad: [String] =
-            switch option.name {
+            switch test.plainName {
+            case "user": ["a%20b", "%00"]
+            case "tls": Self.nonsense
             case "prefix", "client-name": [String(repeating: "a", count: 257)]
             case "password-env": ["UNSET", "%C3%BC"]
             case "server-name": ["10.0.0.1", "::1", "a%20b", "%C3%BC", String(repeating: "a", count: 300)]
-            case "cert": ["/nowhere&key=/nowhere", "%C3%BC", "."]
+            case "cert": ["/nowhere&\(test.isForSentinels ? "sentinel-" : "")key=/nowhere", "%C3%BC", "."]
             case "key": ["/nowhere", "%C3%BC", "."]
             case "ca", "password-file": ["/nowhere", "%C3%BC", ".", "/dev/null", String(repeating: "a", count: 300)]
             default: []
             }
         for value in bad {
             let message = Self.refusal(test.url("\(option.name)=\(value)"))
-            #expect(message?.contains(option.name) == true, "\(value): \(message ?? "-")")
+            #expect(message?.contains(test.plainName) == true, "\(value): \(message ?? "-")")
+            #expect(message?.contains("sentinel") == test.isForSentinels, "\(value): \(message ?? "-")")
         }
         #expect(!bad.isEmpty || option.takes.hasPrefix("a ") || option.usual == option.example)
     }
@@ -107,7 +116,7 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         _ test: OptionCase
     ) throws {
         let option = test.option
-        guard !["password-file", "cert", "key"].contains(option.name) else { return }
+        guard !["password-file", "cert", "key"].contains(test.plainName) else { return }
         let pair = "\(option.name)=\(option.example)"
         let store = try StoreRegistry.standard.store(at: test.url(pair), environment: { _ in "sesame" })
         #expect(store.url.contains(pair) == (option.example != option.usual), "\(store.url)")
