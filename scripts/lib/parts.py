@@ -39,12 +39,14 @@ REDIS_VALUES = (
     r"|RefusalText|RepeatedPassword|ReplicationIdentity|ReplyQueue|ScriptError|ServerMessage|WaiterQueue"
     r"|SentinelPoll|SlotMap|TopologyURL|Cost|Outage|Queue|TwoHeartbeats)\w*Tests"
 )
-TOPOLOGIES = r"^RedisLocksTests\.(Cluster|Partition|Sentinel|Topology(Step|Conformance|Command))Tests"
+TOPOLOGIES = r"^RedisLocksTests\.(Cluster|Partition|Sentinel|Topology(Step|Conformance|Command|Diagnosis))Tests"
 ZOOKEEPER_VALUES = (
     r"^ZooKeeperLocksTests\.(Chroot|Contender|ControlFrame|Fake(Fault|Replica|Session)|FrameDecoder|Handshake|Jute|LockPaths|MultiReply"
     r"|Node|OpCode|Operation|PermitContender|Reply|ServerError|Session|SharedOrder|Upgrade|WaitingClaims|Watch|Xid"
     r"|ZooKeeper(Configuration|Password|Path|URL))\w*Tests"
 )
+# Tests on the fake server compute, in the process of their clients. Eight at a time would make each other miss their times.
+ZOOKEEPER_FAKE = r"^ZooKeeperLocksTests\.(Comparison|FakeZooKeeperServer|ZooKeeperStore)Tests"
 # Tests beside those of the core that move a manual clock while tasks run.
 MANUAL_CLOCK = (
     r"\.(FaultyStore|FullServer|ManualClock|Screen)Tests|\.TestingPromises/.Time|\.MemoryStoreConformanceTests/.*manual clock"
@@ -60,7 +62,7 @@ PARTS = [
     Part(
         "zookeeper",
         r"^ZooKeeperLocksTests\.",
-        rf"{ZOOKEEPER_VALUES}|{MANUAL_CLOCK}|ZooKeeper{SIMULATIONS}"
+        rf"{ZOOKEEPER_VALUES}|{ZOOKEEPER_FAKE}|{MANUAL_CLOCK}|ZooKeeper{SIMULATIONS}"
         r"|ChaosTests|EnsembleTests|ContentionTests|ScaleTests|\.ConformanceTests",
         width=8,
     ),
@@ -72,6 +74,7 @@ PARTS = [
     Part("chaos", r"\.(File|Redis|Topology|ZooKeeper)ChaosTests", width=1),
     Part("protocols", rf"{REDIS_VALUES}|{ZOOKEEPER_VALUES}", is_quick=True),
     Part("zookeeper-contests", r"^ZooKeeperLocksTests\.(\w*ContentionTests|ScaleTests)", width=2),
+    Part("zookeeper-fake", ZOOKEEPER_FAKE),
     Part("redis-fake", r"^RedisLocksTests\.FakeConformanceTests"),
     Part("conformance", r"^(FileLocks|RedisLocks|ZooKeeperLocks)Tests\.(FileStore)?ConformanceTests", width=6, is_quick=True),
     Part("schedules", r"^DistributedLocksTestingTests\.ScheduleTests", has_one_thread=True),

@@ -23,14 +23,17 @@ import Testing
         try await FaultScene.with(options) { scene in
             let direct = LockService(try FaultScene.makeStore(port: scene.server.port, scene.root, options))
             let locks = [try scene.lock, try direct.lock(FaultScene.name)]
-            let end = ContinuousClock.now + Self.duration
-            await withTaskGroup { group in
-                for number in 0..<6 {
-                    let lock = locks[number % 2]
-                    var random = SeededGenerator(seed: random.next())
-                    group.addTask { await Self.participate(lock, history, until: end, &random) }
+            // A slow machine needs more time for as many grants.
+            for _ in 0..<10 where history.grants <= 5 {
+                let end = ContinuousClock.now + Self.duration
+                await withTaskGroup { group in
+                    for number in 0..<6 {
+                        let lock = locks[number % 2]
+                        var random = SeededGenerator(seed: random.next())
+                        group.addTask { await Self.participate(lock, history, until: end, &random) }
+                    }
+                    await Self.disturb(scene.proxy, until: end, &random)
                 }
-                await Self.disturb(scene.proxy, until: end, &random)
             }
             history.finish()
             #expect(history.violations == [])

@@ -52,7 +52,7 @@ import Testing
         async throws
     {
         try await FakeStores.with { store, server in
-            let other = try ZooKeeperStore("zookeeper://\(server.addresses)/locks?session-timeout=4s")
+            let other = try ZooKeeperStore("zookeeper://\(server.addresses)/locks?timeout=30s")
             let name = try LockName("pool")
             let deadline = store.clock.now.advanced(by: .seconds(60))
             func make(_ path: String, _ mode: CreateMode, by client: ZooKeeperStore) async throws {
@@ -117,8 +117,8 @@ import Testing
     @Test func `A waiter whose new password does not open the node before its own is denied`() async throws {
         let folder = try TemporaryFolder()
         let file = try folder.file("password", "first\n")
-        try await FakeZooKeeperServer.with(FakeOptions(tick: .milliseconds(200))) { server in
-            let url = "zookeeper://alice@\(server.addresses)/locks?password-file=\(file)&acl=creator&session-timeout=4s"
+        try await FakeZooKeeperServer.with { server in
+            let url = "zookeeper://alice@\(server.addresses)/locks?password-file=\(file)&acl=creator&timeout=30s"
             let stores = try (0..<2).map { _ in try ZooKeeperStore(url) }
             _ = try await stores[0].acquire(FakeStores.request("a"))
             let waiter = try await queue(on: stores[1])

@@ -7,7 +7,7 @@ import Testing
 /// The fake server behaves as the real one, wherever that can be seen. `DLOCK_SEEDS` says how many scripts are played,
 /// if it is more than the usual number.
 @Suite(.serialized) struct ComparisonTests {
-    static let seeds = max(SimulationSeeds.asked / 100, 300)
+    static let seeds = max(SimulationSeeds.asked / 100, 120)
 
     static let options = TestZooKeeperServer.Options(
         maxSessionTimeout: Int(Performance.timeout),

@@ -9,16 +9,14 @@ enum FakeStores {
     ///
     /// - Parameters:
     ///   - options: More of the URL.
-    ///   - servers: How the ensemble is made.
     ///   - body: Gets the store, and the ensemble.
     /// - Throws: What the body throws.
     static func with(
         _ options: String = "",
-        _ servers: FakeOptions = FakeOptions(tick: .milliseconds(200)),
         _ body: (ZooKeeperStore, FakeZooKeeperServer) async throws -> Void
     ) async throws {
-        try await FakeZooKeeperServer.with(servers) { server in
-            let store = try ZooKeeperStore("zookeeper://\(server.addresses)/locks?session-timeout=4s\(options)")
+        try await FakeZooKeeperServer.with { server in
+            let store = try ZooKeeperStore("zookeeper://\(server.addresses)/locks?timeout=30s\(options)")
             try await withCleanup({ await store.close() }) { try await body(store, server) }
         }
     }
