@@ -362,6 +362,18 @@ let package = Package(
     ]
 )
 
+// Only the scripts: in debug builds, the modules in which the tests spend their time are optimized, with their assertions kept. The
+// tests themselves are not, since that would take longer than it saves.
+if Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"] != nil {
+    let names = [
+        "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", "RedisLocks", "TestSupport",
+        "ZooKeeperLocks",
+    ]
+    for target in package.targets where names.contains(target.name) {
+        target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)))
+    }
+}
+
 // Only scripts/fuzz: the same targets and properties as a program that libFuzzer drives, instead of as tests of its corpus. The value
 // is the path of libFuzzer's library.
 if let libFuzzer = Context.environment["DISTRIBUTED_LOCKS_FUZZING"] {

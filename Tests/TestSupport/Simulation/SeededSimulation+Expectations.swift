@@ -34,7 +34,7 @@ extension SeededSimulation {
 
     /// The same seed makes the same run, also within the limits that the seed draws.
     private static func expectRepeatableRuns() async {
-        for seed: UInt64 in 0..<20 {
+        for seed: UInt64 in 0..<(SimulationSeeds.areMany ? 50 : 10) {
             let drawn = Self(seed: seed, isTraced: true)
             let timeline = drawn.timeline()
             #expect(Self(seed: seed, isTraced: true).timeline() == timeline)
