@@ -20,6 +20,7 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
         var hasRoundFailed = false
         /// Whether the servers only take no more connections.
         var isFull = false
+        var isHopeless = false
         var isClosed = false
         /// How many requests wait for longer than a round, and whether a warning about that has been logged.
         var patientCount = 0
@@ -69,6 +70,9 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
 
     /// Why there is no connection, or why the last one ended; `nil` once a connection has served.
     package var lastError: LockError? { state.withLock { $0.lastError } }
+
+    /// Whether the last round has failed in a way that waiting does not resolve, and no connection has come since.
+    package var isHopeless: Bool { state.withLock { $0.hasRoundFailed && $0.isHopeless } }
 
     /// The connection, as soon as there is one.
     ///
@@ -158,7 +162,7 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
             state.lastError = error
             state.isInRound = false
             state.hasRoundFailed = true
-            state.isFull = isFull
+            (state.isHopeless, state.isFull) = (isHopeless, isFull)
             let endsAll =
                 switch error {
                 case .denied: true

@@ -58,6 +58,9 @@ final class RedisClient: Sendable {
     /// Whether there has ever been a connection.
     var hasBeenConnected: Bool { gate.hasBeenConnected }
 
+    /// Whether waiting for a connection does not help: a certificate that is not trusted, another protocol.
+    var isHopeless: Bool { gate.isHopeless }
+
     /// Sends commands, without anything in between, and waits for the reply to the last.
     ///
     /// - Parameters:

@@ -147,6 +147,7 @@ final class SentinelGroup: Sendable {
                 ?? (error as? RequestFailure)?.lockError(store: store) ?? error as? LockError
             failure = ConnectionFailure(lockError ?? .closed(store: store))
         }
+        if failure.kind == .passing, client.isHopeless { failure.kind = .unusable }
         if failure.kind == .denied { failure.reason += " (see sentinel-user and sentinel-password-file)" }
         if !failure.reason.hasPrefix("\(sentinel)") { failure.reason = "\(sentinel): \(failure.reason)" }
         return .failure(failure)

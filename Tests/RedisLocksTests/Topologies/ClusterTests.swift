@@ -97,6 +97,11 @@ import Testing
                         }.contains("is being moved")
                     }
                     for name in Self.names { try await clients[1].lock(name).waitForTurn() }
+                    // This request spends its time in the pauses between redirections.
+                    let cancelled = Task { try await clients[2].lock("job").acquire() }
+                    try await Task.sleep(for: .milliseconds(300))
+                    cancelled.cancel()
+                    await #expect(throws: CancellationError.self) { try await cancelled.value }
                 }
                 try await target.waitForClients(3)
                 try await clients[0].waitFor(target, of: "job", waiters: 4)

@@ -113,7 +113,9 @@ import Testing
         }
     }
 
-    @Test func `Sentinels have a user, a password and TLS of their own, and need few rights`() async throws {
+    @Test func `Sentinels and their primary each have a password and TLS of their own, and sentinels need few rights`()
+        async throws
+    {
         let certificates = try await TestCertificates.make()
         let rights =
             "+hello +client|setname +subscribe +sentinel|myid +sentinel|get-master-addr-by-name +sentinel|sentinels +info"
@@ -124,13 +126,23 @@ import Testing
         ]
         options.tls = .init(certificates: certificates, clients: .must)
         let sentinel = try TestRedisServer(.redis7, options)
-        try await TestRedisServer.with(.redis7, .init(password: "second")) { server in
-            let lines = "sentinel monitor main 127.0.0.1 \(server.port) 1\nsentinel auth-pass main second\n"
+        let others = try await TestCertificates.make()
+        let own = TestRedisServer.Options(password: "second", tls: .init(certificates: others, clients: .must))
+        try await TestRedisServer.with(.redis7, own) { server in
+            let lines = "sentinel monitor main 127.0.0.1 \(try #require(server.tlsPort)) 1\n"
             try sentinel.folder.write(lines, to: TestRedisServer.sentinelFile)
             try await sentinel.start()
             try await withCleanup({ try await sentinel.kill() }) {
-                let tls = certificates.query.split(separator: "&").map { "sentinel-\($0)" }.joined(separator: "&")
-                let url = "redis+sentinel://:second@localhost:\(try #require(sentinel.tlsPort))/main/3?\(tls)"
+                let plain =
+                    "rediss+sentinel://:second@localhost:\(try #require(sentinel.tlsPort))/main/3?\(others.query)"
+                // A wait without a limit: it ends only since the certificate cannot get better.
+                _ = try await closing(LockService.quiet(try RedisStore(plain + "&connect-wait=2m"))) { client in
+                    let text = await expectError("unreachable", saying: "certificate") {
+                        try await client.lock("job").acquire()
+                    }
+                    #expect(!text.contains("gave up"))
+                }
+                let url = plain + certificates.query.split(separator: "&").map { "&sentinel-\($0)" }.joined()
                 let file = try sentinel.folder.file("password", "first\n")
                 _ = try await closing(LockService.quiet(try RedisStore(url))) { client in
                     await expectError("denied", saying: "sentinel-password-file") { try await client.status(of: "job") }
@@ -138,6 +150,24 @@ import Testing
                 let store = try RedisStore("\(url)&sentinel-user=watcher&sentinel-password-file=\(file)")
                 try await closing(LockService.quiet(store)) { try await $0.warmUp() }
                 #expect(try await server.info("db3") != nil)
+            }
+        }
+    }
+
+    @Test func `Connections to sentinels that have died unnoticed are replaced when the primary is looked for`()
+        async throws
+    {
+        try await TestSentinels.with { group in
+            try await TopologyProxies.with(group) { proxies in
+                try await closing(LockService.quiet(try proxies.store(group.url))) { client in
+                    try await client.warmUp()
+                    let silences = try group.sentinels.map { sentinel in
+                        try proxies.before(sentinel).when(.holdRequest) { $0.name == "SENTINEL" }
+                    }
+                    try proxies.before(group.servers[0]).cut()
+                    for silence in silences { try await silence.happened() }
+                    try await client.lock("job").waitForTurn(within: .seconds(60))
+                }
             }
         }
     }
