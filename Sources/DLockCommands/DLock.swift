@@ -20,6 +20,7 @@ public struct DLock: AsyncParsableCommand {
 
             Exit codes ('run' has that of the command, or 128+n if signal n ended it):
               1         'release --force': the lock was not held
+              1, 2      'doctor': there are warnings; the store is not fit
               64        the command line has a mistake
               69        the store cannot be reached, or has failed
               71        the system has no process or thread left
@@ -33,7 +34,8 @@ public struct DLock: AsyncParsableCommand {
         subcommands: [
             RunCommand.self, LeadCommand.self, WaitCommand.self, AcquireCommand.self, RenewCommand.self,
             CheckCommand.self, ReleaseCommand.self,
-            StatusCommand.self, ListCommand.self, WatchCommand.self, StoresCommand.self, BenchCommand.self,
+            StatusCommand.self, ListCommand.self, WatchCommand.self, StoresCommand.self, DoctorCommand.self,
+            BenchCommand.self,
         ]
     )
 

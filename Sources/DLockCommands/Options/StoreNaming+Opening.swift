@@ -69,28 +69,34 @@ extension StoreNaming {
         return try openForLooking()
     }
 
-    /// Warns of likely mistakes: `DLOCK_STORE` is empty, a password is among the arguments, which every user of this
-    /// machine can see, or programs with an earlier version have locks in another default folder.
+    /// Prints the ``warnings(about:)``.
     func warn(about choice: StoreChoice) {
+        for text in warnings(about: choice) { Console.error("warning: \(text)") }
+    }
+
+    /// Likely mistakes: `DLOCK_STORE` is empty, a password is among the arguments, which every user of this machine can
+    /// see, or programs with an earlier version have locks in another default folder.
+    func warnings(about choice: StoreChoice) -> [String] {
+        var texts: [String] = []
         if case .none(let folder) = choice.source {
             if EnvironmentVariable.value(of: "DLOCK_STORE") != nil {
-                Console.error("warning: DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")
+                texts.append("DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")
             }
             if let former = FileStore.formerDirectoryInUse(besides: folder) {
-                Console.error(
+                texts.append(
                     """
-                    warning: programs with an earlier version of dlock have locks in \(former), and this version in \(folder): they do \
+                    programs with an earlier version of dlock have locks in \(former), and this version in \(folder): they do \
                     not exclude each other. Restart those programs with this version
                     """
                 )
             }
         }
-        guard store != nil, choice.store.hasWrittenPassword, let variable = choice.kind?.passwordVariable else {
-            return
+        if store != nil, choice.store.hasWrittenPassword, let variable = choice.kind?.passwordVariable {
+            texts.append(
+                "the password in --store can be seen in the list of processes; use \(variable) or ?password-file="
+            )
         }
-        Console.error(
-            "warning: the password in --store can be seen in the list of processes; use \(variable) or ?password-file="
-        )
+        return texts
     }
 
     /// For work that one machine does for all: says that other machines and users do not take part, unless a store was

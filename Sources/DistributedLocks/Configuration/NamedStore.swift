@@ -11,6 +11,8 @@ public struct NamedStore: Sendable {
     public let isMissing: @Sendable () -> Bool
     /// Opens the store. Each call opens another client of it.
     public let open: @Sendable (Logger) throws(LockError) -> any LockStore
+    /// The checks that this kind of store has for ``diagnose(_:)``; `nil` if it has none of its own.
+    public var checks: (@Sendable (Checkup) async -> [Finding])?
 
     /// Describes a store.
     public init(

@@ -21,6 +21,13 @@ extension Duration {
         return tenths % 10 == 0 || tenths >= 1_000 ? "\(tenths / 10) s" : "\(tenths / 10).\(tenths % 10) s"
     }
 
+    /// As ``shortText``, but short times have two decimals: `0.21 ms`.
+    package var fineText: String {
+        guard self >= .zero, self < .milliseconds(10) else { return shortText }
+        let hundredths = (wholeMicroseconds + 5) / 10
+        return "\(hundredths / 100).\(String(hundredths % 100 + 100).dropFirst()) ms"
+    }
+
     /// How long something has gone on, in whole units, for people: `12 s`, `5 min`, `3 h`, `2 d`.
     package var ageText: String {
         let whole = max(0, components.seconds)

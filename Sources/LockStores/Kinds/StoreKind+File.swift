@@ -32,7 +32,7 @@ extension NamedStore {
                 )
             }
         }
-        return NamedStore(url: FileURL.text(of: path), isMissing: { FileURL.isMissing(path) }) {
+        var store = NamedStore(url: FileURL.text(of: path), isMissing: { FileURL.isMissing(path) }) {
             (logger) throws(LockError) in
             if let sign = path.unseenSign {
                 logger.warning(
@@ -41,5 +41,7 @@ extension NamedStore {
             }
             return try FileStore(directory: path)
         }
+        store.checks = { await FolderDiagnosis(FileStoreConfiguration(directory: path), $0).run() }
+        return store
     }
 }

@@ -7,11 +7,13 @@ extension StoreKind {
     /// - Parameters:
     ///   - forms: How its URLs look.
     ///   - passwordVariable: The environment variable of a password that a URL says nothing about.
+    ///   - checks: Examines the servers of a configuration.
     ///   - open: Opens the store of a configuration.
     /// - Returns: The kind, with the schemes and options of the configuration.
     package static func server<Configuration: ServerConfiguration>(
         forms: [Form],
         passwordVariable: String,
+        checks: @escaping @Sendable (Configuration, Checkup) async -> [Finding],
         open: @escaping @Sendable (Configuration, Logger) throws(LockError) -> any LockStore
     ) -> StoreKind {
         StoreKind(
@@ -23,9 +25,11 @@ extension StoreKind {
             passwordVariable: passwordVariable
         ) { (url, environment) throws(LockError) in
             let read = try Configuration(url: url, fallbackPasswordVariable: passwordVariable, environment: environment)
-            return NamedStore(url: read.publicURL, hasWrittenPassword: read.hasWrittenPassword) {
+            var store = NamedStore(url: read.publicURL, hasWrittenPassword: read.hasWrittenPassword) {
                 (logger) throws(LockError) in try open(read, logger)
             }
+            store.checks = { await checks(read, $0) }
+            return store
         }
     }
 }

@@ -4,6 +4,8 @@ enum ConnectionPurpose: Hashable, Sendable {
     case locks(channel: String)
     /// Commands without messages.
     case commands
+    /// Questions to one server, which may be a replica.
+    case inspection
     /// The first slot map of a cluster, which comes with the greeting.
     case slotMap
     /// Questions to a sentinel, and its messages about failovers.
@@ -14,7 +16,7 @@ enum ConnectionPurpose: Hashable, Sendable {
         switch self {
         case .locks(let channel): channel
         case .sentinel: "+switch-master"
-        case .commands, .slotMap: nil
+        case .commands, .inspection, .slotMap: nil
         }
     }
 

@@ -61,7 +61,7 @@ struct Handshake: Sendable {
         case .locks: steps += [.identifyConnection, .track, .subscribe, .probe]
         case .sentinel: steps.append(.subscribe)
         case .slotMap: steps.append(.readSlots)
-        case .commands: break
+        case .commands, .inspection: break
         }
         if configuration.namesGroup { steps.append(.identifyGroup) }
         return steps
@@ -126,7 +126,7 @@ struct Handshake: Sendable {
             throw .unsupported(store: configuration.label, feature: "this server: \(reason)")
         }
         // A replica in a cluster redirects to its primary.
-        if profile.isReplica, mode == .standalone {
+        if profile.isReplica, mode == .standalone, purpose != .inspection {
             throw .unreachable(store: configuration.label, reason: "it is a read-only replica")
         }
     }

@@ -1,3 +1,5 @@
+import NetworkSupport
+
 /// Which replication group a server belongs to, as it says in `INFO replication`.
 ///
 /// All servers of a group have the history of writes of one primary, whose identifier is `master_replid`. A replica
@@ -12,11 +14,7 @@ struct ReplicationIdentity: Hashable, Sendable {
 extension ReplicationIdentity {
     /// Reads the reply to `INFO replication`; `nil` if that does not say it.
     init?(info: String) {
-        var fields: [Substring: Substring] = [:]
-        for line in info.split(whereSeparator: \.isNewline) {
-            let parts = line.split(separator: ":", maxSplits: 1)
-            if parts.count == 2 { fields[parts[0]] = parts[1] }
-        }
+        let fields = info.fields(separatedBy: ":")
         guard let current = Self.identifier(fields["master_replid"]) else { return nil }
         self.init(current: current, former: Self.identifier(fields["master_replid2"]))
     }
@@ -29,8 +27,8 @@ extension ReplicationIdentity {
     private var histories: Set<String> { Set([current, former].compactMap(\.self)) }
 
     /// A server without a history writes forty zeros.
-    private static func identifier(_ text: Substring?) -> String? {
+    private static func identifier(_ text: String?) -> String? {
         guard let text, text.contains(where: { $0 != "0" }) else { return nil }
-        return String(text)
+        return text
     }
 }

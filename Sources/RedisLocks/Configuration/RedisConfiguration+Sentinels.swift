@@ -12,6 +12,14 @@ extension RedisConfiguration {
         return configuration
     }
 
+    /// The dialer for the sentinels, with their TLS; `nil` for the other topologies.
+    func sentinelDialer(on platform: ClientPlatform) throws(LockError) -> (any Dialer)? {
+        guard let forSentinels else { return nil }
+        return try Self.aboutSentinels { () throws(LockError) in
+            try ChannelDialer(forSentinels, eventLoop: platform.executor.eventLoop)
+        }
+    }
+
     /// Runs a step that concerns the sentinels, and says so in its error.
     static func aboutSentinels<Value>(_ step: () throws(LockError) -> Value) throws(LockError) -> Value {
         do {

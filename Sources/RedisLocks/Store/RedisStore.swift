@@ -64,11 +64,7 @@ public final class RedisStore: LockStore {
         logger: Logger = .current
     ) throws(LockError) {
         let platform = try ClientPlatform(for: configuration, clock, random, logger)
-        let sentinelDialer = try RedisConfiguration.aboutSentinels { () throws(LockError) -> ChannelDialer? in
-            guard let sentinels = configuration.forSentinels else { return nil }
-            return try ChannelDialer(sentinels, eventLoop: platform.executor.eventLoop)
-        }
-        self.init(configuration, on: platform, sentinelDialer: sentinelDialer)
+        self.init(configuration, on: platform, sentinelDialer: try configuration.sentinelDialer(on: platform))
     }
 
     /// Makes a store for the server at a URL, for example `redis://user:password@db1:6379/0`.

@@ -9,6 +9,8 @@ import Testing
         lease=$("$dlock" acquire --ttl 5m job)
         "$dlock" status --json job | grep -F "$3"
         "$dlock" list | grep -F "job (on $3): locked"
+        "$dlock" watch --json --changes 1 | grep -F acquired
+        "$dlock" doctor --json | grep -F "$3"
         "$dlock" renew "$lease"
         "$dlock" run --no-wait job -- true || [ $? = 75 ]
         "$dlock" release --force job

@@ -14,8 +14,8 @@ package final class LockDirectory: Sendable {
     /// The directory of the sessions' files.
     let sessions: Descriptor
 
-    private static let locksName = "locks"
-    private static let sessionsName = "sessions"
+    static let locksName = "locks"
+    static let sessionsName = "sessions"
 
     /// Opens the directory at `path`, and makes it if only its last component is missing.
     ///
@@ -34,18 +34,23 @@ package final class LockDirectory: Sendable {
         self.path = path
         self.label = label
         let opener = DirectoryOpener(label: label)
-        do throws(PathCheck.Weakness) {
-            var check = PathCheck()
-            try check.check(parentsOf: path)
-        } catch {
-            throw .denied(store: label, reason: error.reason)
-        }
+        try Self.checkWay(to: path, label: label)
         if !DirectoryPath.exists(path) { DirectoryPath.makeParents(ofDefault: path) }
         root = try opener.open(path, in: nil, shown: path)
         if let reason = probe(root).reason { throw .unsupported(store: label, feature: reason) }
         locks = try opener.open(Self.locksName, in: root, shown: path + "/" + Self.locksName)
         sessions = try opener.open(Self.sessionsName, in: root, shown: path + "/" + Self.sessionsName)
         keepFromAging()
+    }
+
+    /// Checks that no other user can move or replace a directory above `path`.
+    static func checkWay(to path: String, label: String) throws(LockError) {
+        do throws(PathCheck.Weakness) {
+            var check = PathCheck()
+            try check.check(parentsOf: path)
+        } catch {
+            throw .denied(store: label, reason: error.reason)
+        }
     }
 
     /// Tries again to take the lock that protects the directory from cleaners; does nothing if it is held.

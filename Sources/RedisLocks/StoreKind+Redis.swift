@@ -21,7 +21,8 @@ extension StoreKind {
             ),
             Form("valkey://, valkeys://, valkey+unix://, ...", "other names for these"),
         ],
-        passwordVariable: "DLOCK_REDIS_PASSWORD"
+        passwordVariable: "DLOCK_REDIS_PASSWORD",
+        checks: { await RedisDiagnosis.run($0, $1) }
     ) { (configuration: RedisConfiguration, logger) throws(LockError) in
         try RedisStore(configuration, logger: logger)
     }

@@ -11,7 +11,8 @@ extension StoreKind {
             ),
             Form("zookeepers://...", "the same with TLS"),
         ],
-        passwordVariable: "DLOCK_ZOOKEEPER_PASSWORD"
+        passwordVariable: "DLOCK_ZOOKEEPER_PASSWORD",
+        checks: { await ZooKeeperDiagnosis.run($0, $1) }
     ) { (configuration: ZooKeeperConfiguration, logger) throws(LockError) in
         try ZooKeeperStore(configuration, logger: logger)
     }

@@ -1,0 +1,50 @@
+import ArgumentParser
+import DistributedLocks
+import LockStores
+import Logging
+
+/// `dlock doctor`.
+struct DoctorCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "doctor",
+        abstract: "Check whether a store is fit to hold locks.",
+        usage: "dlock doctor [<options>]",
+        discussion: """
+            Example:
+              dlock doctor --store redis://db1
+
+            Looks at how the store is set up, and tries a lock of its own. It touches no other lock, and leaves nothing behind.
+
+            The exit code is 0 if the store is fit, 1 if it is fit with warnings, and 2 if it is not fit. What the store does not \
+            show to this user changes no exit code.
+            """
+    )
+
+    @OptionGroup var store: StoreOptions
+    @Option(
+        help: ArgumentHelp("The lease that your locks have (default: 30s).", valueName: "duration"),
+        transform: DurationArgument.read
+    )
+    var ttl = Checkup().ttl
+    @Flag(help: "Print JSON.")
+    var json = false
+
+    func run() async throws {
+        let choice = try store.choice
+        var checkup = Checkup()
+        (checkup.ttl, checkup.logger) = (ttl, .silent)
+        let (result, signal) = try await SignalSource.started().interrupting { [checkup, store = choice.store] in
+            try await store.diagnose(checkup)
+        }
+        if let signal { ChildExit.signalled(signal).endThisProcess() }
+        let own = store.findings(about: choice, EnvironmentVariable.value, StoreFile.system)
+        let report = DoctorReport(store: choice.store.url, findings: own + (try result.get()))
+        if json {
+            Console.line(report.json.document)
+        } else {
+            let style = Style(forTerminal: Console.outputIsTerminal)
+            report.lines(style, columns: TextWidth.columns(1)).forEach(Console.line)
+        }
+        throw ExitCode(report.exitCode)
+    }
+}

@@ -1,0 +1,31 @@
+import DistributedLocks
+import LockStores
+
+extension StoreNaming {
+    /// Says which place names the store, and whether other processes are likely to use another one.
+    func findings(about choice: StoreChoice, _ environment: @escaping (String) -> String?, _ file: StoreFile)
+        -> [Finding]
+    {
+        let check = Finding.Check("store", why: "Only processes that use the same store exclude each other.")
+        let remedy = "Name one store for all processes, in \(file.path) or in DLOCK_STORE."
+        var problems = warnings(about: choice).map { check.warning($0, remedy: remedy) }
+        if choice.kind?.isWithinProcess == true {
+            problems.append(check.warning("the locks are seen by this process alone", remedy: remedy))
+        }
+        if choice.source == .variable, let text = try? file.read(),
+            let other = try? StoreRegistry.standard.store(at: text, environment: environment),
+            other.url != choice.store.url
+        {
+            let found = "cron, sudo and systemd lack DLOCK_STORE, and use \(other.url) from \(file.path)"
+            problems.append(check.warning(found, remedy: remedy))
+        }
+        let source =
+            switch choice.source {
+            case .argument: "named by --store"
+            case .variable: "named by DLOCK_STORE"
+            case .file: "named by \(file.path)"
+            case .none: "none is named, so it is the folder of this user on this machine"
+            }
+        return [check.ok(source)] + problems
+    }
+}

@@ -1,0 +1,20 @@
+extension NamedStore {
+    /// Finds out whether the store is fit to hold locks: how it is set up, and whether a trial lock works.
+    ///
+    /// Touches no lock of others, and removes what it has made, also when the task is cancelled. A store without
+    /// ``checks`` gets the trial alone.
+    ///
+    /// - Parameter checkup: The lease that the locks are going to have.
+    /// - Returns: The findings. A store that cannot be used is a finding, too.
+    /// - Throws: `CancellationError`.
+    public func diagnose(_ checkup: Checkup = Checkup()) async throws -> [Finding] {
+        let findings =
+            if let checks {
+                await checks(checkup)
+            } else {
+                [await checkup.trial(of: checkup.scratchName()) { try open(checkup.logger) }]
+            }
+        try Task.checkCancellation()
+        return findings
+    }
+}

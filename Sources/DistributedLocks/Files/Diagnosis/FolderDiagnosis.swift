@@ -1,0 +1,108 @@
+import SystemCLibrary
+
+/// The checks of the folder of a ``FileStore``. The trial runs in a folder of its own, so that the store's folder stays
+/// as it is, or missing.
+package struct FolderDiagnosis {
+    private static let folder = Finding.Check(
+        "folder",
+        why: "A user who can change or move the folder can let two holders have one lock."
+    )
+    private static let fileSystem = Finding.Check(
+        "file-system",
+        why: "Kernel locks and named pipes reach only the processes of one machine."
+    )
+    private static let leftovers = Finding.Check(
+        "leftovers",
+        why: "The locks of a killed process are free at once, but its work may be half done."
+    )
+
+    private let configuration: FileStoreConfiguration
+    private let checkup: Checkup
+
+    /// Prepares the checks of a configuration with an absolute path.
+    package init(_ configuration: FileStoreConfiguration, _ checkup: Checkup) {
+        self.configuration = configuration
+        self.checkup = checkup
+    }
+
+    package func run() async -> [Finding] {
+        let (path, exists) = (configuration.directory, DirectoryPath.exists(configuration.directory))
+        let place = exists ? path : parent
+        let directory: Descriptor
+        do throws(LockError) {
+            directory = try open(place, isOwn: exists)
+        } catch {
+            return [Self.folder.unfit("\(error)", remedy: "Mend the folder, or name another one.")]
+        }
+        let state = exists ? "is safe from other users" : "is made when it is first used"
+        let found = Self.folder.ok("\(path) \(state); only processes of user \(geteuid()) take part")
+        if let reason = configuration.fileSystemProbe(directory).reason {
+            return [found, Self.fileSystem.unfit("there are no locks in \(reason)", remedy: "Name another store.")]
+        }
+        let local = Self.fileSystem.ok("it is local")
+        return [found, local, await trial(in: place)] + (exists ? [leftovers(in: directory)] : [])
+    }
+
+    /// The folder in which the first use makes something.
+    private var parent: String {
+        let path = configuration.directory
+        if path == DirectoryPath.standard(), !DirectoryPath.exists(Self.parent(of: path)) {
+            return DirectoryPath.usableHome() ?? Self.parent(of: path)
+        }
+        return Self.parent(of: path)
+    }
+
+    private static func parent(of path: String) -> String { "/" + path.pathParts.dropLast().joined(separator: "/") }
+
+    /// Checks all that opening the store would check, and makes nothing.
+    private func open(_ place: String, isOwn: Bool) throws(LockError) -> Descriptor {
+        let label = "file://" + configuration.directory
+        try LockDirectory.checkWay(to: configuration.directory, label: label)
+        guard isOwn else {
+            do throws(PlatformErrno) {
+                return try Descriptor.open(place + "/.", O_RDONLY | O_DIRECTORY)
+            } catch {
+                throw LockError(error, trying: "use the directory \(place)", store: label)
+            }
+        }
+        let opener = DirectoryOpener(label: label)
+        let root = try opener.open(place, in: nil, shown: place)
+        for name in [LockDirectory.locksName, LockDirectory.sessionsName] where DirectoryPath.exists("\(place)/\(name)")
+        {
+            _ = try opener.open(name, in: root, shown: "\(place)/\(name)")
+        }
+        return root
+    }
+
+    private func trial(in place: String) async -> Finding {
+        var scratch = configuration
+        scratch.directory = "\(place)/\(checkup.scratchName())"
+        defer { Self.remove(scratch.directory) }
+        return await checkup.trial(of: "trial") {
+            try FileStore(scratch, clock: checkup.clock, wallClock: checkup.wallClock, random: checkup.random)
+        }
+    }
+
+    /// Removes a file, or a folder with all that is in it. No link is followed.
+    private static func remove(_ path: String) {
+        let entries = try? Descriptor.open(path, O_RDONLY | O_DIRECTORY).entries()
+        for entry in entries ?? [] { remove("\(path)/\(entry)") }
+        _ = entries == nil ? unlink(path) : rmdir(path)
+    }
+
+    private func leftovers(in root: Descriptor) -> Finding {
+        var dead = 0
+        if let sessions = try? Descriptor.open(LockDirectory.sessionsName, in: root, O_RDONLY | O_DIRECTORY) {
+            for case (let id, .alive)? in ((try? sessions.entries()) ?? []).map(SessionFileName.parse) {
+                // A session that has just ended is not alive either, but its file is gone.
+                let isDead = !Peers.isAlive(id, in: sessions)
+                if isDead, (try? sessions.attributes(of: SessionFileName.alive.of(id))) != nil { dead += 1 }
+            }
+        }
+        guard dead > 0 else { return Self.leftovers.ok("no killed process has left files") }
+        return Self.leftovers.warning(
+            "processes that were killed, or did not close the store: \(dead)",
+            remedy: "Look for what ends them. While the folder is in use, their files are removed within the hour."
+        )
+    }
+}

@@ -1,0 +1,67 @@
+import DistributedLocks
+import NetworkSupport
+
+/// Looks through the names of a primary's keys for locks that never end, and for locks of other libraries. It reads no
+/// value, and changes no key's time of last use.
+struct KeySurvey {
+    /// How libraries that do not use the bare name of a lock begin its key.
+    private static let libraries = [
+        (prefix: "lock:", name: "python-redis-lock"), (prefix: "redlock:", name: "RedLock.net or pottery"),
+        (prefix: "job-lock:", name: "ShedLock"), (prefix: "redisson_lock", name: "Redisson"),
+    ]
+    /// So that a large server is not kept busy: about 50,000 keys.
+    private static let steps = 50
+
+    private let prefix: String
+    private var others: Set<String> = []
+    private var endless: [KeyBytes] = []
+
+    static func run(_ server: Interview, prefix: String) async throws -> [Finding] {
+        var (survey, cursor) = (KeySurvey(prefix: prefix), "0")
+        for _ in 0..<steps {
+            let reply = try await server.ask([RedisCommand("SCAN", cursor, "COUNT", "1000")])[0].elements ?? []
+            guard reply.count == 2, let next = reply[0].text, let keys = reply[1].elements else {
+                return [Finding.Check.leftovers, .otherLocks].map {
+                    $0.unseen("the server does not list its keys", remedy: "Give the user +scan.")
+                }
+            }
+            try await survey.look(at: keys.compactMap { KeyBytes($0) }, server)
+            cursor = next
+            if cursor == "0" { break }
+        }
+        return survey.findings(among: cursor == "0" ? "" : " among the first \(steps),000 keys")
+    }
+
+    private mutating func look(at keys: [KeyBytes], _ server: Interview) async throws {
+        var locks: [KeyBytes] = []
+        for key in keys {
+            let library = Self.libraries.first { key.bytes.starts(with: $0.prefix.utf8) }
+            let isOwn = !prefix.isEmpty && key.bytes.starts(with: prefix.utf8)
+            if let library, !isOwn { others.insert("\(library.prefix)… (\(library.name))") }
+            if isOwn || library != nil || LockKeys.lock(besides: key) != nil { locks.append(key) }
+        }
+        let commands = locks.map { key in
+            var command = RedisCommand("PTTL")
+            command.append(key)
+            return command
+        }
+        endless += zip(locks, try await server.ask(commands)).filter { $1 == .integer(-1) }.map(\.0)
+    }
+
+    private func findings(among scope: String) -> [Finding] {
+        let leftovers = endless.min().map { first in
+            Finding.Check.leftovers.warning(
+                "keys of locks without an expiry\(scope): \(Set(endless).count), such as \(first.text.prefix(100))",
+                remedy: "Another program has made them. If it has ended, delete them."
+            )
+        }
+        let otherLocks =
+            others.isEmpty
+            ? Finding.Check.otherLocks.ok("no key has the prefix of another library\(scope)")
+            : Finding.Check.otherLocks.warning(
+                "keys begin with \(others.sorted().joined(separator: ", "))",
+                remedy: "To share those locks, write that prefix= into the URL. Redisson needs names of its own."
+            )
+        return [leftovers ?? Finding.Check.leftovers.ok("all keys of locks expire\(scope)"), otherLocks]
+    }
+}

@@ -1,0 +1,61 @@
+import DistributedLocks
+
+/// Compares a lease with the times that it has to outlast: a value without I/O.
+struct LeaseRules {
+    private static let lease = Finding.Check(
+        "lease",
+        why: "A renewal goes out after a third of the lease, and has to be confirmed before the lease ends."
+    )
+    private static let failover = Finding.Check("failover", why: "A lease that ends during a failover is lost.")
+    /// A silent connection is replaced after a quarter of the lease, but not before half a second.
+    private static let shortest = Duration.seconds(2)
+    /// What an election and a promotion take, with some room.
+    private static let election = Duration.seconds(3)
+
+    private let configuration: RedisConfiguration
+    private let ttl: Duration
+
+    init(_ configuration: RedisConfiguration, ttl: Duration) {
+        self.configuration = configuration
+        self.ttl = ttl
+    }
+
+    /// Whether the lease fits the time limits of the client.
+    func length(within lifetime: StoreCapabilities.Lifetime) -> Finding {
+        if case .expiring(let possible) = lifetime, !possible.contains(ttl) {
+            let range = "\(possible.lowerBound.shortText) to \(possible.upperBound.shortText)"
+            return Self.lease.unfit("\(ttl.shortText) is refused", remedy: "Use a lease (--ttl) from \(range).")
+        }
+        let needed = max(Self.shortest, configuration.requiredReplicas > 0 ? configuration.replicaTimeout * 3 : .zero)
+        guard ttl >= needed else {
+            return Self.lease.warning(
+                "\(ttl.shortText) leaves little time to repeat a renewal",
+                remedy: "Use a lease (--ttl) of \(needed.shortText) or more."
+            )
+        }
+        return Self.lease.ok("\(ttl.shortText); the lock of a machine that dies is free after that time")
+    }
+
+    /// Whether the lease outlasts a failover. Two thirds of it are left when the primary goes silent, at the least.
+    ///
+    /// - Parameters:
+    ///   - milliseconds: After how long the servers give up on a primary; `nil` if they do not show it.
+    ///   - setting: Their name for that time.
+    ///   - right: The right that a user needs to see it.
+    /// - Returns: The finding.
+    func failover(after milliseconds: Int64?, setting: String, right: String) -> Finding {
+        guard let milliseconds else {
+            return Self.failover.unseen(
+                "\(setting) is not shown",
+                remedy: "Give the user \(right), or ask as another user."
+            )
+        }
+        let silence = Duration.milliseconds(milliseconds)
+        let (needed, found) = ((silence + Self.election) * 3 / 2, "it begins after \(silence.shortText) (\(setting))")
+        guard ttl < needed else { return Self.failover.ok("\(found), and the lease outlasts it") }
+        return Self.failover.warning(
+            "\(found), and the lease is \(ttl.shortText)",
+            remedy: "Use a lease (--ttl) of \(needed.shortText) or more, or lower \(setting)."
+        )
+    }
+}

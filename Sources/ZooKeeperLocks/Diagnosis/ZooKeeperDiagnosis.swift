@@ -1,0 +1,125 @@
+import DistributedLocks
+import NetworkSupport
+
+/// The checks of a ZooKeeper store: asks the servers, looks at the nodes, and tries a lock.
+///
+/// The path of the URL is not made. If it is missing, all happens below the last node on the way that exists.
+struct ZooKeeperDiagnosis: Sendable {
+    private let configuration: ZooKeeperConfiguration
+    private let checkup: Checkup
+    private let platform: ClientPlatform
+    /// A client whose paths begin at the root.
+    private let root: ZooKeeperStore
+
+    static func run(_ configuration: ZooKeeperConfiguration, _ checkup: Checkup) async -> [Finding] {
+        let diagnosis: ZooKeeperDiagnosis
+        do throws(LockError) {
+            let platform = try ClientPlatform(for: configuration, checkup.clock, checkup.random, checkup.logger)
+            let root = store(configuration, below: "", on: platform)
+            diagnosis = Self(configuration: configuration, checkup: checkup, platform: platform, root: root)
+        } catch {
+            return [.noConnection(error)]
+        }
+        let findings = await diagnosis.run()
+        await Task { await diagnosis.root.close() }.value
+        return findings
+    }
+
+    private static func store(
+        _ configuration: ZooKeeperConfiguration,
+        below path: String,
+        on platform: ClientPlatform
+    ) -> ZooKeeperStore {
+        var configuration = configuration
+        configuration.chroot = path
+        return ZooKeeperStore(configuration, on: platform)
+    }
+
+    private func run() async -> [Finding] {
+        var findings: [Finding] = []
+        do {
+            try await root.client.attached(.oneRound(until: root.requestDeadline))
+            let timeout = root.client.view.times.timeout
+            let reports = await ServerReport.collect(configuration, on: platform)
+            let rules = EnsembleRules(configuration, granted: timeout, reports, members: try await members())
+            findings = [rules.connection, try await roundTrip(within: timeout)] + rules.findings
+            findings += Finding.security(
+                configuration,
+                servers: configuration.serverNames,
+                isOpen: configuration.access == .open,
+                remedy: "Name a user, and add acl=creator to the URL. All clients of the locks need that user."
+            )
+            let place = try await existingPartOfPath()
+            findings += try await probe(below: place)
+            findings += try await NodeSurvey(root, configuration).run()
+            let mayTry = findings.isFit && !findings.contains { $0.check == .rights && $0.verdict != .ok }
+            findings.append(mayTry ? await trial(below: place) : .skippedTrial)
+        } catch {
+            findings.append(.noConnection(root.translate(error)))
+        }
+        return findings
+    }
+
+    private func ask(_ operation: Operation) async throws -> Result<Reply, ServerError> {
+        do {
+            return .success(try await root.client.send(operation, until: root.requestDeadline))
+        } catch let error as ServerError {
+            return .failure(error)
+        }
+    }
+
+    /// The text with the servers of the ensemble; `nil` if this client may not read it.
+    private func members() async throws -> String? {
+        guard case .success(.data(let bytes, _)) = try await ask(.getData(path: "/zookeeper/config")) else {
+            return nil
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    private func roundTrip(within timeout: Duration) async throws -> Finding {
+        .roundTrip(
+            try await checkup.medianTime { _ = try await ask(.exists(path: "/")) },
+            limit: min(configuration.requestTimeout, timeout / 8),
+            remedy: "Use a longer session-timeout= and timeout=, or servers that are nearer."
+        )
+    }
+
+    /// The path of the URL, as far as it exists; empty for the root.
+    private func existingPartOfPath() async throws -> String {
+        var found = ""
+        for part in configuration.chroot.pathParts {
+            if case .failure(.noNode) = try await ask(.exists(path: "\(found)/\(part)")) { break }
+            found += "/\(part)"
+        }
+        return found
+    }
+
+    /// Makes and deletes a node that goes with the session. That shows the rights, and the clock of the leader.
+    private func probe(below place: String) async throws -> [Finding] {
+        let (path, shown) = ("\(place)/\(checkup.scratchName())", place.isEmpty ? "/" : place)
+        let remedy = "Name a user with the rights to read, create and delete there, or another path."
+        let asked = checkup.wallClock.now
+        let made = try await ask(.create(path: path, access: [root.access], mode: .ephemeral))
+        guard case .success(.created(_, let stat)) = made else {
+            if case .failure(let error) = made, error != .noAuth { throw error }
+            return [Finding.Check.rights.unfit("this client may not make nodes below \(shown)", remedy: remedy)]
+        }
+        let time = UnixTime(microseconds: stat.ctime &* 1_000)
+        let clock = Finding.clock(time, asked: asked, answered: checkup.wallClock.now)
+        for (operation, verb) in [(Operation.delete(path: path), "delete"), (.getChildren(path: shown), "list")] {
+            guard case .failure(.noAuth) = try await ask(operation) else { continue }
+            return [
+                Finding.Check.rights.warning("this client may not \(verb) nodes below \(shown)", remedy: remedy), clock,
+            ]
+        }
+        return [Finding.Check.rights.ok("this client may make, list and delete nodes below \(shown)"), clock]
+    }
+
+    private func trial(below place: String) async -> Finding {
+        let name = checkup.scratchName()
+        let finding = await checkup.trial(of: name) { Self.store(configuration, below: place, on: platform) }
+        let nodes = LockNodes("\(place)/\(name)", recipe: configuration.recipe)
+        await Task { for path in [nodes.queue, nodes.name] { _ = try? await ask(.delete(path: path)) } }.value
+        return finding
+    }
+}
