@@ -12,9 +12,9 @@ import Testing
 
     @Test func `The exit code says fit, fit with warnings, or not fit`() async throws {
         let folder = CommandLineTool()
-        let fit = try await folder.run("doctor")
+        let fit = try await folder.run("doctor", "--store", folder.store)
         #expect(fit.exitCode == 0 && fit.errors == "" && fit.output.hasSuffix("The store is fit to hold locks.\n"))
-        #expect(fit.output.contains("named by DLOCK_STORE") && !folder.scratch.contains("store"))
+        #expect(fit.output.contains("named by --store") && !folder.scratch.contains("store"))
         var url = ""
         try await RedisServer.with(password: "letmein") { server in
             url = "redis://:letmein@127.0.0.1:\(server.port)"
