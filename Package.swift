@@ -362,8 +362,8 @@ let package = Package(
     ]
 )
 
-// Only the scripts: in debug builds, the modules in which the tests spend their time are optimized, with their assertions kept. The
-// tests themselves are not, since that would take longer than it saves.
+// Only for long searches of seeds: in debug builds, the modules in which simulations spend their time are optimized, with their
+// assertions kept. The check does without, since the longer build costs as much as it saves there.
 if Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"] != nil {
     let names = [
         "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", "RedisLocks", "TestSupport",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the tests in parts, two of them side by side, and says how long each took: parts.py BUNDLE LOGS [--quick]
+"""Runs the tests in parts, two of them side by side and a simulation beside them, and says how long each took: parts.py BUNDLE LOGS [--quick]
 
 BUNDLE is the program with all tests, LOGS a folder for what each part writes. Exits with 1 if a test fails.
 """
@@ -27,7 +27,7 @@ class Part:
     is_quick: bool = False
     """Whether it is among those of `--quick`."""
     only_computes: bool = False
-    """Whether no real time counts in it. It then leaves the processors to the part beside it, whose leases are short."""
+    """Whether no real time counts in it. It then gets only the time that the other parts, whose leases are short, leave."""
     has_one_thread: bool = False
     """Whether all its tasks run on one thread, as a manual clock needs it (Tests/COneThread). Not with `--soak`."""
 
@@ -59,6 +59,7 @@ SILENCE_LIMIT = 86_400 if IS_SOAK else 600
 # The longest first. Those that mostly wait, for servers, sessions and elections, stand between those that compute.
 PARTS = [
     Part("zookeeper-simulation", rf"^ZooKeeperLocksTests\.ZooKeeper{SIMULATIONS}", only_computes=True),
+    Part("redis-simulation", rf"^RedisLocksTests\.Redis{SIMULATIONS}", only_computes=True),
     Part(
         "zookeeper",
         r"^ZooKeeperLocksTests\.",
@@ -67,7 +68,6 @@ PARTS = [
         width=8,
     ),
     Part("redis", r"^RedisLocksTests\.", rf"{REDIS_VALUES}|{TOPOLOGIES}|Redis{SIMULATIONS}|ChaosTests|ConformanceTests", width=4),
-    Part("redis-simulation", rf"^RedisLocksTests\.Redis{SIMULATIONS}", only_computes=True),
     Part("command", r"^DLockCommandsTests\.", MANUAL_CLOCK),
     Part("zookeeper-ensembles", r"^ZooKeeperLocksTests\.(Test)?EnsembleTests", width=4),
     Part("redis-topologies", TOPOLOGIES, width=5),
@@ -152,7 +152,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     """Runs the tests of a part; what hangs is ended."""
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command = ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
-    command += ["nice", "-n", "10"] if part.only_computes else []
+    command += ["chrt", "--idle", "0"] if part.only_computes else []
     command += [bundle, "--testing-library", "swift-testing", "--filter", part.filter]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
     if part.has_one_thread and not IS_SOAK:
@@ -190,8 +190,14 @@ def main() -> int:
 
     parts = [part for part in PARTS if part.is_quick or not options.quick]
     start = time.monotonic()
-    with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
-        outcomes = list(pool.map(lambda part: run(part, options.bundle, options.logs), parts))
+    with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=1) as idle:
+        runs = [(idle if part.only_computes else pool).submit(run, part, options.bundle, options.logs) for part in parts]
+        try:
+            outcomes = [one.result() for one in runs]
+        finally:
+            # After Ctrl-C no further part begins.
+            for one in runs:
+                one.cancel()
     for outcome in outcomes:
         if outcome.counts()[1]:
             print(f"\n== {outcome.part.name}: failed; all of it is in {outcome.log} ==\n{outcome.failures()}")

@@ -4,8 +4,6 @@
 # SwiftPM names the traits of a package to the compiler in the order of a set, which is another one in each process, and compiles
 # everything anew when that order has changed. With this the order stays.
 export SWIFT_DETERMINISTIC_HASHING=1
-# See Package.swift.
-export DISTRIBUTED_LOCKS_OPTIMIZED=1
 
 # build_quietly [OPTION...]: `swift build` with DLOCK_BUILD_OPTIONS. Of its thousands of lines only errors are shown.
 build_quietly() {

@@ -21,7 +21,7 @@ extension SeededSimulation {
             // Other tests need a processor, too.
             await Task.yield()
         }
-        #expect(grants > 3 * seeds.count || seeds.count < SimulationSeeds.chunkSize, "these are not worth running")
+        #expect(grants > 3 * seeds.count || seeds.count < 25, "these are not worth running")
     }
 
     package static func expect(_ property: SimulationProperty) async throws {

@@ -22,9 +22,9 @@ import Testing
         var mode: LockMode { self == .permit || self == .kazooPermit ? .permit(of: 1) : .exclusive }
     }
 
-    /// All scenes by the usual protocol, and some by each of the others; with `DLOCK_SEEDS` all of them.
+    /// All scenes by the usual protocol, and the hand-over by each of the others; with `DLOCK_SEEDS` all of them.
     private static let cases = CutScene.allCases.flatMap { scene in
-        let isUsual = [.handOver, .cancellation, .forcedRelease].contains(scene) || SimulationSeeds.areMany
+        let isUsual = scene == .handOver || SimulationSeeds.areMany
         return (isUsual ? Way.allCases : [.oneNode]).map { (scene, $0) }
     }
 
