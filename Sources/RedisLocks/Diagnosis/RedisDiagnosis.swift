@@ -12,13 +12,13 @@ struct RedisDiagnosis: Sendable {
         do throws(LockError) {
             let platform = try ClientPlatform(for: configuration, checkup.clock, checkup.random, checkup.logger)
             let dialer = try configuration.sentinelDialer(on: platform)
-            return await Self(
+            let diagnosis = Self(
                 configuration: configuration,
                 checkup: checkup,
                 platform: platform,
                 sentinelDialer: dialer
             )
-            .run()
+            return await diagnosis.run()
         } catch {
             return [.noConnection(error)]
         }
@@ -65,7 +65,7 @@ struct RedisDiagnosis: Sendable {
             findings += Finding.security(
                 configuration,
                 servers: primary.name.map { [$0] } ?? configuration.serverNames,
-                isOpen: configuration.credentials == nil && configuration.tls?.certificateChain == nil,
+                isOpen: await isOpen(primary, keys),
                 remedy: "Give the locks a user of their own (ACL SETUSER), and give the default user a password."
             )
             findings.append(try await RightsProbe(configuration, keys).run(primary))
@@ -77,6 +77,20 @@ struct RedisDiagnosis: Sendable {
             findings.append(.noConnection(store.translate(error, in: nil)))
         }
         return findings.about(server)
+    }
+
+    /// Whether a client without a password may delete a lock. A user for the locks does not close the default user.
+    private func isOpen(_ primary: Interview, _ keys: LockKeys) async -> Bool {
+        guard configuration.tls?.certificateChain == nil else { return false }
+        guard configuration.credentials != nil, let server = primary.name else {
+            return configuration.credentials == nil
+        }
+        var anonymous = configuration
+        anonymous.credentials = nil
+        let replies = try? await interview(server, anonymous, for: .inspection, on: platform) {
+            try await $0.ask([RedisCommand("DEL", keys.lock.text)])
+        }
+        return replies == [.integer(0)]
     }
 
     private func roundTrip(_ primary: Interview) async throws -> Finding {

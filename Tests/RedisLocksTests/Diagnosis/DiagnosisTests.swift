@@ -151,6 +151,16 @@ import Testing
         }
     }
 
+    @Test func `A user for the locks keeps others out only if the default user is closed`() async throws {
+        try await TestRedisServer.with { server in
+            let url = "redis://locks:secret@\(server.address)"
+            try await server.must("ACL", "SETUSER", "locks", "on", ">secret", "~*", "&*", "+@all")
+            try await diagnose(url).expect(.ok, "users", saying: "every client")
+            try await server.must("ACL", "SETUSER", "default", ">other")
+            try await diagnose(url).expect(.ok, "users", saying: "has to prove")
+        }
+    }
+
     @Test func `A server on the network needs TLS and a user`() async throws {
         guard let machine = try await blocking({ NetworkNamespace() }) else { try Test.cancel("needs root, and ip") }
         let certificates = try await TestCertificates.make()
