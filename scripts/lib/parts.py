@@ -45,7 +45,7 @@ ZOOKEEPER_VALUES = (
     r"|Node|OpCode|Operation|PermitContender|Reply|ServerError|Session|SharedOrder|Upgrade|WaitingClaims|Watch|Xid"
     r"|ZooKeeper(Configuration|Password|Path|URL))\w*Tests"
 )
-# Tests on the fake server compute, in the process of their clients. Eight at a time would make each other miss their times.
+# Tests on the fake server compute, in the process of their clients. More at a time would make each other miss their times.
 ZOOKEEPER_FAKE = r"^ZooKeeperLocksTests\.(Comparison|FakeZooKeeperServer|ZooKeeperStore)Tests"
 # Tests beside those of the core that move a manual clock while tasks run.
 MANUAL_CLOCK = (
@@ -65,7 +65,7 @@ PARTS = [
         r"^ZooKeeperLocksTests\.",
         rf"{ZOOKEEPER_VALUES}|{ZOOKEEPER_FAKE}|{MANUAL_CLOCK}|ZooKeeper{SIMULATIONS}"
         r"|ChaosTests|EnsembleTests|ContentionTests|ScaleTests|\.ConformanceTests",
-        width=8,
+        width=5,
     ),
     Part("redis", r"^RedisLocksTests\.", rf"{REDIS_VALUES}|{TOPOLOGIES}|Redis{SIMULATIONS}|ChaosTests|ConformanceTests", width=4),
     Part("command", r"^DLockCommandsTests\.", MANUAL_CLOCK),

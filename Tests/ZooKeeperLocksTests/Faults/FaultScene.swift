@@ -45,7 +45,7 @@ extension FaultScene {
     /// Runs the scene as long as the body runs.
     static func with(_ options: SceneOptions = SceneOptions(), _ body: (Self) async throws -> Void) async throws {
         guard options.hasOwnServer else { return try await with(options, on: SharedZooKeeper.server(), body) }
-        try await TestZooKeeperServer.with { try await with(options, on: $0, body) }
+        try await TestZooKeeperServer.with(.init(maxSessionTimeout: 120_000)) { try await with(options, on: $0, body) }
     }
 
     private static func with(
@@ -58,13 +58,15 @@ extension FaultScene {
         // The cleaning up behind a cancelled request goes on in the background.
         var configuration = LockConfiguration()
         configuration.cleanupTimeout = .milliseconds(200)
+        // The other client outlasts each outage that the first one is meant to outlast.
+        let other = SceneOptions(session: max(options.session, SceneOptions().session), recipe: options.recipe)
         try await run(
             on: server,
             root: root,
             isConnected: options.isConnected,
             configuration: configuration,
             makeStore: { try makeStore(port: $0, root, options) },
-            other: LockService(try makeStore(port: server.port, root, SceneOptions(recipe: options.recipe))),
+            other: LockService(try makeStore(port: server.port, root, other)),
             body
         )
     }

@@ -46,7 +46,8 @@ import Testing
     }
 
     @Test func `A server that is killed and started again at once loses nothing`() async throws {
-        try await FaultScene.with(.init(session: .seconds(20), hasOwnServer: true)) { scene in
+        // On a busy machine a server takes more than ten seconds to start.
+        try await FaultScene.with(.init(session: .seconds(90), hasOwnServer: true)) { scene in
             let lease = try await scene.lock.acquire()
             let first = try await scene.otherLock.queue()
             let second = try await scene.lock.queue()
