@@ -12,6 +12,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import threading
 import time
 
 
@@ -55,6 +56,9 @@ MANUAL_CLOCK = (
 IS_SOAK = "DLOCK_SOAK" in os.environ
 SILENCE_LIMIT = 86_400 if IS_SOAK else 600
 """For how many seconds no test of a part may begin or end. A limit for the whole part would end it on a slow machine."""
+
+HAS_IDLE_TIME = threading.Event()
+"""Set when all other parts have ended. Until then a simulation may get no time at all, and its silence does not count."""
 
 # The longest first. Those that mostly wait, for servers, sessions and elections, stand between those that compute.
 PARTS = [
@@ -133,7 +137,7 @@ def minutes(seconds: float) -> str:
     return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
 
-def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int) -> bool:
+def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int, may_starve: bool) -> bool:
     """Waits for a process for as long as its tests go on beginning and ending."""
     events, since = 0, time.monotonic()
     while time.monotonic() - since < limit:
@@ -143,7 +147,7 @@ def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int) -> boo
         except subprocess.TimeoutExpired:
             # Other lines do not count: a client that hangs may go on writing warnings.
             present = len(re.findall("^[◇✔✘]", log.read_text(errors="replace"), re.MULTILINE))
-            if present > events:
+            if present > events or (may_starve and not HAS_IDLE_TIME.is_set()):
                 events, since = present, time.monotonic()
     return False
 
@@ -157,7 +161,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
     if part.has_one_thread and not IS_SOAK:
         environment["DLOCK_ONE_THREAD"] = "1"
-    # A single simulation test computes for minutes, in the time that other parts leave to it.
+    # A single simulation test computes for minutes.
     limit = SILENCE_LIMIT * (3 if part.only_computes else 1)
     log = logs / f"{part.name}.log"
     start = time.monotonic()
@@ -169,7 +173,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
             stderr=subprocess.STDOUT,
             env=environment | os.environ,
         )
-        if not ends(process, log, limit):
+        if not ends(process, log, limit, part.only_computes):
             process.kill()
             process.wait()
             output.write(f"\nerror: {part.name} hangs: no test has begun or ended for {minutes(limit)}\n")
@@ -193,9 +197,12 @@ def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=1) as idle:
         runs = [(idle if part.only_computes else pool).submit(run, part, options.bundle, options.logs) for part in parts]
         try:
+            concurrent.futures.wait([one for one, part in zip(runs, parts) if not part.only_computes])
+            HAS_IDLE_TIME.set()
             outcomes = [one.result() for one in runs]
         finally:
             # After Ctrl-C no further part begins.
+            HAS_IDLE_TIME.set()
             for one in runs:
                 one.cancel()
     for outcome in outcomes:

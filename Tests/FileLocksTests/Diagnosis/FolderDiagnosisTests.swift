@@ -42,14 +42,14 @@ import Testing
     }
 
     @Test func `A holder is left alone, and the files of a killed process are counted`() async throws {
-        try await closing(LockService(try FileStore(directory: path))) { service in
+        let alive = try await closing(LockService(try FileStore(directory: path))) { service in
             let lease = try await service.lock("job").acquire()
             #expect(await diagnose().problems == [])
-            let alive = try #require(temporary.entries("store/sessions").first { $0.hasSuffix(".alive") })
-            let dead = (alive.first == "1" ? "2" : "1") + alive.dropFirst()
-            close(open("\(path)/sessions/\(dead)", O_CREAT | O_WRONLY | O_CLOEXEC, 0o600))
-            await diagnose().expect(.warning, "leftovers", saying: ": 1")
             #expect(await lease.release() == .released)
+            return try #require(temporary.entries("store/sessions").first { $0.hasSuffix(".alive") })
         }
+        // Only now, since a living session would sweep the file away.
+        close(open("\(path)/sessions/\(alive)", O_CREAT | O_WRONLY | O_CLOEXEC, 0o600))
+        await diagnose().expect(.warning, "leftovers", saying: ": 1")
     }
 }
