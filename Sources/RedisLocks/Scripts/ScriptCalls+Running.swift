@@ -2,8 +2,9 @@ import DistributedLocks
 import NetworkSupport
 
 extension ScriptCalls {
-    /// Adds the keys and arguments of a script, for a connection and the salt of its server.
-    typealias Parameters = ((connection: RedisConnection, salt: UInt64), inout RedisCommand) -> Void
+    /// Adds the keys and arguments of a script, for a connection and the salt of its server. On a detour that server
+    /// is only taking the slot over.
+    typealias Parameters = ((connection: RedisConnection, salt: UInt64, isDetour: Bool), inout RedisCommand) -> Void
 
     /// How long a server may be silent before another connection has to be made, so that leases are still renewed in
     /// time, and waiters miss less than three heartbeats.
@@ -84,7 +85,7 @@ extension ScriptCalls {
                     inspect: inspect
                 ) { connection in
                     var command = script.command(keys: keys, isKnown: isKnown)
-                    addParameters((connection, target.salt), &command)
+                    addParameters((connection, target.salt, route.detour != nil), &command)
                     return route.commands(command, isWatching: isWatching)
                 }
                 try check(reply.value, on: reply.connection, of: target.client)

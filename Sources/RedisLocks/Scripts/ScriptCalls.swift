@@ -38,7 +38,8 @@ struct ScriptCalls: Sendable {
     ///   - since: The present, by the client's wall clock in microseconds since 1970.
     ///   - wait: Whether to join the queue.
     ///   - deadline: When to give up.
-    ///   - onSend: Called just before it is sent.
+    ///   - onSend: Called just before it is sent. Says whether the claim is new to the server; another claim may get
+    ///     the token of an earlier grant.
     ///   - inspect: Sees the answer before any message that came after it.
     /// - Returns: The answer.
     /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
@@ -48,10 +49,10 @@ struct ScriptCalls: Sendable {
         since: Int64,
         wait: Bool,
         deadline: LeaseClock.Instant,
-        onSend: () -> Void,
+        onSend: () -> Bool,
         inspect: @escaping @Sendable (AcquireAnswer, LeaseClock.Instant) -> Void
     ) async throws -> Reply<AcquireAnswer> {
-        var floor = ServerTokenFloor.none
+        var (bringsFloor, salt) = (false, UInt64(0))
         let inspected = Mutex<AcquireAnswer?>(nil)
         let reply = try await handOver(
             .acquire,
@@ -65,15 +66,18 @@ struct ScriptCalls: Sendable {
             read: { _ in inspected.withLock { $0.take() } },
             isObstructed: { if case .busy = $0 { true } else { false } }
         ) { destination, command in
-            onSend()
+            let isNew = onSend()
             command.append(claimant, salt: destination.salt)
             command.append(since)
             command.append(wait ? "1" : "0")
-            floor = destination.connection.tokenFloor.value(at: clock.now)
+            salt = destination.salt
+            let known = destination.connection.tokenFloor.value(in: keys.slot, salt: salt, at: clock.now)
+            let floor = destination.isDetour ? ServerTokenFloor.none : known
+            bringsFloor = floor == ServerTokenFloor.none && isNew && !destination.isDetour
             command.append(floor)
         }
-        if case .granted(let token, _) = reply.value {
-            reply.connection.tokenFloor.note(token, floor: floor, sent: reply.sent)
+        if bringsFloor, case .granted(let token, _) = reply.value {
+            reply.connection.tokenFloor.note(token, in: keys.slot, salt: salt, sent: reply.sent)
         }
         return reply
     }

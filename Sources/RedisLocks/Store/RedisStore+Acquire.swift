@@ -71,7 +71,10 @@ extension RedisStore {
             var wasPending = false
             do {
                 _ = try await calls.router.connectedTarget(for: attempt.keys.slot, effort.connectionWait(at: clock.now))
-                let reply = try await send(attempt, slot) { wasPending = claims.willSend(owner) || wasPending }
+                let reply = try await send(attempt, slot) {
+                    wasPending = claims.willSend(owner) || wasPending
+                    return wasPending
+                }
                 switch reply.value {
                 case .granted(let token, let isUncontended):
                     return .decided(
@@ -114,7 +117,7 @@ extension RedisStore {
     private func send(
         _ attempt: AcquireAttempt,
         _ slot: WaitSlot<ServerGrant>,
-        onSend: () -> Void
+        onSend: () -> Bool
     ) async throws -> ScriptCalls.Reply<AcquireAnswer> {
         let request = attempt.request
         let asked = request.holder.waitingSince?.microseconds ?? 0

@@ -19,6 +19,18 @@ import Testing
         }
     }
 
+    @Test func `The old token of a repeated acquire does not let other old tokens count on`() async throws {
+        try await FaultScene.with { scene in
+            let lease = try await NetworkFault.replyLost.strike(in: scene, { $0.runs(.acquire) }) {
+                try await scene.lock.acquire(timeout: .seconds(20))
+            }.get()
+            // What a replica that lagged knew of another name.
+            try await scene.server.must("SET", "{b}:dlock:fence", "\(lease.number + 1)")
+            let time = try await scene.server.time()
+            #expect(try await scene.service.lock("b").acquire().number >= time)
+        }
+    }
+
     @Test(arguments: NetworkFault.basic)
     func `An acquire that queues survives the loss`(_ fault: NetworkFault) async throws {
         try await FaultScene.with(requestTimeout: fault.requestTimeout) { scene in

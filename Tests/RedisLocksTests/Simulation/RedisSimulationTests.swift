@@ -10,6 +10,12 @@ import Testing
         await RedisSimulation.expectPromises(in: seeds)
     }
 
+    /// A replica that lags takes over, and the slot moves on at once.
+    @Test(arguments: [126_802, 134_463])
+    func `Runs that a long search has found keep the promises`(_ seed: UInt64) async {
+        await RedisSimulation.expectPromises(in: seed..<seed + 1)
+    }
+
     @Test(arguments: SimulationProperty.allCases)
     func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
         try await RedisSimulation.expect(property)

@@ -12,9 +12,9 @@ import Testing
         try await StoreScene.with(kind) { scene in
             let name = try LockName(FaultScene.name)
             let first = try StoreScene.request()
-            let before = try await scene.serverTime()
+            let before = try await scene.server.time()
             let grant = try await scene.take(first, on: 0)
-            let after = try await scene.serverTime()
+            let after = try await scene.server.time()
             let held = try #require(try await scene.stores[2].status(of: name).holders.first?.holder.heldSince)
             #expect(held.microseconds >= before && held.microseconds <= after)
             #expect(held.microseconds == Int64(grant.token.rawValue))
@@ -23,7 +23,7 @@ import Testing
             let waiter = try await scene.queue(second, on: 1)
             let waiting = try await scene.stores[2].status(of: name).waiters.first?.holder
             #expect(waiting?.heldSince == nil && waiting?.waitingSince == second.holder.waitingSince)
-            let handOver = try await scene.serverTime()
+            let handOver = try await scene.server.time()
             #expect(try await scene.stores[0].release(first.claim) == .removed)
             let next = try await waiter.value
             let holder = try #require(try await scene.stores[2].list().first?.holders.first?.holder)
@@ -46,14 +46,14 @@ import Testing
 
     @Test func `A token that had to be larger than the time says nothing about the time`() async throws {
         try await StoreScene.with { scene in
-            let future = try await scene.serverTime() + 600_000_000
+            let future = try await scene.server.time() + 600_000_000
             let fence = "{\(FaultScene.name)}:dlock:fence"
             try await scene.server.command(["SET", fence, "\(future)", "PX", "3600000"])
             let request = try StoreScene.request(label: "job")
             #expect(try await scene.take(request, on: 0).token.rawValue == UInt64(future + 1))
             let holder = try await scene.stores[1].status(of: request.claim.name).holders.first
             #expect(holder?.token?.rawValue == UInt64(future + 1) && holder?.holder.label == "job")
-            let now = try await scene.serverTime()
+            let now = try await scene.server.time()
             #expect(abs(try #require(holder?.holder.heldSince).microseconds - now) < 60_000_000)
             let contention = try #require(
                 try await scene.stores[1].acquire(StoreScene.request(waitLimit: .none)).contention

@@ -110,6 +110,13 @@ final class TestRedisServer: TestServer {
         return lines.first { $0.hasPrefix("\(field):") }.map { String($0.dropFirst(field.count + 1)) }
     }
 
+    /// The time of the server, in microseconds.
+    func time() async throws -> Int64 {
+        let words = try await command(["TIME"]).items.compactMap { $0.text.flatMap { Int64($0) } }
+        guard words.count == 2 else { throw TimedOut(what: "the time") }
+        return words[0] * 1_000_000 + words[1]
+    }
+
     /// A connection of its own, with the rights of ``Options/user``.
     func connect() async throws -> RedisConnection {
         try await blocking { [self] in try connection() }

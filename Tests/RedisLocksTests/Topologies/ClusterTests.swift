@@ -188,6 +188,22 @@ import Testing
         }
     }
 
+    @Test func `An old last token that comes with its slot is not counted on`() async throws {
+        try await TestCluster.with { cluster in
+            try await cluster.withClients(1) { clients in
+                let node = try await cluster.primary(of: "job")
+                var neighbor: String?
+                for name in Self.names where try await cluster.primary(of: name) === node { neighbor = name }
+                let name = try #require(neighbor)
+                let first = try await clients[0].acquire("job", ttl: Self.ttl)
+                // What a replica that lagged knew of the name.
+                try await node.must("SET", "{\(name)}:dlock:fence", "\(first.number + 1)")
+                let time = try await node.time()
+                #expect(try await clients[0].acquire(name, ttl: Self.ttl).number >= time)
+            }
+        }
+    }
+
     @Test func `A late copy of a message from the former node of a waiter is no grant`() async throws {
         try await TestCluster.with { cluster in
             try await cluster.withClients(2) { clients in

@@ -73,13 +73,6 @@ struct StoreScene: Sendable {
     func remaining(_ name: String = FaultScene.name) async throws -> Int64 {
         Int64(try await server.command(["PTTL", name]).number ?? -3)
     }
-
-    /// The time of the server, in microseconds.
-    func serverTime() async throws -> Int64 {
-        let words = try await server.command(["TIME"]).items.compactMap { $0.text.flatMap { Int64($0) } }
-        guard words.count == 2 else { throw TimedOut(what: "the time") }
-        return words[0] * 1_000_000 + words[1]
-    }
 }
 
 /// The losses that a holder has learned of.
