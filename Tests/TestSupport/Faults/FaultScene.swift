@@ -60,6 +60,10 @@ package struct FaultScene<Server: FaultServer>: Sendable {
     ) async throws {
         try await FaultProxy<Server.Wire>.with(server) { proxy in
             let store = try makeStore(proxy.port)
+            // A ZooKeeper client leaves a silent server only after seconds. The usual limit leaves little time after
+            // that.
+            var configuration = configuration
+            configuration.releaseTimeout = Server.recoveryLimits.cleanup
             let service = LockService(store, configuration: configuration)
             try await closing(all: [service, other]) { _ in
                 defer { proxy.flow() }
