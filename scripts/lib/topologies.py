@@ -67,6 +67,11 @@ class Topology:
         wait_until("writes", lambda: primary.takes_writes("job"))
         wait_until("replica", lambda: "master_link_status:up" in replica.ask("INFO", "replication"))
 
+    def names_replica(self) -> bool:
+        """Whether most of the sentinels name the replica as the primary; also if there are none."""
+        ports = [one.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "main").split()[-1] for one in self.sentinels]
+        return not ports or 2 * ports.count(str(self.replica.port)) > len(ports)
+
 
 @contextlib.contextmanager
 def with_sentinels() -> Iterator[Topology]:
@@ -121,15 +126,16 @@ def compare(dlock: str, name: str, url: str, plain: str, seconds: str, rounds: i
     print(f"| {name} | {' | '.join(cells)} |", flush=True)
 
 
-def time_to_grant(dlock: str, topology: Topology, fault: signal.Signals) -> float:
-    """From the first write of the new primary to the start of a command that has asked since the fault."""
+def time_to_grant(dlock: str, topology: Topology, fault: signal.Signals) -> tuple[float, float]:
+    """From the first write of the new primary: until the sentinels agree, and until a command starts that has asked since the fault."""
     topology.primary.process.send_signal(fault)
     # A cluster is entered by a node that lives.
     url = topology.url if topology.sentinels else f"redis+cluster://{topology.replica.address}"
     command = [dlock, "run", "--quiet", "--wait", "90s", "--store", url, "job", "--", "date", "+%s.%N"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as waiter:
         written = wait_until("failover", lambda: topology.replica.takes_writes("job"))
-        return float(waiter.communicate()[0]) - written
+        agreed = wait_until("agreement", topology.names_replica)
+        return agreed - written, float(waiter.communicate()[0]) - written
 
 
 def stale_time(dlock: str, topology: Topology) -> tuple[float, float]:
@@ -165,7 +171,9 @@ def main() -> None:
             for _ in range(min(rounds, 5)):
                 with start() as topology:
                     times.append(time_to_grant(dlock, topology, fault))
-            print_times(f"{name}, the primary {word}: a waiting request is granted", times)
+            if topology.sentinels:
+                print_times(f"{name}, the primary {word}: most sentinels name the new one", [agreed for agreed, _ in times])
+            print_times(f"{name}, the primary {word}: a waiting request is granted", [granted for _, granted in times])
     pairs = []
     for _ in range(min(rounds, 5)):
         with with_sentinels() as topology:
