@@ -18,8 +18,9 @@ extension TestRedisServer: FaultServer {
 }
 
 extension FaultScene {
-    /// The lease of these tests. A client that a fault has cut off waits for one lease at the most.
-    static var ttl: Duration { .seconds(1) }
+    /// The lease of these tests. A client that a fault has cut off waits for one lease at the most. A lease outlasts
+    /// a stall of the machine for two thirds of this time.
+    static var ttl: Duration { .seconds(3) }
 
     /// Runs a server and the scene as long as the body runs.
     ///

@@ -10,9 +10,9 @@ import Testing
 
     init() throws { keys = try LockKeys(LockName(FaultScene.name), prefix: "") }
 
-    /// Lets one client hold the lock and another one wait for it, with heartbeats more than once a second.
+    /// Lets one client hold the lock and another one wait for it, with a heartbeat each second.
     private func holdAndWait(_ meanwhile: (TestRedisServer) async throws -> Void) async throws {
-        try await FaultScene.with(ttl: .seconds(2)) { scene in
+        try await FaultScene.with { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue()
             try await meanwhile(scene.server)

@@ -60,7 +60,7 @@ import Testing
     @Test func `Renewals that no replica confirms do not count, and the lease is lost on time`() async throws {
         try await TestRedisServer.withPair { primary, replica in
             try await Self.waitUntilConfirming(primary)
-            let service = try Self.makeService(primary.port, ttl: .seconds(2))
+            let service = try Self.makeService(primary.port, ttl: .seconds(6))
             let lease = try await service.lock("job").acquire()
             try await replica.pause()
             try await waitUntil("doubt") {

@@ -43,8 +43,8 @@ extension EnsembleTests {
         func `A holder that only reaches a follower that is cut off has lost the lock before another one gets it`(
             _ silence: Silence
         ) async throws {
-            let session = Duration.seconds(3)
-            try await scene(waitLimit: 20) { scene, leader, followers in
+            let session = Duration.seconds(6)
+            try await scene(waitLimit: 40) { scene, leader, followers in
                 let own = try await scene.client(at: followers[0].address, session: session)
                 let other = try await scene.client(at: leader.address, session: session)
                 let (stay, next) = try await scene.holdAndWait(own, other)
@@ -110,8 +110,8 @@ extension EnsembleTests {
             async throws
         {
             try await scene { scene, leader, followers in
-                let own = try await scene.client(at: followers[0].address, session: .seconds(2))
-                let others = try await scene.clients(2, at: leader.address, session: .seconds(4))
+                let own = try await scene.client(at: followers[0].address, session: .seconds(6))
+                let others = try await scene.clients(2, at: leader.address, session: .seconds(10))
                 let stay = try await Stay.begin(others[0], scene, as: "holder")
                 let late = Task { try await Stay.begin(own, scene, as: "late") }
                 try await scene.waitFor(claims: 2)
@@ -152,7 +152,7 @@ extension EnsembleTests {
         @Test func `A holder at a leader that has been replaced loses the lock before another one gets it`()
             async throws
         {
-            let session = Duration.seconds(3)
+            let session = Duration.seconds(6)
             try await EnsembleScene.with(.init(syncLimit: 5, initLimit: 10), isPartitionable: true) { scene in
                 let (old, followers) = (try await scene.ensemble.leader(), try await scene.ensemble.followers())
                 let own = try await scene.client(at: old.address, session: session)

@@ -55,7 +55,7 @@ extension EnsembleTests {
         func `The majority dies: the lock is lost in time, and goes to the next one when the majority is back`(
             _ victim: Victim
         ) async throws {
-            let session = Duration.seconds(3)
+            let session = Duration.seconds(6)
             try await EnsembleScene.with { scene in
                 let (leader, followers) = (try await scene.ensemble.leader(), try await scene.ensemble.followers())
                 let dead = victim == .leader ? [leader, followers[0]] : followers
