@@ -8,7 +8,7 @@ package struct AcquireEffort: Sendable {
     private let waitLimit: WaitLimit
     private let requestTimeout: Duration
     /// The instant until which the client sends for the request, its withdrawal included; `nil` for no limit.
-    package let end: LeaseClock.Instant?
+    package private(set) var end: LeaseClock.Instant?
 
     /// Begins now.
     ///
@@ -25,6 +25,11 @@ package struct AcquireEffort: Sendable {
             case .until(let instant): max(instant, now).advanced(by: Self.grace)
             case .unlimited: nil
             }
+    }
+
+    /// The wait has ended. If the process stood still meanwhile, the withdrawal still has its ``grace``.
+    package mutating func beginWithdrawal(at now: LeaseClock.Instant) {
+        if case .until(let instant) = waitLimit { end = max(instant, now).advanced(by: Self.grace) }
     }
 
     /// How long to wait for a connection, beginning now.

@@ -70,7 +70,7 @@ extension ZooKeeperStore {
 /// One acquire under way.
 private struct AcquireAttempt {
     let request: LockRequest
-    let effort: AcquireEffort
+    var effort: AcquireEffort
     /// The instant until which the claim waits in the queue; `nil` for no limit. A request without a wait limit still
     /// queues for half the request timeout, since others may pass through the queue of a free lock; the other half is
     /// for its withdrawal.
@@ -100,7 +100,7 @@ extension ZooKeeperStore {
     /// Goes from step to step until the claim is held, or cannot be had.
     private func run(_ attempt: AcquireAttempt, _ machine: some ClaimMachine) async throws -> Acquisition {
         let owner = attempt.request.claim.owner
-        var contender = machine
+        var (attempt, contender) = (attempt, machine)
         var watches: ClaimWatches?
         // The connection on which the claim was last asked to look and did not need to; `nil` once it has sent
         // something.
@@ -127,7 +127,7 @@ extension ZooKeeperStore {
             case .queued(let contention):
                 attempt.request.onQueued?(contention)
                 step = contender.wait()
-            case .wait: step = try await wait(&contender, watches, for: attempt, &lookedOn)
+            case .wait: step = try await wait(&contender, watches, for: &attempt, &lookedOn)
             // Another client has deleted its node just after the one before it, which the server may not know yet.
             case .holding(let nodes) where watches?.knowsDeleted(nodes.paths) == true:
                 // Another node may get the same path, if the lock's node is made anew.
@@ -155,7 +155,7 @@ extension ZooKeeperStore {
     private func wait(
         _ contender: inout some ClaimMachine,
         _ watches: ClaimWatches?,
-        for attempt: AcquireAttempt,
+        for attempt: inout AcquireAttempt,
         _ lookedOn: inout Int?
     ) async throws -> ClaimStep {
         // A claim waits only with a watch.
@@ -166,7 +166,9 @@ extension ZooKeeperStore {
             let connection = claims.connection
             lookedOn = connection
             return contender.unsure(on: connection)
-        case .outOfTime: return contender.outOfTime()
+        case .outOfTime:
+            attempt.effort.beginWithdrawal(at: clock.now)
+            return contender.outOfTime()
         case .failed(let error): throw error
         }
     }

@@ -63,6 +63,21 @@ import Testing
         }
     }
 
+    @Test func `A waiter that is stopped beyond its wait limit has timed out, and does not blame the server`()
+        async throws
+    {
+        try await scene(session: "20s") { scene, probe in
+            let holder = try await scene.lock.acquire()
+            try await probe.queue("a", for: "\(FaultScene.name) 20000 3000")
+            try await probe.pause()
+            try await Task.sleep(for: .seconds(4))
+            probe.resume()
+            let error = try await probe.expect("failed a ").joined(separator: " ")
+            #expect(error.hasPrefix("timed out"), "\(error)")
+            #expect(await holder.release() == .released)
+        }
+    }
+
     @Test func `A waiter that is stopped for longer than its session holds up no other waiter after that`() async throws
     {
         try await scene { scene, probe in
