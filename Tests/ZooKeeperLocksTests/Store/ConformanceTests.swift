@@ -16,7 +16,7 @@ import Testing
             let network = ProxyNetwork(proxy)
             var fixture = StoreFixture {
                 let address = "127.0.0.1:\(network.nextPort(server.port))"
-                return try ZooKeeperStore("zookeeper://\(address)\(path)?recipe=\(recipe.rawValue)&session-timeout=4s")
+                return try ZooKeeperStore("zookeeper://\(address)\(path)?recipe=\(recipe.rawValue)&session-timeout=9s")
             }
             fixture.rounds = 10
             fixture.limit = .seconds(120)

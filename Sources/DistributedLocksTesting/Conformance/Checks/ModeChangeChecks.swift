@@ -103,6 +103,13 @@ extension StoreConformance {
             modes: []
         ) { scene in
             scene.journal.step = "all readers and writers have their turns"
+            // On a busy machine the tasks below may run one after the other, and never meet.
+            let read = LockService(scene.client(0)).readWriteLock(scene.name).read
+            let pair = [try await read.acquire(), try await read.acquire()]
+            _ = try await pair[0].tryUpgrade()
+            let modes = pair.map(\.mode)
+            for lease in pair { await lease.release() }
+            try scene.expect(modes, is: [.shared, .shared], "a reader beside another one stays a reader")
             let occupants = Occupants()
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for (number, service) in scene.services.enumerated() {

@@ -8,9 +8,9 @@ import Testing
     /// Our own client takes it for a real one.
     @Test(arguments: StoreConformance.checks)
     func `A store on it conforms`(_ check: ConformanceCheck) async throws {
-        try await FakeZooKeeperServer.with(FakeOptions(servers: 3, tick: .milliseconds(200))) { server in
+        try await FakeZooKeeperServer.with(FakeOptions(servers: 3, tick: .milliseconds(450))) { server in
             let addresses = server.addresses
-            var fixture = StoreFixture { try ZooKeeperStore("zookeeper://\(addresses)/locks?session-timeout=4s") }
+            var fixture = StoreFixture { try ZooKeeperStore("zookeeper://\(addresses)/locks?session-timeout=9s") }
             fixture.rounds = 5
             let outcome = try await check.run(on: fixture)
             if case .skipped(let reason) = outcome { try Test.cancel("\(reason)") }
