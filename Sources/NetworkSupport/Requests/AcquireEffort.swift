@@ -7,6 +7,7 @@ package struct AcquireEffort: Sendable {
 
     private let waitLimit: WaitLimit
     private let requestTimeout: Duration
+    private var isInGrace = false
     /// The instant until which the client sends for the request, its withdrawal included; `nil` for no limit.
     package private(set) var end: LeaseClock.Instant?
 
@@ -27,9 +28,10 @@ package struct AcquireEffort: Sendable {
             }
     }
 
-    /// The wait has ended. If the process stood still meanwhile, the withdrawal still has its ``grace``.
-    package mutating func beginWithdrawal(at now: LeaseClock.Instant) {
-        if case .until(let instant) = waitLimit { end = max(instant, now).advanced(by: Self.grace) }
+    /// A waiter is woken. The ``grace`` counts from its first moment after the limit, since it may have stood still.
+    package mutating func wake(at now: LeaseClock.Instant) {
+        guard case .until(let instant) = waitLimit, instant <= now, !isInGrace else { return }
+        (end, isInGrace) = (now.advanced(by: Self.grace), true)
     }
 
     /// How long to wait for a connection, beginning now.

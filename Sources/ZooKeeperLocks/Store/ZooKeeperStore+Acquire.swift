@@ -160,15 +160,15 @@ extension ZooKeeperStore {
     ) async throws -> ClaimStep {
         // A claim waits only with a watch.
         guard let watches else { return contender.woken(by: nil) }
-        switch try await end(of: watches, for: attempt, lookedOn) {
+        let reason = try await end(of: watches, for: attempt, lookedOn)
+        attempt.effort.wake(at: clock.now)
+        switch reason {
         case .woken(let event): return contender.woken(by: event)
         case .unsure:
             let connection = claims.connection
             lookedOn = connection
             return contender.unsure(on: connection)
-        case .outOfTime:
-            attempt.effort.beginWithdrawal(at: clock.now)
-            return contender.outOfTime()
+        case .outOfTime: return contender.outOfTime()
         case .failed(let error): throw error
         }
     }
