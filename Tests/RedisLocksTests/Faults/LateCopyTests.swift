@@ -24,16 +24,17 @@ import Testing
             let first = Task { try await scene.service.status(of: FaultScene.name) }
             try await rule.happened()
             try await Task.sleep(for: NetworkFault.shortTimeout * 3 / 2)
-            scene.proxy.forget()
             let task = Task { try await start(scene.lock) }
             try await meanwhile(scene, task)
             try await task.value
             await obstacle?.release()
             _ = await first.result
+            // On a busy machine the client may have repeated its request on a later connection, too.
+            scene.proxy.forget()
             rule.letGo()
             try await waitUntil("the end of the first connection") { scene.proxy.connectionCount == 1 }
             let copies = scene.proxy.commands.count { $0.runs(.acquire) }
-            #expect(copies == 1, "the server has ended the first connection before its copy could arrive")
+            #expect(copies == 0, "the server has ended the first connection before its copy could arrive")
             #expect(try await scene.remains().isEmpty)
             try await scene.expectHealthy()
         }
