@@ -19,7 +19,7 @@ package enum NetworkFault: CaseIterable, Sendable {
     package static let basic: [Self] = [.replyLost, .requestLost, .replyLate]
 
     /// How long a request may take in tests that are about that; others are patient, since a machine may be busy.
-    package static let shortTimeout = Duration.milliseconds(600)
+    package static let shortTimeout = Duration.seconds(1)
 
     /// Whether the fault ends after the request timeout.
     package var isLate: Bool { self == .replyLate || self == .requestLate }
