@@ -37,7 +37,7 @@ SIMULATIONS = r"(Simulation|Flaw|CutSweep)Tests"
 # Protocols as values: what decides, without a server. They compute, and would hold up tests that have to be in time.
 REDIS_VALUES = (
     r"^RedisLocksTests\.(Answer|GroupConflict|Handshake|Lock(Keys|Value)|Overdue|Pending|RESP|Redis(Command|Configuration|Password|URL)"
-    r"|RefusalText|RepeatedPassword|ReplicationIdentity|ReplyQueue|ScriptError|ServerMessage|WaiterQueue"
+    r"|RefusalText|RepeatedPassword|ReplicationIdentity|ReplyQueue|Script(Batch|Error)|ServerMessage|WaiterQueue"
     r"|SentinelPoll|SlotMap|TopologyURL|Cost|Outage|Queue|TwoHeartbeats)\w*Tests"
 )
 TOPOLOGIES = r"^RedisLocksTests\.(Cluster|Partition|Sentinel|Topology(Step|Conformance|Command|Diagnosis))Tests"

@@ -3,9 +3,11 @@
 /// A value without I/O, which the store keeps under a lock of its own. The payloads are the store's:
 /// `Place` says where the store has a claim, in every state; `Wait` and `Hold` are what it knows of a waiter and of a
 /// holder.
-package struct ClaimTable<Place: Sendable, Wait: Sendable, Hold: Sendable>: Sendable {
+///
+/// What each lock passes through is inlinable: generic code of another module would look up its types each time.
+@usableFromInline package struct ClaimTable<Place: Sendable, Wait: Sendable, Hold: Sendable>: Sendable {
     /// How far a claim has got.
-    package enum State: Sendable {
+    @usableFromInline package enum State: Sendable {
         /// Not known to wait or to be held.
         case pending
         case waiting(Wait)
@@ -13,38 +15,44 @@ package struct ClaimTable<Place: Sendable, Wait: Sendable, Hold: Sendable>: Send
     }
 
     /// One claim.
-    package struct Entry: Sendable {
-        package var claim: LockClaim
-        package var place: Place
-        package var state: State
-        fileprivate let number: UInt64
+    @usableFromInline package struct Entry: Sendable {
+        @usableFromInline package var claim: LockClaim
+        @usableFromInline package var place: Place
+        @usableFromInline package var state: State
+        @usableFromInline let number: UInt64
+
+        @inlinable init(claim: LockClaim, place: Place, state: State, number: UInt64) {
+            (self.claim, self.place, self.state, self.number) = (claim, place, state, number)
+        }
 
         /// The payload of a waiter. Setting it changes nothing in another state.
-        package var wait: Wait? {
+        @inlinable package var wait: Wait? {
             get { if case .waiting(let wait) = state { wait } else { nil } }
             set { if let newValue, case .waiting = state { state = .waiting(newValue) } }
         }
 
         /// The payload of a holder. Setting it changes nothing in another state.
-        package var hold: Hold? {
+        @inlinable package var hold: Hold? {
             get { if case .held(let hold, _) = state { hold } else { nil } }
             set { if let newValue, let signals { state = .held(newValue, signals) } }
         }
 
         /// The signals of a holder.
-        package var signals: HolderSignals? { if case .held(_, let signals) = state { signals } else { nil } }
+        @inlinable package var signals: HolderSignals? {
+            if case .held(_, let signals) = state { signals } else { nil }
+        }
     }
 
-    private var entries: [OwnerID: Entry] = [:]
-    private var lastNumber: UInt64 = 0
+    @usableFromInline var entries: [OwnerID: Entry] = [:]
+    @usableFromInline var lastNumber: UInt64 = 0
     /// Whether the table takes no more claims.
-    package private(set) var isClosed = false
+    @usableFromInline package private(set) var isClosed = false
 
     /// Makes a table without claims.
     package init() {}
 
     /// The claim of an owner; `nil` removes it.
-    package subscript(owner: OwnerID) -> Entry? {
+    @inlinable package subscript(owner: OwnerID) -> Entry? {
         get { entries[owner] }
         set { entries[owner] = newValue }
     }
@@ -59,7 +67,7 @@ package struct ClaimTable<Place: Sendable, Wait: Sendable, Hold: Sendable>: Send
     ///
     /// - Returns: `false` if the table is closed: no notice would ever reach the claim.
     @discardableResult
-    package mutating func enter(_ claim: LockClaim, at place: Place, _ state: State) -> Bool {
+    @inlinable package mutating func enter(_ claim: LockClaim, at place: Place, _ state: State) -> Bool {
         guard !isClosed else { return false }
         lastNumber += 1
         entries[claim.owner] = Entry(claim: claim, place: place, state: state, number: lastNumber)
@@ -67,7 +75,7 @@ package struct ClaimTable<Place: Sendable, Wait: Sendable, Hold: Sendable>: Send
     }
 
     /// Takes a claim out.
-    package mutating func remove(_ owner: OwnerID) -> Entry? { entries.removeValue(forKey: owner) }
+    @inlinable package mutating func remove(_ owner: OwnerID) -> Entry? { entries.removeValue(forKey: owner) }
 
     /// Takes all claims out, and refuses later ones.
     package mutating func close() -> EndedClaims {

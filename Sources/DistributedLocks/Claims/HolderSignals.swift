@@ -1,5 +1,5 @@
 /// The signals by which a store reaches the holder of a claim.
-package struct HolderSignals: Sendable {
+@usableFromInline package struct HolderSignals: Sendable {
     package let loss = LossSignal()
     /// `nil` if the store does not notice waiters.
     package let contention: ContentionSignal?

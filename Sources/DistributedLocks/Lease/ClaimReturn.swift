@@ -19,13 +19,15 @@ struct ClaimReturn: Sendable {
     ///   - keptUntil: The instant until which the store shall keep a held claim; `nil` to give it back at once.
     ///   - leaseEnd: The end of the lease of a held claim, after which the store may have granted the name to another
     ///     client.
+    ///   - failure: The error of the first attempt, if that has been made.
     /// - Returns: ``Lease/ReleaseResult/deferred`` if the store has promised to keep the claim until `keptUntil`;
     ///   ``Lease/ReleaseResult/pending`` if the attempts ended without an answer.
     func run(
         _ claim: LockClaim,
         ttl: Duration,
         keptUntil: LeaseClock.Instant? = nil,
-        leaseEnd: LeaseClock.Instant? = nil
+        leaseEnd: LeaseClock.Instant? = nil,
+        after failure: (any Error)? = nil
     ) async -> Lease.ReleaseResult {
         let start = store.clock.now
         var attempts = 0
@@ -33,6 +35,7 @@ struct ClaimReturn: Sendable {
             attempts += 1
             let rest = keptUntil.map { store.clock.now.duration(to: $0) } ?? .zero
             do {
+                if attempts == 1, let failure { throw failure }
                 let isKept = rest > .zero
                 let outcome = try await isKept ? store.release(claim, after: rest) : store.release(claim)
                 if isKept, outcome == .removed { return .deferred }

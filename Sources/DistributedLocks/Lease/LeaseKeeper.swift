@@ -16,7 +16,7 @@ final class LeaseKeeper: Sendable {
     let metrics: LockMetrics
     let log: LeaseLog
     private let claimReturn: ClaimReturn
-    private let immediateStore: (any ImmediateReleasing)?
+    private let promptStore: (any PromptReleasing)?
     /// Releases and clean-ups, which closing and draining wait for.
     let releases: BackgroundTasks
     let renewals: BackgroundTasks
@@ -37,7 +37,7 @@ final class LeaseKeeper: Sendable {
         renewals = BackgroundTasks(executor: store.executor)
         log = LeaseLog(logger: configuration.logger)
         claimReturn = ClaimReturn(store: store, random: configuration.random, log: log)
-        immediateStore = store as? any ImmediateReleasing
+        promptStore = store as? any PromptReleasing
         metrics = LockMetrics(store: store.label, factory: configuration.metricsFactory)
         lastReturnEnd = Mutex(store.clock.now)
         timers = TimerQueue(clock: store.clock, executor: store.executor)
@@ -58,7 +58,7 @@ final class LeaseKeeper: Sendable {
         let pace = ttl == configuration.ttl ? standardPace : RenewalPace(ttl: ttl)
         let machine = LeaseMachine(
             validity: grant.validity,
-            pace: pace.jittered(configuration.random),
+            pace: grant.validity == .unlimited ? pace : pace.jittered(configuration.random),
             start: now,
             atLeast: options.holdAtLeast,
             atMost: options.holdAtMost,
@@ -67,8 +67,8 @@ final class LeaseKeeper: Sendable {
         let record = LeaseRecord(grant: grant, request: request, machine: machine, start: now, span: span)
         leases.withLock { $0[grant.claim.owner] = record }
         record.reschedule(in: timers)
-        grant.lossSignal?.listen { [weak self, weak record] reason in
-            guard let self, let record else { return }
+        grant.lossSignal?.listen { [weak self, owner = record.owner] reason in
+            guard let self, let record = leases.withLock({ $0[owner] }) else { return }
             handle(record) { machine, _ in machine.lossReported(reason) }
         }
         if isClosed { handle(record) { machine, now in machine.close(at: now) } }
@@ -99,21 +99,23 @@ final class LeaseKeeper: Sendable {
 
     /// Releases a lease for its user. Bounded in time, and unaffected by cancellation.
     func release(_ record: LeaseRecord) async -> Lease.ReleaseResult {
-        let end = clock.now.advanced(by: configuration.releaseTimeout)
-        beginRelease(record)
-        if case .lost(let reason) = record.state(at: clock.now) { return .alreadyLost(reason) }
-        if record.isLingering { return .deferred }
-        return await value(of: record.released, until: end) ?? .pending
+        let change = beginRelease(record)
+        if case .lost(let reason) = change.state { return .alreadyLost(reason) }
+        if change.isLingering { return .deferred }
+        if let result = record.result { return result }
+        return await value(of: record.released, until: change.now.advanced(by: configuration.releaseTimeout))
+            ?? .pending
     }
 
     /// Begins a release whose result is awaited later. Only the first call releases.
-    func beginRelease(_ record: LeaseRecord) {
+    @discardableResult
+    func beginRelease(_ record: LeaseRecord) -> LeaseRecord.Change {
         handle(record, onCallersThread: true) { machine, now in machine.release(at: now) }
     }
 
     /// The last reference to the lease is gone.
     func abandon(_ record: LeaseRecord) {
-        guard record.state(at: clock.now).isValid else { return }
+        guard record.result == nil, record.state(at: clock.now).isValid else { return }
         log.abandoned(record)
         handle(record) { machine, now in machine.release(at: now) }
     }
@@ -121,9 +123,8 @@ final class LeaseKeeper: Sendable {
     /// Removes the claim of a failed acquire from the store, and waits for that until `end`.
     func withdraw(_ claim: LockClaim, ttl: Duration, until end: LeaseClock.Instant) async {
         let done = Latch<Lease.ReleaseResult>()
-        giveBack(onCallersThread: true, until: end) {
-            await done.open(self.claimReturn.run(claim, ttl: ttl))
-        }
+        lastReturnEnd.withLock { $0 = max($0, end) }
+        releases.start(onCallersThread: true) { await done.open(self.claimReturn.run(claim, ttl: ttl)) }
         _ = await value(of: done, until: end)
     }
 
@@ -170,27 +171,14 @@ extension LeaseKeeper {
     /// Carries out the effects of an event except the renewal, which may go out together with others.
     private func carryOut(_ change: LeaseRecord.Change, of record: LeaseRecord, onCallersThread: Bool = false) {
         if change.effects.contains(.announce) { announce(record, change) }
-        let givesBack = !change.effects.isDisjoint(with: [.giveBack, .giveBackLater])
-        if givesBack, onCallersThread, change.keptUntil == nil,
-            let removal = try? immediateStore?.releaseNow(record.claim)
-        {
-            ended(record, claimReturn.result(of: removal, leaseEnd: record.end))
-        } else if givesBack {
-            giveBack(onCallersThread: onCallersThread) {
-                let result = await self.claimReturn.run(
-                    record.claim,
-                    ttl: record.ttl,
-                    keptUntil: change.keptUntil,
-                    leaseEnd: record.end
-                )
-                self.ended(record, result)
-            }
+        if !change.effects.isDisjoint(with: [.giveBack, .giveBackLater]) {
+            giveBack(record, change, onCallersThread: onCallersThread)
         } else if change.effects.contains(.gone) {
             ended(record, change.state.lossReason.map { .alreadyLost($0) } ?? .released)
         }
         // The user may have dropped the service; the record keeps the keeper and its timers alive until `holdAtLeast`.
-        if record.isLingering { record.keepAlive(self) }
-        record.reschedule(in: timers)
+        if change.isLingering { record.keepAlive(self) }
+        if change.movesTimer { record.reschedule(in: timers) }
     }
 
     private func timersFired(_ due: [Timer]) {
@@ -226,18 +214,36 @@ extension LeaseKeeper {
     /// The store no longer holds the claim.
     func ended(_ record: LeaseRecord, _ result: Lease.ReleaseResult) {
         leases.withLock { _ = $0.removeValue(forKey: record.owner) }
-        record.released.open(result)
-        record.keepAlive(nil)
+        record.ended(result)
     }
 
-    private func giveBack(
-        onCallersThread: Bool,
-        until end: LeaseClock.Instant? = nil,
-        _ work: @escaping @Sendable () async -> Void
-    ) {
-        let end = end ?? clock.now.advanced(by: configuration.releaseTimeout)
+    private func giveBack(_ record: LeaseRecord, _ change: LeaseRecord.Change, onCallersThread: Bool) {
+        let end = change.now.advanced(by: configuration.releaseTimeout)
         lastReturnEnd.withLock { $0 = max($0, end) }
-        releases.start(onCallersThread: onCallersThread, work)
+        guard let promptStore, onCallersThread, change.keptUntil == nil else {
+            return giveBackInTask(record, keptUntil: change.keptUntil, onCallersThread: onCallersThread)
+        }
+        releases.begin()
+        promptStore.release(record.claim) { [self] attempt in
+            defer { releases.end() }
+            switch attempt {
+            case .answered(let removal): ended(record, claimReturn.result(of: removal, leaseEnd: record.end))
+            case .declined: giveBackInTask(record, onCallersThread: true)
+            case .failed(let error): giveBackInTask(record, after: error, onCallersThread: false)
+            }
+        }
+    }
+
+    private func giveBackInTask(
+        _ record: LeaseRecord,
+        keptUntil: LeaseClock.Instant? = nil,
+        after failure: (any Error)? = nil,
+        onCallersThread: Bool
+    ) {
+        releases.start(onCallersThread: onCallersThread) { [self] in
+            let (claim, ttl, end) = (record.claim, record.ttl, record.end)
+            ended(record, await claimReturn.run(claim, ttl: ttl, keptUntil: keptUntil, leaseEnd: end, after: failure))
+        }
     }
 
     func value<Value: Sendable>(of latch: Latch<Value>, until end: LeaseClock.Instant) async -> Value? {

@@ -16,6 +16,9 @@ final class LeaseRecord: Sendable {
         var token: FencingToken
         /// Opens when the present change of the mode has ended; `nil` if there is none.
         var modeChange: Latch<Void>?
+        var result: Lease.ReleaseResult?
+        /// Made only if a task asks for it.
+        var released: Latch<Lease.ReleaseResult>?
     }
 
     let name: LockName
@@ -25,8 +28,6 @@ final class LeaseRecord: Sendable {
     let start: LeaseClock.Instant
     let contentionSignal: ContentionSignal?
     let span: any Span
-    /// Opens when the store no longer holds the claim.
-    let released = Latch<Lease.ReleaseResult>()
     private let inner: Mutex<Inner>
 
     init(grant: Grant, request: LockRequest, machine: consuming LeaseMachine, start: LeaseClock.Instant, span: any Span)
@@ -56,6 +57,26 @@ final class LeaseRecord: Sendable {
 
     var end: LeaseClock.Instant? { inner.withLock { $0.machine.end } }
 
+    /// How the claim has left the store; `nil` until then.
+    var result: Lease.ReleaseResult? { inner.withLock { $0.result } }
+
+    /// Opens when the store no longer holds the claim.
+    var released: Latch<Lease.ReleaseResult> {
+        inner.withLock { inner in
+            let released = inner.released ?? Latch()
+            if let result = inner.result { released.open(result) } else { inner.released = released }
+            return released
+        }
+    }
+
+    /// The store no longer holds the claim; only the first call counts.
+    func ended(_ result: Lease.ReleaseResult) {
+        inner.withLock { inner in
+            (inner.result, inner.keeper) = (inner.result ?? result, nil)
+            return inner.released.take()
+        }?.open(result)
+    }
+
     /// The effects of an event.
     struct Change: Sendable {
         let effects: LeaseMachine.Effects
@@ -65,6 +86,9 @@ final class LeaseRecord: Sendable {
         let isHandedOut: Bool
         /// Until when the store is to keep the claim, where it is given back.
         let keptUntil: LeaseClock.Instant?
+        let isLingering: Bool
+        /// Whether the timer is not where the machine wants it.
+        let movesTimer: Bool
     }
 
     /// Passes an event to the machine, notifies the observers, and returns the effects to carry out.
@@ -82,9 +106,13 @@ final class LeaseRecord: Sendable {
                 state: inner.machine.state(at: now),
                 now: now,
                 isHandedOut: inner.machine.isHandedOut,
-                keptUntil: effects.contains(.giveBackLater) ? inner.machine.earliestEnd : nil
+                keptUntil: effects.contains(.giveBackLater) ? inner.machine.earliestEnd : nil,
+                isLingering: inner.machine.isLingering,
+                movesTimer: inner.machine.nextWake != inner.wake?.at
             )
-            guard effects.contains(.announce) else { return (change, [@Sendable (LeaseState) -> Void]()) }
+            guard effects.contains(.announce), !inner.observers.isEmpty else {
+                return (change, [@Sendable (LeaseState) -> Void]())
+            }
             let observers = inner.observers.sorted { $0.key < $1.key }.map(\.value)
             if !change.state.isValid { inner.observers = [:] }
             return (change, observers)
@@ -128,8 +156,8 @@ final class LeaseRecord: Sendable {
     }
 
     /// Keeps the keeper alive for a lease that its user has dropped and that is to be given back later.
-    func keepAlive(_ keeper: LeaseKeeper?) {
-        inner.withLock { $0.keeper = keeper }
+    func keepAlive(_ keeper: LeaseKeeper) {
+        inner.withLock { if $0.result == nil { $0.keeper = keeper } }
     }
 
     /// A timer has fired. None is set then, unless a newer one has replaced it.

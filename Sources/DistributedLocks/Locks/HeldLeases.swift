@@ -5,6 +5,8 @@ struct HeldLeases: Sendable {
 
     private var leases: [Lease] = []
 
+    var isEmpty: Bool { leases.isEmpty }
+
     /// The leases that are still valid, innermost last.
     var valid: [Lease] { leases.filter(\.state.isValid) }
 

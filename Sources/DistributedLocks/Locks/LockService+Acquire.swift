@@ -21,12 +21,13 @@ extension LockService {
         try Task.checkCancellation()
         let start = store.clock.now
         if turns.hasEnded(at: start) { await turns.pass(at: start, on: store.clock) }
-        let watch = waitLimit == .none ? nil : DeadlockWatch(lock, holding: HeldLeases.current)
+        let held = HeldLeases.current
+        let watch = waitLimit == .none ? nil : DeadlockWatch(lock, holding: held)
         defer { watch?.end() }
-        var request = makeRequest(lock, waitLimit: waitLimit, watch, onQueued: onQueued)
+        var request = makeRequest(lock, waitLimit: waitLimit, inside: held, onQueued: queuedAction(watch, onQueued))
         request.beginsLater = !isHandedOut
         let span = LockSpans.startAcquire(request.claim, store: store.label, tracer: configuration.tracer)
-        if waitLimit != .none, HeldLeases.current.blocks(lock), let hold = HeldLeases.current.hold(of: lock) {
+        if waitLimit != .none, held.blocks(lock), let hold = held.hold(of: lock) {
             configuration.logger.warning(
                 "This task waits for itself: \(hold.description)",
                 metadata: LockMetadata.of(request.claim)
@@ -118,20 +119,20 @@ extension LockService {
     private func makeRequest(
         _ lock: DistributedLock,
         waitLimit: WaitLimit,
-        _ watch: DeadlockWatch?,
+        inside held: HeldLeases,
         onQueued: (@Sendable (Contention) -> Void)?
     ) -> LockRequest {
         var holder = configuration.holder
         holder.waitingSince = configuration.wallClock.now
         if let label = lock.options.label { holder.label = label }
-        let outer = HeldLeases.current.valid.last?.owner ?? configuration.outerHolds.last?.owner
+        let outer = held.valid.last?.owner ?? configuration.outerHolds.last?.owner
         let owner = OwnerID(from: configuration.random, inside: outer)
         return LockRequest(
             claim: LockClaim(name: lock.name, mode: lock.mode, owner: owner),
             holder: holder,
             ttl: lock.options.ttl ?? configuration.ttl,
             waitLimit: waitLimit,
-            onQueued: queuedAction(watch, onQueued)
+            onQueued: onQueued
         )
     }
 

@@ -5,7 +5,7 @@ import Synchronization
 /// First come, first served, in every mode. Claims last until they are released. With
 /// ``StoreCapabilities/Lifetime/expiring(_:)`` they expire like those of a server, so that tests under a manual clock
 /// need no server.
-public final class MemoryStore: LockStore, ImmediateReleasing {
+public final class MemoryStore: LockStore, PromptReleasing {
     struct Tag: Hashable, Sendable {
         let ttl: Duration
         /// When the request arrived, by the store's clock, and, if known, by the wall clock of the requesting process.
@@ -144,10 +144,14 @@ public final class MemoryStore: LockStore, ImmediateReleasing {
     /// Gives back a claim, or withdraws it, which ends its wait with `CancellationError`; see
     /// ``LockStore/release(_:)``.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
-        try releaseNow(claim)
+        try remove(claim)
     }
 
-    func releaseNow(_ claim: LockClaim) throws -> ClaimRemoval {
+    package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
+        report((try? remove(claim)).map { .answered($0) } ?? .declined)
+    }
+
+    private func remove(_ claim: LockClaim) throws -> ClaimRemoval {
         let (removal, slot) = try change(claim.name) { record, step in
             let former = step.state.claims.remove(claim.owner)
             return (try record.queue.remove(claim.owner, former?.place, step.context, &step.news), former?.wait)

@@ -1,3 +1,5 @@
+import SystemCLibrary
+
 /// The name of a lock: 1 to 1,024 bytes, compared byte by byte; usually UTF-8 text.
 ///
 /// Names that look alike may differ: `String` compares by Unicode equivalence, servers compare bytes.
@@ -42,7 +44,14 @@ public struct LockName: Hashable, Sendable, CustomStringConvertible {
     /// Byte-wise equality.
     public static func == (lhs: LockName, rhs: LockName) -> Bool {
         if let bytes = lhs.foreignBytes { return bytes == rhs.foreignBytes }
-        return rhs.isText && lhs.text.utf8.count == rhs.text.utf8.count && lhs.text.utf8.elementsEqual(rhs.text.utf8)
+        guard rhs.isText, lhs.text.utf8.count == rhs.text.utf8.count else { return false }
+        var (left, right) = (lhs.text, rhs.text)
+        return left.withUTF8 { left in
+            right.withUTF8 { right in
+                guard let start = left.baseAddress, let other = right.baseAddress else { return true }
+                return memcmp(start, other, left.count) == 0
+            }
+        }
     }
 
     /// Hashes the bytes.

@@ -42,13 +42,20 @@ public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
 
     /// Thirty-two lower-case hexadecimal digits.
     public var description: String {
-        String(unsafeUninitializedCapacity: 32) { text in
-            for place in 0..<16 {
-                let shift = UInt64(60 - 4 * place)
-                text[place] = Self.digit(high >> shift & 0xF)
-                text[16 + place] = Self.digit(low >> shift & 0xF)
-            }
-            return 32
+        String(unsafeUninitializedCapacity: Self.digitCount) { text in
+            writeDigits(to: UnsafeMutableRawBufferPointer(text))
+            return Self.digitCount
+        }
+    }
+
+    package static let digitCount = 32
+
+    /// Writes the ``description`` to the beginning of `text`.
+    package func writeDigits(to text: UnsafeMutableRawBufferPointer) {
+        for place in 0..<16 {
+            let shift = UInt64(60 - 4 * place)
+            text[place] = Self.digit(high >> shift & 0xF)
+            text[16 + place] = Self.digit(low >> shift & 0xF)
         }
     }
 

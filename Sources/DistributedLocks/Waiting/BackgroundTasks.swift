@@ -27,11 +27,11 @@ package final class BackgroundTasks: Sendable {
     ///
     /// - Parameters:
     ///   - onCallersThread: Whether to begin on the caller's thread until the work first suspends, if the system
-    ///     supports that. The release of a lock in memory then needs no thread switch. Only for a caller that waits for
+    ///     supports that. The release of a lock in a file then needs no thread switch. Only for a caller that waits for
     ///     the work anyway, since it is blocked meanwhile.
     ///   - work: The work.
     package func start(onCallersThread: Bool = false, _ work: @escaping @Sendable () async -> Void) {
-        state.withLock { $0.running += 1 }
+        begin()
         if onCallersThread, #available(macOS 26, iOS 26, tvOS 26, watchOS 26, visionOS 26, *) {
             Task.immediateDetached(executorPreference: executor) { await self.perform(work) }
         } else {
@@ -53,6 +53,13 @@ package final class BackgroundTasks: Sendable {
 
     private func perform(_ work: @Sendable () async -> Void) async {
         await work()
+        end()
+    }
+
+    /// Counts work that has no task as running, until ``end()``.
+    func begin() { state.withLock { $0.running += 1 } }
+
+    func end() {
         let idle = state.withLock { state in
             state.running -= 1
             return state.running == 0 ? state.idle.take() : nil

@@ -60,6 +60,11 @@ extension RedisClaims {
         state.withLock { $0.table[owner]?.hold == nil ? nil : remove(owner, &$0) }
     }
 
+    /// Takes a claim out, if it holds a lock that no other claim wanted.
+    func removeUncontended(_ owner: OwnerID) -> LockKeys? {
+        state.withLock { $0.table[owner]?.hold?.isUncontended == true ? remove(owner, &$0)?.place : nil }
+    }
+
     /// The server says that a claim has been released by force.
     func wasRevoked(_ owner: OwnerID) {
         doubt { state in

@@ -69,6 +69,7 @@ final class RedisClient: Sendable {
     ///     requests that change nothing, or the same as before.
     ///   - silenceLimit: See ``PendingRequest``.
     ///   - inspect: See ``PendingRequest``.
+    ///   - fitness: Asked after `make`; see ``PendingRequest``.
     ///   - make: Makes the commands for a connection; it is called again if the first one turns out to be closed.
     /// - Returns: The reply, which may be an error.
     /// - Throws: ``RequestFailure``, or `LockError` if there is no connection.
@@ -77,16 +78,18 @@ final class RedisClient: Sendable {
         isRepeatable: Bool = false,
         silenceLimit: Duration? = nil,
         inspect: PendingRequest.Inspection? = nil,
+        fitness: () -> ScriptBatch.Fitness? = { nil },
         _ make: (RedisConnection) -> [RedisCommand]
     ) async throws -> Reply<RESPValue> {
         while true {
-            let connection = try await connection(.usual(until: deadline))
+            let connection = if let current { current } else { try await connection(.usual(until: deadline)) }
             let request = PendingRequest(
                 make(connection),
                 deadline: deadline,
                 sent: clock.now,
                 silenceLimit: silenceLimit,
-                inspect: inspect
+                inspect: inspect,
+                fitness: fitness()
             )
             connection.send(request)
             do {

@@ -21,6 +21,10 @@ final class PendingRequest: Sendable {
     /// How long the server may be silent after this request before the connection is given up; `nil` if that is not
     /// urgent.
     private let silenceLimit: Duration?
+    /// `nil` if it has to be sent alone.
+    let fitness: ScriptBatch.Fitness?
+    /// Gets the result of a request that no task waits for.
+    private let onEnd: Ending?
 
     private let state = Mutex(State.waiting(nil))
     /// Sees the reply first, on the event loop, in the order in which replies and messages arrive.
@@ -30,6 +34,7 @@ final class PendingRequest: Sendable {
 
     /// Sees a reply, and when its request was sent.
     typealias Inspection = @Sendable (RESPValue, LeaseClock.Instant) -> Void
+    typealias Ending = @Sendable (Result<RESPValue, RequestFailure>) -> Void
 
     /// Makes a request that has not been sent.
     ///
@@ -41,18 +46,24 @@ final class PendingRequest: Sendable {
     ///     while longer than until the deadline.
     ///   - inspect: Called with the reply before the waiting task sees it, unless the request has ended already. It
     ///     must not block.
+    ///   - fitness: What makes it fit for a batch.
+    ///   - onEnd: Called once with the result, on any thread. It must not block.
     init(
         _ commands: [RedisCommand],
         deadline: LeaseClock.Instant,
         sent: LeaseClock.Instant,
         silenceLimit: Duration? = nil,
-        inspect: Inspection? = nil
+        inspect: Inspection? = nil,
+        fitness: ScriptBatch.Fitness? = nil,
+        onEnd: Ending? = nil
     ) {
         self.commands = commands
         self.deadline = deadline
         self.sent = sent
         self.silenceLimit = silenceLimit
         self.inspect = inspect
+        self.fitness = fitness
+        self.onEnd = onEnd
     }
 
     /// The time of the first check, if no reply comes.
@@ -78,7 +89,7 @@ final class PendingRequest: Sendable {
 
     /// The commands as they are sent.
     var bytes: ByteBuffer {
-        var bytes = ByteBuffer()
+        var bytes = ByteBufferAllocator().buffer(capacity: 512)
         for command in commands { command.write(into: &bytes) }
         return bytes
     }
@@ -144,5 +155,6 @@ final class PendingRequest: Sendable {
             }
         }
         continuation?.resume(with: result.mapError { $0 as any Error })
+        onEnd?(result)
     }
 }

@@ -28,10 +28,8 @@ struct ReplyQueue<Request> {
     /// How many requests have not been answered.
     var count: Int { owed.count }
 
-    /// Visits every request that has not been answered.
-    func forEach(_ body: (Request) -> Void) {
-        for entry in owed { body(entry.request) }
-    }
+    /// The requests that have not been answered.
+    var all: [Request] { owed.map(\.request) }
 
     /// Notes a request that has been sent, and how many replies it will get.
     mutating func sent(_ request: Request, replies: Int) {
@@ -52,7 +50,7 @@ struct ReplyQueue<Request> {
     /// - Returns: The requests that will not be answered.
     mutating func end() -> [Request] {
         defer { owed = [] }
-        return owed.map(\.request)
+        return all
     }
 
     /// The answer to SUBSCRIBE comes in the form of a message, but in its turn: it is the reply.

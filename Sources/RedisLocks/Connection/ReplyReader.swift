@@ -15,7 +15,9 @@ final class ReplyReader {
     private let silenceLimit: Duration
     private let maximumOwed: Int
     private var decoder: RESPDecoder
-    private var owed = ReplyQueue<PendingRequest>()
+    private var owed = ReplyQueue<ScriptBatch>()
+    /// How many requests these batches have.
+    private var owedRequests = 0
     private var lastArrival: LeaseClock.Instant
     private var hasServed = false
     private var hasEnded = false
@@ -68,21 +70,28 @@ final class ReplyReader {
             for request in requests { request.fail(.notSent(failure?.reason ?? "the connection has ended")) }
             return
         }
-        var bytes = ByteBuffer()
-        for request in requests where !request.isDone {
-            guard owed.count < maximumOwed else {
-                request.fail(.refused("too many requests wait for an answer"))
-                continue
+        let wanted = requests.filter { !$0.isDone }
+        let room = max(0, maximumOwed - owedRequests)
+        let batches = ScriptBatch.batches(of: wanted.prefix(room))
+        if !batches.isEmpty {
+            var bytes = ByteBufferAllocator().buffer(capacity: 512 * min(wanted.count, ScriptBatch.mostRequests))
+            for batch in batches {
+                let commands = batch.commands
+                expect(batch, replies: commands.count)
+                for command in commands { command.write(into: &bytes) }
             }
-            wasSent(request)
-            for command in request.commands { command.write(into: &bytes) }
+            transport.write(bytes)
         }
-        guard bytes.readableBytes > 0 else { return }
-        transport.write(bytes)
+        for request in wanted.dropFirst(room) { request.fail(.refused("too many requests wait for an answer")) }
     }
 
-    /// A request has been written, perhaps by another thread.
-    func wasSent(_ request: PendingRequest) { owed.sent(request, replies: request.commands.count) }
+    /// Another thread has written a request.
+    func wasSent(_ request: PendingRequest) { expect(ScriptBatch(request), replies: request.commands.count) }
+
+    private func expect(_ batch: ScriptBatch, replies: Int) {
+        owed.sent(batch, replies: replies)
+        owedRequests += batch.requests.count
+    }
 
     /// Whether every request has been answered.
     var isQuiet: Bool { owed.count == 0 }
@@ -95,7 +104,7 @@ final class ReplyReader {
         var next: LeaseClock.Instant?
         var isTooSilent = false
         var firstSent: LeaseClock.Instant?
-        owed.forEach { request in
+        for request in owed.all.flatMap(\.requests) {
             firstSent = firstSent ?? request.sent
             let end = request.endOfSilence(since: lastArrival, usual: silenceLimit)
             if end <= now { isTooSilent = true }
@@ -125,16 +134,17 @@ final class ReplyReader {
         hasEnded = true
         transport = nil
         let reason = failure?.reason ?? reason
-        for request in owed.end() { request.fail(.unanswered(reason)) }
+        for request in owed.end().flatMap(\.requests) { request.fail(.unanswered(reason)) }
     }
 
     private func take(_ value: RESPValue) -> Bool {
         switch owed.received(value) {
-        case .reply(let request, let value):
+        case .reply(let batch, let value):
+            owedRequests -= batch.requests.count
             if !isGreeted, !hasHeard, case .error = value { refusesGreeting = true }
             if isGreeted, !hasServed { serve(value) }
             if isQuiet { onQuiet() }
-            request.succeed(value)
+            batch.deliver(value)
         case .push(let message): onPush(message)
         case .nothing: break
         case .unexpected: return false

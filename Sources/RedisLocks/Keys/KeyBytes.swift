@@ -7,6 +7,9 @@ struct KeyBytes: Hashable, Comparable, Sendable {
     /// The text, for messages; bytes that are no UTF-8 are replaced.
     var text: String { String(decoding: bytes, as: UTF8.self) }
 
+    /// All bytes in one step.
+    func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
+
     /// Byte-wise order.
     static func < (lhs: KeyBytes, rhs: KeyBytes) -> Bool {
         lhs.bytes.lexicographicallyPrecedes(rhs.bytes)

@@ -19,7 +19,7 @@ struct LockKeys: Hashable, Sendable {
     /// The hash slot of the keys in a cluster; 0 elsewhere.
     let slot: Int
     /// What the keys beside it begin with: it has the hash tag of the lock, or the lock as its hash tag.
-    private let base: [UInt8]
+    fileprivate let base: [UInt8]
 
     /// After the base of a lock that has no hash tag, and so becomes one: `{orders/42}:dlock:fence`.
     private static let plainMarker = ":dlock:"
@@ -39,12 +39,20 @@ struct LockKeys: Hashable, Sendable {
     /// - Throws: `LockError.invalid` for a name that looks like a key of ours beside a lock, or whose keys would be on
     ///   two nodes.
     init(_ name: LockName, prefix: String, isClustered: Bool = false) throws(LockError) {
-        var bytes = Array(prefix.utf8)
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(prefix.utf8.count + name.text.utf8.count)
+        bytes.append(contentsOf: prefix.utf8)
         if name.isText { bytes.append(contentsOf: name.text.utf8) } else { bytes += name.bytes }
         lock = KeyBytes(bytes: bytes)
-        base = Self.hasHashTag(bytes) ? bytes + Self.taggedEnd : [Self.open] + bytes + Self.plainEnd
+        let isTagged = Self.hasHashTag(bytes)
+        var base: [UInt8] = []
+        base.reserveCapacity(bytes.count + Self.taggedEnd.count)
+        if !isTagged { base.append(Self.open) }
+        base += bytes
+        base += isTagged ? Self.taggedEnd : Self.plainEnd
+        self.base = base
         slot = isClustered ? HashSlot.of(bytes) : 0
-        if isClustered, bytes.contains(Self.close), !Self.hasHashTag(bytes) {
+        if isClustered, bytes.contains(Self.close), !isTagged {
             throw .invalid("in a cluster a name with } needs a hash tag, such as {orders}; leave the } out, or add one")
         }
         if Self.mayBeCompanion(bytes), Self.lock(besides: lock) != nil {
@@ -92,5 +100,18 @@ struct LockKeys: Hashable, Sendable {
         let suffix = suffix.utf8
         guard key.count > suffix.count, key.suffix(suffix.count).elementsEqual(suffix) else { return nil }
         return key.dropLast(suffix.count)
+    }
+}
+
+extension RedisCommand {
+    /// Adds a word: a key beside a lock.
+    mutating func append(_ companion: LockKeys.Companion, of keys: LockKeys) {
+        var ending = companion.rawValue
+        ending.withUTF8 { ending in
+            append(length: keys.base.count + ending.count) { word in
+                keys.base.withUnsafeBytes { word.copyMemory(from: $0) }
+                UnsafeMutableRawBufferPointer(rebasing: word[keys.base.count...]).copyMemory(from: .init(ending))
+            }
+        }
     }
 }

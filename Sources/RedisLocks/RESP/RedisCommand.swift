@@ -39,6 +39,44 @@ struct RedisCommand: Sendable {
         bytes.withUnsafeBytes { append($0) }
     }
 
+    /// Adds a word of `length` bytes, all of which `fill` writes.
+    mutating func append(length: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
+        count += 1
+        words.writeWithUnsafeMutableBytes(minimumWritableBytes: length + Self.headRoom + 2) { target in
+            let start = Self.writeHead(UInt8(ascii: "$"), UInt64(length), to: target)
+            let end = start + length
+            fill(UnsafeMutableRawBufferPointer(rebasing: target[start..<end]))
+            target[end] = Self.carriageReturn
+            target[end + 1] = Self.lineFeed
+            return end + 2
+        }
+    }
+
+    /// Copies the words at these places from another command, whose name is at 0.
+    mutating func append(_ places: Range<Int>, of other: RedisCommand) {
+        count += places.count
+        other.words.withUnsafeReadableBytes { bytes in
+            let start = Self.skip(places.lowerBound, in: bytes, from: 0)
+            let end = places.upperBound == other.count ? bytes.count : Self.skip(places.count, in: bytes, from: start)
+            words.writeBytes(UnsafeRawBufferPointer(rebasing: bytes[start..<end]))
+        }
+    }
+
+    /// The index behind so many encoded words.
+    private static func skip(_ count: Int, in bytes: UnsafeRawBufferPointer, from start: Int) -> Int {
+        var index = start
+        for _ in 0..<count {
+            var length = 0
+            index += 1
+            while bytes[index] != carriageReturn {
+                length = length * 10 + Int(bytes[index] - UInt8(ascii: "0"))
+                index += 1
+            }
+            index += length + 4
+        }
+        return index
+    }
+
     /// Adds a word: the decimal digits of `number`.
     mutating func append(_ number: Int64) {
         withUnsafeTemporaryAllocation(byteCount: 20, alignment: 1) { digits in
@@ -61,15 +99,7 @@ struct RedisCommand: Sendable {
     }
 
     private mutating func append(_ bytes: UnsafeRawBufferPointer) {
-        count += 1
-        words.writeWithUnsafeMutableBytes(minimumWritableBytes: bytes.count + Self.headRoom + 2) { target in
-            let start = Self.writeHead(UInt8(ascii: "$"), UInt64(bytes.count), to: target)
-            let end = start + bytes.count
-            UnsafeMutableRawBufferPointer(rebasing: target[start..<end]).copyMemory(from: bytes)
-            target[end] = Self.carriageReturn
-            target[end + 1] = Self.lineFeed
-            return end + 2
-        }
+        append(length: bytes.count) { $0.copyMemory(from: bytes) }
     }
 
     /// The type byte, a number and the end of the line.

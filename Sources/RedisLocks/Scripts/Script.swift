@@ -11,44 +11,44 @@ struct Script: Hashable, Sendable {
     static let acquire = Script(
         "acquire",
         PackageResources.acquire_lua,
-        sha1: "95752c33815dfca910aecf7a8457d942aa4c87c3"
+        sha1: "0c0c2e5c6e04a711293745d80ffd3c7cc8a84d4f"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
         PackageResources.heartbeat_lua,
-        sha1: "5f6889080742b15255ab3f1923ddf34f5133a3db"
+        sha1: "cc77fad1dc641bfa108579cc763ea268b249210a"
     )
     /// Gives a lock back that no other claim waits for.
-    static let free = Script("free", PackageResources.free_lua, sha1: "2b31a801cf9ab693b598f9f98ba5017b2b6e51c5")
+    static let free = Script("free", PackageResources.free_lua, sha1: "82d0f9bc9b51fd258df1a6548e85e9c0a33173b3")
     /// Gives the lock back, or leaves the queue.
     static let release = Script(
         "release",
         PackageResources.release_lua,
-        sha1: "6814007d335b7fa3201050b2409f14f8aa5df918"
+        sha1: "8d55c47f38a354134120b6370916e174cd510f66"
     )
     /// Extends leases.
-    static let renew = Script("renew", PackageResources.renew_lua, sha1: "b9a278458e89ea32ce45e706740171f32428ec41")
+    static let renew = Script("renew", PackageResources.renew_lua, sha1: "df87fa458302f0b8dd699c77084b36d58ce279f5")
     /// Reads the holders and the waiters.
-    static let status = Script("status", PackageResources.status_lua, sha1: "3993aed412c2a76e5f724716c17f7a1e8aa15de9")
+    static let status = Script("status", PackageResources.status_lua, sha1: "097d5de080581359535da1c21b4badccb1164586")
     /// Finds the names that are in use.
-    static let list = Script("list", PackageResources.list_lua, sha1: "a46c187a98fd995ed4b27a40d11e95753a0b4b95")
+    static let list = Script("list", PackageResources.list_lua, sha1: "066f6dd5a4ff25c731b19f9bfd4525e30e0e03b8")
     /// Takes the lock away from its holders.
-    static let force = Script("force", PackageResources.force_lua, sha1: "a0f7ba17780f33ccd1d06a84e4bd1a7fd904384e")
+    static let force = Script("force", PackageResources.force_lua, sha1: "2671986cfdb04b742c52c7023dd8d74f4ca5f6fb")
     /// Reads the note beside the lock, and the time.
     static let note = Script("note", PackageResources.note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
     static let writeNote = Script(
         "write-note",
         PackageResources.write_note_lua,
-        sha1: "a6172ee3af12019a994df94330ce9be2efe36818"
+        sha1: "825bf7ee028225110ff3a3610b0b225fb61c39a1"
     )
 
     /// Has a reader hold the lock as the writer, or the other way round.
     static let setMode = Script(
         "set-mode",
         PackageResources.set_mode_lua,
-        sha1: "2012aeacd261588bd7f75f44e4f7cf6fa9bbd291"
+        sha1: "470374327ecf6ae7b288dbe6d4f2686467a97058"
     )
 
     /// All of them.
@@ -59,8 +59,8 @@ struct Script: Hashable, Sendable {
         self.sha1 = sha1
         var source = String(decoding: file, as: UTF8.self)
         let parts = [
-            ("holders", PackageResources.holders_lua), ("queue", PackageResources.queue_lua),
-            ("waiters", PackageResources.waiters_lua),
+            ("holders", PackageResources.holders_lua), ("waiters", PackageResources.waiters_lua),
+            ("queue", PackageResources.queue_lua),
         ]
         for (name, file) in parts {
             source.replace("-- @include \(name).lua\n", with: String(decoding: file, as: UTF8.self))
@@ -80,14 +80,19 @@ struct Script: Hashable, Sendable {
         command.append(Int64(keys))
         return command
     }
+
+    /// What makes a request with `count` keys of a lock fit for a batch; for ``acquire`` and ``free``.
+    func fitness(_ keys: LockKeys, count: Int) -> ScriptBatch.Fitness {
+        ScriptBatch.Fitness(script: name, keys: count, slot: keys.slot, lock: keys.lock.hashValue)
+    }
 }
 
 extension RedisCommand {
     /// Adds the lock and the keys beside it, in the order in which the scripts expect them.
     mutating func append(_ keys: LockKeys) {
         append(keys.lock)
-        append(keys.companion(.fence))
-        append(keys.companion(.queue))
-        append(keys.companion(.clients))
+        append(.fence, of: keys)
+        append(.queue, of: keys)
+        append(.clients, of: keys)
     }
 }

@@ -26,6 +26,7 @@ extension ScriptCalls {
         until deadline: LeaseClock.Instant? = nil,
         isRepeatable: Bool = false,
         inspect: PendingRequest.Inspection? = nil,
+        fitness: () -> ScriptBatch.Fitness? = { nil },
         read: (RESPValue) -> Answer?,
         isObstructed: (Answer) -> Bool = { _ in false },
         _ addParameters: Parameters
@@ -39,6 +40,7 @@ extension ScriptCalls {
                 until: deadline,
                 isRepeatable: isRepeatable,
                 inspect: inspect,
+                fitness: fitness,
                 read: { value in
                     let reply = HandOverReply(value)
                     isUnfinished = reply.isUnfinished
@@ -64,6 +66,7 @@ extension ScriptCalls {
         isRepeatable: Bool = false,
         silenceLimit: Duration? = nil,
         inspect: PendingRequest.Inspection? = nil,
+        fitness: () -> ScriptBatch.Fitness? = { nil },
         read: (RESPValue) -> Answer?,
         _ addParameters: Parameters
     ) async throws -> Reply<Answer> {
@@ -82,7 +85,8 @@ extension ScriptCalls {
                     until: deadline,
                     isRepeatable: isRepeatable,
                     silenceLimit: silenceLimit,
-                    inspect: inspect
+                    inspect: inspect,
+                    fitness: { [isPlain = isKnown && route.detour == nil] in isPlain ? fitness() : nil }
                 ) { connection in
                     var command = script.command(keys: keys, isKnown: isKnown)
                     addParameters((connection, target.salt, route.detour != nil), &command)

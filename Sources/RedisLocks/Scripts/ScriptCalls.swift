@@ -5,7 +5,7 @@ import Synchronization
 
 /// The scripts as functions with typed arguments and results. They throw ``RequestFailure``, ``RESPError`` and
 /// `LockError`.
-struct ScriptCalls: Sendable {
+final class ScriptCalls: Sendable {
     typealias Reply<Answer: Sendable> = RedisClient.Reply<Answer>
 
     /// The lease of a claim, as the server knows it.
@@ -27,6 +27,12 @@ struct ScriptCalls: Sendable {
     let clock: LeaseClock
     let router: any SlotRouter
 
+    init(configuration: RedisConfiguration, clock: LeaseClock, router: any SlotRouter) {
+        self.configuration = configuration
+        self.clock = clock
+        self.router = router
+    }
+
     /// Ten years: a server refuses an expiry that is much longer.
     private static let longestKeeping = Duration.seconds(315_360_000)
 
@@ -39,7 +45,7 @@ struct ScriptCalls: Sendable {
     ///   - wait: Whether to join the queue.
     ///   - deadline: When to give up.
     ///   - onSend: Called just before it is sent. Says whether the claim is new to the server; another claim may get
-    ///     the token of an earlier grant.
+    ///     the token of an earlier grant, and is asked for alone.
     ///   - inspect: Sees the answer before any message that came after it.
     /// - Returns: The answer.
     /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
@@ -52,7 +58,7 @@ struct ScriptCalls: Sendable {
         onSend: () -> Bool,
         inspect: @escaping @Sendable (AcquireAnswer, LeaseClock.Instant) -> Void
     ) async throws -> Reply<AcquireAnswer> {
-        var (bringsFloor, salt) = (false, UInt64(0))
+        var (isNew, bringsFloor, salt) = (false, false, UInt64(0))
         let inspected = Mutex<AcquireAnswer?>(nil)
         let reply = try await handOver(
             .acquire,
@@ -63,10 +69,11 @@ struct ScriptCalls: Sendable {
                 inspected.withLock { $0 = answer }
                 inspect(answer, sent)
             },
+            fitness: { isNew ? Script.acquire.fitness(keys, count: 4) : nil },
             read: { _ in inspected.withLock { $0.take() } },
             isObstructed: { if case .busy = $0 { true } else { false } }
         ) { destination, command in
-            let isNew = onSend()
+            isNew = onSend()
             command.append(claimant, salt: destination.salt)
             command.append(since)
             command.append(wait ? "1" : "0")
@@ -117,12 +124,36 @@ struct ScriptCalls: Sendable {
         return sent.map { SentHeartbeat(request: $0, connection: $1, client: target.client) }
     }
 
-    /// Gives a lock back that no other claim waits for, and says whether that was so. If not, nothing has changed.
-    func free(_ owner: OwnerID, _ keys: LockKeys) async throws -> Bool {
-        try await run(.free, keys: 1, in: keys.slot, read: Self.flag) { _, command in
-            command.append(keys.lock)
-            command.append("\(owner) dlock")
-        }.value
+    /// Gives a lock back that no other claim waits for, at once and without a task. All other cases are declined, and
+    /// left to ``release(_:_:deadline:keptFor:)``: also a slot that has moved, and a server that refuses.
+    func free(
+        _ owner: OwnerID,
+        _ keys: LockKeys,
+        isKnown: Bool = true,
+        reportingTo report: @escaping @Sendable (PromptRelease) -> Void
+    ) {
+        guard let connection = router.target(for: keys.slot)?.client.current else { return report(.declined) }
+        var command = Script.free.command(keys: 1, isKnown: isKnown)
+        command.append(keys.lock)
+        command.append(owner, followedBy: " dlock")
+        let (now, fitness) = (clock.now, isKnown ? Script.free.fitness(keys, count: 1) : nil)
+        let deadline = now.advanced(by: configuration.requestTimeout)
+        let request = PendingRequest(
+            [command],
+            deadline: deadline,
+            sent: now,
+            fitness: fitness,
+            onEnd: { [self] result in
+                switch result {
+                case .success(.integer(1)): report(.answered(.removed))
+                case .success(.error(let error)) where error.code == "NOSCRIPT" && isKnown:
+                    free(owner, keys, isKnown: false, reportingTo: report)
+                case .success, .failure(.notSent): report(.declined)
+                case .failure(let failure): report(.failed(failure.lockError(store: configuration.label)))
+                }
+            }
+        )
+        connection.send(request)
     }
 
     /// Gives a claim back, or withdraws it. With `kept`, a claim that is held stays locked for that long, by the
@@ -134,7 +165,7 @@ struct ScriptCalls: Sendable {
         keptFor kept: Duration? = nil
     ) async throws -> Reply<ReleaseAnswer> {
         try await handOver(.release, keys, until: deadline, read: ReleaseAnswer.init) { _, command in
-            command.append(owner.description)
+            command.append(owner)
             if let kept { command.append(min(kept, Self.longestKeeping).milliseconds) }
         }
     }
@@ -174,7 +205,7 @@ struct ScriptCalls: Sendable {
         ) { _, command in
             for lease in leases { command.append(lease.keys) }
             for lease in leases {
-                command.append(lease.owner.description)
+                command.append(lease.owner)
                 command.append(isExtending ? lease.ttl.milliseconds : 0)
             }
         }
@@ -189,7 +220,7 @@ struct ScriptCalls: Sendable {
             read: ModeChange.init,
             isObstructed: { $0 == .refused }
         ) { _, command in
-            command.append(lease.owner.description)
+            command.append(lease.owner)
             command.append(mode == .shared ? "s" : "x")
             command.append(lease.ttl.milliseconds)
         }
@@ -217,7 +248,7 @@ struct ScriptCalls: Sendable {
     /// The note beside a lock, and the time of the server.
     func note(_ keys: LockKeys) async throws -> LockNote {
         try await run(.note, keys: 1, in: keys.slot, isRepeatable: true, read: Self.readNote) { _, command in
-            command.append(keys.companion(.note))
+            command.append(.note, of: keys)
         }.value
     }
 
@@ -239,8 +270,8 @@ struct ScriptCalls: Sendable {
     ) async throws -> Reply<Bool> {
         try await run(.writeNote, keys: 2, in: keys.slot, isRepeatable: true, read: Self.flag) { _, command in
             command.append(keys.lock)
-            command.append(keys.companion(.note))
-            command.append(owner.description)
+            command.append(.note, of: keys)
+            command.append(owner)
             command.append(note)
             command.append(max(1, min(time, Self.longestKeeping).milliseconds))
         }
@@ -258,8 +289,8 @@ struct ScriptCalls: Sendable {
             read: StatusAnswer.init
         ) { _, command in
             command.append(keys.lock)
-            command.append(keys.companion(.queue))
-            command.append(keys.companion(.clients))
+            command.append(.queue, of: keys)
+            command.append(.clients, of: keys)
             for _ in 0..<2 {
                 command.append(Int64(places.lowerBound))
                 command.append(Int64(places.upperBound - 1))
@@ -274,7 +305,7 @@ struct ScriptCalls: Sendable {
             case .any: command.append("any")
             case .owner(let owner):
                 command.append("owner")
-                command.append(owner.description)
+                command.append(owner)
             case .token(let token):
                 command.append("token")
                 command.append(String(token.rawValue))
@@ -309,7 +340,7 @@ struct ScriptCalls: Sendable {
         while isUnfinished {
             let rest = try? await run(.release, keys: 4, in: keys.slot, read: HandOverReply.init) { _, command in
                 command.append(keys)
-                command.append(Self.unclaimed.description)
+                command.append(Self.unclaimed)
             }
             isUnfinished = rest?.value.isUnfinished ?? false
         }

@@ -5,11 +5,12 @@ extension RedisStore {
     /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
+        let now = clock.now
         var attempt = AcquireAttempt(
             request: request,
             keys: try keys(of: request.claim.name),
-            effort: AcquireEffort(request.waitLimit, now: clock.now, requestTimeout: configuration.requestTimeout),
-            start: clock.now,
+            effort: AcquireEffort(request.waitLimit, now: now, requestTimeout: configuration.requestTimeout),
+            start: now,
             claimant: Claimant(
                 claim: request.claim,
                 ttl: request.ttl,
@@ -70,7 +71,12 @@ extension RedisStore {
         while true {
             var wasPending = false
             do {
-                _ = try await calls.router.connectedTarget(for: attempt.keys.slot, effort.connectionWait(at: clock.now))
+                if !isConnected(for: attempt.keys) {
+                    _ = try await calls.router.connectedTarget(
+                        for: attempt.keys.slot,
+                        effort.connectionWait(at: clock.now)
+                    )
+                }
                 let reply = try await send(attempt, slot) {
                     wasPending = claims.willSend(owner) || wasPending
                     return wasPending

@@ -19,17 +19,11 @@ extension RedisStore {
 
     private func release(_ claim: LockClaim, keptFor kept: Duration?) async throws -> ReleaseAnswer {
         let keys = try keys(of: claim.name)
-        var isUncontended = false
-        switch claims.remove(claim.owner) {
-        case .pending: return .nothing
-        case .held(let holding, _): isUncontended = holding.isUncontended
-        case .waiting, nil: break
-        }
+        if case .pending = claims.remove(claim.owner) { return .nothing }
         let start = clock.now
         // Not every server reports changes.
         defer { observers.raise(keys.lock) }
         return try await translatingErrors(in: keys.slot) {
-            if isUncontended, kept == nil, try await calls.free(claim.owner, keys) { return .held }
             let found = try await calls.release(claim.owner, keys, keptFor: kept).value
             let rest = (kept ?? .zero) - start.duration(to: clock.now)
             if found == .held, replication != nil, rest > .zero {
@@ -58,6 +52,17 @@ extension RedisStore {
             case .taken(let holders): return holders
             case .spared(let holders): throw LockError.busy(name, Contention(holders: holders))
             }
+        }
+    }
+}
+
+extension RedisStore: PromptReleasing {
+    package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
+        guard let keys = claims.removeUncontended(claim.owner) else { return report(.declined) }
+        calls.free(claim.owner, keys) { [observers] attempt in
+            // Not every server reports changes.
+            if case .answered = attempt { observers.raise(keys.lock) }
+            report(attempt)
         }
     }
 }

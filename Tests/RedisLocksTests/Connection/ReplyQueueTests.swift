@@ -52,9 +52,7 @@ import Testing
         queue.sent("a", replies: 2)
         queue.sent("b", replies: 1)
         _ = queue.received(.null)
-        var visited: [String] = []
-        queue.forEach { visited.append($0) }
-        #expect(visited == ["a", "b"])
+        #expect(queue.all == ["a", "b"])
         #expect(queue.end() == ["a", "b"])
         #expect(queue.end() == [] && queue.count == 0)
     }

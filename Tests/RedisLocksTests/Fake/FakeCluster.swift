@@ -8,6 +8,8 @@ struct FakeCluster {
     var owners = [0, 0, 1, 1]
     /// The quarter whose keys are on their way to another group.
     var migration: (quarter: Int, to: Int)?
+    /// For each quarter, the last connection that had been opened when the quarter came to its group.
+    var arrivals = [0, 0, 0, 0]
     /// The primaries of the quarters, as nodes believe that have not heard the news.
     var oldViews: [Int: [Int]] = [:]
     /// The nodes that call the cluster down.
@@ -46,6 +48,7 @@ extension FakeRedis {
             let entry = source.keyspace.peek(key)
         else {
             (cluster.owners[quarter], cluster.migration) = (group, nil)
+            cluster.arrivals[quarter] = lastConnection
             return
         }
         target.keyspace.put(key, entry)

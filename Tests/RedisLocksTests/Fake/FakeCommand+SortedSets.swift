@@ -36,17 +36,22 @@ extension FakeCommand {
     }
 
     private static func addMembers(_ call: FakeCall) throws -> FakeReply {
-        guard call.words.count.isMultiple(of: 2) else { throw FakeRefusal.syntax }
+        let isNew = call.option(2) == "nx"
+        let first = isNew ? 3 : 2
+        guard (call.words.count - first).isMultiple(of: 2) else { throw FakeRefusal.syntax }
         var scores: [Double] = []
-        for index in stride(from: 2, to: call.words.count, by: 2) {
+        for index in stride(from: first, to: call.words.count, by: 2) {
             guard let score = FakeScore.number(call.words[index]) else { throw FakeRefusal.notNumber }
             scores.append(score)
         }
         let old = try call.sortedSet(call.key)
         var set = old?.value ?? FakeSortedSet()
         var added: Int64 = 0
-        for (index, score) in scores.enumerated() where set.set(call.words[3 + 2 * index], score) { added += 1 }
-        call.put(call.key, .sortedSet(set), expiry: old?.expiry)
+        for (index, score) in scores.enumerated() {
+            let member = call.words[first + 1 + 2 * index]
+            if !isNew || set.score(member) == nil, set.set(member, score) { added += 1 }
+        }
+        if added > 0 || !isNew { call.put(call.key, .sortedSet(set), expiry: old?.expiry) }
         return .integer(added)
     }
 

@@ -26,7 +26,7 @@ final class FakeRedis {
     var work = FakeWork()
     private var outputs: [SimulatedOutput] = []
     private var connections: [Int: FakeConnection] = [:]
-    private var lastConnection = 0
+    private(set) var lastConnection = 0
     var replication: [FakeReplication]
     private var lastHistory = 0
     /// The server of each replication group that has become a primary last.

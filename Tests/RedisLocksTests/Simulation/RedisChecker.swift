@@ -31,7 +31,8 @@ final class RedisChecker: SimulationChecker {
     private var missing: [Int: Int64] = [:]
     /// The owners whose locks the server has had, and has no more.
     private var gone: Set<String> = []
-    /// The owners of readers and permits that had expired, and were still written down, when a clock was set back.
+    /// The owners whose locks may come back: readers and permits that had expired, and were still written down, when a
+    /// clock was set back; and those of ``noteLateAcquire(_:_:)``.
     private var revived: Set<String> = []
 
     init(_ simulation: RedisSimulation) {
@@ -104,7 +105,10 @@ final class RedisChecker: SimulationChecker {
 
     /// A server is about to carry out a command.
     func serving(_ words: [[UInt8]], _ connection: FakeConnection) {
-        guard words.count > 3, words[0].wordText.hasPrefix("EVAL"), Self.scriptName(words) == "force" else { return }
+        guard words.count > 3, words[0].wordText.hasPrefix("EVAL") else { return }
+        let script = Self.scriptName(words)
+        if script == "acquire" { noteLateAcquire(words, connection) }
+        guard script == "force" else { return }
         let name = words[3].wordText
         for lock in holders(of: name, on: simulation.redis.instances[connection.server]) {
             if let token = lock.token { revoke(name, token) }
@@ -112,6 +116,15 @@ final class RedisChecker: SimulationChecker {
             let user = self.holders.first { $0.owner?.description == lock.owner }
             if let token = user?.token { revoke(name, token) }
         }
+    }
+
+    /// The limit that docs/redis.md states: a connection that its client has left delivers a request after the slot has
+    /// come back to its node. The client had no reason to connect there again, and so has not ended that connection.
+    private func noteLateAcquire(_ words: [[UInt8]], _ connection: FakeConnection) {
+        guard connection.number <= simulation.redis.cluster.arrivals[FakeCluster.quarter(of: words[3])],
+            !simulation.storeProcesses.contains(where: { $0.links.contains { $0.connection == connection.number } })
+        else { return }
+        revived.formUnion(gone.intersection(words.map(\.wordText)))
     }
 
     /// The server is about to lose what it knows of a lock: what was granted until now promises nothing.

@@ -43,6 +43,8 @@ enum RedisFlaw: String, CaseIterable {
     case deadHandOver
     /// The queue is in no order.
     case unfairQueue
+    /// The requests of a batch get the answers of each other.
+    case mixedAnswers
     /// A reply gets lost, and the next one on the connection is taken for it.
     case droppedReply
     /// Replicas confirm what they do not have.
@@ -63,7 +65,8 @@ enum RedisFlaw: String, CaseIterable {
         case .forgottenGrant: 78
         case .forgetfulToken: 213
         case .falseConfirmation: 238
-        case .revivingRenewal: 288
+        case .revivingRenewal: 32
+        case .mixedAnswers: 25
         default: 0
         }
     }
@@ -81,7 +84,8 @@ enum RedisFlaw: String, CaseIterable {
         switch self {
         case .lateDeadline:
             [
-                ("'PX', ARGV[3])", "'PX', string.format('%.0f', ARGV[3] * 0.7))"),
+                ("'NX', 'PX', ttl)", "'NX', 'PX', digits(ttl * 0.7))"),
+                (".. text, 'PX', ttl)", ".. text, 'PX', digits(ttl * 0.7))"),
                 ("call('SET', lock, held, 'PX', ttl)", "call('SET', lock, held, 'PX', digits(ttl * 0.7))"),
                 ("call('PEXPIRE', lock, ttl)", "call('PEXPIRE', lock, string.format('%.0f', ttl * 0.7))"),
             ]
@@ -91,7 +95,7 @@ enum RedisFlaw: String, CaseIterable {
                     "kind == 'string' and string.sub(value, 1, 32) == owner then\n    if kept",
                     "kind == 'string' then\n    if kept"
                 ),
-                ("redis.call('GETRANGE', KEYS[1], '0', '37') == ARGV[1]", "true"),
+                ("redis.pcall('GETRANGE', KEYS[index], '0', '37') == ARGV[index]", "true"),
             ]
         case .unconditionalRenewal: [("string.sub(value, 1, 32) ~= owner or is_kept(value)", "value == ''")]
         case .revivingRenewal:
@@ -107,19 +111,19 @@ enum RedisFlaw: String, CaseIterable {
                     """
                 )
             ]
-        case .unconditionalAcquire: [("'EXISTS', KEYS[1], KEYS[3])", "'EXISTS', KEYS[3])")]
+        case .unconditionalAcquire: [("'EXISTS', lock, KEYS", "'EXISTS', KEYS"), ("held, 'NX', ", "held, ")]
         case .forgottenGrant: [("local token = renewed(owner, ttl)", "local token")]
         case .earlyToken:
             [
                 (
-                    "    return token\nend\n\n-- The waiters outlive",
-                    "    return last > 0 and digits(last) or token\nend\n\n-- The waiters outlive"
+                    "'3600000')\n    end\n    return token",
+                    "'3600000')\n    end\n    return last > 0 and digits(last) or token"
                 ),
-                ("return tonumber(token)\n        end", "return token - 1\n        end"),
+                ("return token\n    end\n    local clients", "return token - 1\n    end\n    local clients"),
             ]
         case .forgetfulToken:
             [
-                ("if last >= now and", "if false and"), ("redis.pcall('INCR', KEYS[2])", "1"),
+                ("if last >= now and", "if false and"), ("redis.pcall('INCR', fence)", "1"),
             ]
         case .heartbeatForOther:
             [
@@ -128,17 +132,20 @@ enum RedisFlaw: String, CaseIterable {
                     "or granted[ARGV[first]] or kind == 'string' and string.match(value, '^%x+ %l+ (%d+)')"
                 )
             ]
-        case .ignoredRelease: [("return redis.call('DEL', KEYS[1])", "return 1")]
+        case .ignoredRelease: [("redis.call('DEL', KEYS[1]) or 0", "1 or 0")]
         case .ignoredWithdrawal: [("if ahead then\n    leave(owner)\nend", "")]
         case .noHandOver:
             [
                 (
                     "kind, is_stale = 'none', true\n    hand_over()",
                     "kind, is_stale = 'none', true"
-                )
+                ),
+                ("if head then", "if false then"),
             ]
         case .deadHandOver: [("'NUMSUB', channel)[2] > 0", "'NUMSUB', channel)[2] >= 0")]
-        case .unfairQueue: [("call('ZADD', queue, digits(queued_at), owner)", "call('ZADD', queue, '0', owner)")]
+        case .unfairQueue:
+            [("queue, digits(queued_at), owner)", "queue, '0', owner)"), ("'NX', queued_at,", "'NX', '0',")]
+        case .mixedAnswers: [("replies[index] = is_done and reply", "table.insert(replies, 1, is_done and reply)")]
         case .slowClock, .carriesOn, .keepsForEver, .deaf, .droppedReply, .falseConfirmation: []
         }
     }

@@ -1,4 +1,4 @@
--- Included by every script that changes waiters. Four keys, all in one hash slot:
+-- Included, after holders.lua and waiters.lua, by every script that changes waiters. Four keys, all in one hash slot:
 --   lock     the lock itself, see above
 --   fence    string  the fencing token that was issued last
 --   queue    zset    OWNER of a waiter -> when it first asked, in µs
@@ -8,7 +8,6 @@
 --                    mode -> how several hold the lock: "s" as readers, "p4" as a semaphore with four permits
 --                    limit -> the mode of the semaphore that holders and waiters agree on
 -- All times are those of the server's clock; leases are in ms.
--- @include waiters.lua
 local call = redis.call
 local lock, fence, queue, clients = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local clock = call('TIME')
@@ -58,23 +57,6 @@ local function look()
         kind = 'several'
         look_at_several()
     end
-end
-
--- A token larger than all before: the time, or by the last one if that is larger. Nonsense in its place is replaced.
-local function next_token()
-    local token = digits(now)
-    local last = redis.pcall('SET', fence, token, 'PX', '3600000', 'GET')
-    if type(last) == 'table' then
-        -- A key of another type; any other error comes again.
-        call('SET', fence, token, 'PX', '3600000')
-        return token
-    end
-    last = tonumber(last or '') or 0
-    if last >= now and last < 9000000000000000 then
-        token = digits(last + 1)
-        call('SET', fence, token, 'PX', '3600000')
-    end
-    return token
 end
 
 -- The waiters outlive their heartbeats, and the texts of several holders their renewals.
@@ -135,7 +117,7 @@ end
 
 -- Makes a claim the holder, or one of several. Returns its token.
 local function grant(owner, mode, ttl, text, state)
-    local token = next_token()
+    local token = next_token(fence, now)
     local held = owner .. state .. token .. ' ' .. digits(now) .. ' ' .. text
     granted[owner] = token
     if mode == 'x' then
@@ -159,17 +141,6 @@ local function leave(owner)
     call('ZREM', queue, owner)
     call('HDEL', clients, owner, 'beat:' .. owner)
     places = {}
-end
-
--- Sends the client of the first waiter a message if a new holder has a shorter lease than its heartbeats are apart: it asks again when
--- that lease ends.
-local function notify_first(lease)
-    local owner = call('ZRANGE', queue, '0', '0')[1]
-    local ttl, text = string.match(owner and call('HGET', clients, owner) or '', '^%w+ (%d+) %x+ (.*)$')
-    local channel = text and ttl / 3 > lease and channel_of(lock, text)
-    if channel then
-        call('PUBLISH', channel, 'first ' .. owner)
-    end
 end
 
 -- Removes waiters that do not count, and grants the lock to those whose turn it is, with a message to their clients. The waiter that is
@@ -201,9 +172,7 @@ local function hand_over(is_new)
             local token = grant(owner, mode, ttl, text, ' queue ')
             call('PUBLISH', channel, 'granted ' .. owner .. ' ' .. token .. ' ' .. nonce)
             if mode == 'x' then
-                if ttl < 5000 then
-                    notify_first(ttl)
-                end
+                notify_first(lock, queue, clients, ttl)
                 return
             end
         else

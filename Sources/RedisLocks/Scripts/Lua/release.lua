@@ -5,14 +5,34 @@
 -- (see `obstacle`)}; or {'more', one of these}, see `acquire`
 -- @include holders.lua
 
-if not ARGV[2] and redis.call('EXISTS', KEYS[3]) == 0 and redis.call('TYPE', KEYS[1]).ok == 'zset'
-    and redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then
+local found = not ARGV[2] and redis.call('TYPE', KEYS[1]).ok
+if found == 'zset' and redis.call('EXISTS', KEYS[3]) == 0 and redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then
     -- One of several holders leaves and no claim waits: the usual case, with as few steps as possible.
     redis.call('HDEL', KEYS[4], 'held:' .. ARGV[1])
     if not end_with_last(KEYS[1]) then
         redis.call('DEL', KEYS[4])
     end
     return 1
+end
+
+-- @include waiters.lua
+
+-- The usual hand-over, with as few steps as possible: to an exclusive waiter that is alive, and whose lease needs no
+-- `keep_fence`. `hand_over` does the same in any case.
+local head = found == 'string' and redis.call('GETRANGE', KEYS[1], '0', '31') == ARGV[1] and redis.call('ZRANGE', KEYS[3], '0', '0')[1]
+if head then
+    local clock = redis.call('TIME')
+    local now = clock[1] * 1000000 + clock[2]
+    local mode, ttl, nonce, text, channel = living(KEYS[1], KEYS[4], head, now)
+    if mode == 'x' and ttl <= 1800000 then
+        redis.call('ZREM', KEYS[3], head)
+        redis.call('HDEL', KEYS[4], head, 'beat:' .. head)
+        local token = next_token(KEYS[2], now)
+        redis.call('SET', KEYS[1], head .. ' queue ' .. token .. ' ' .. digits(now) .. ' ' .. text, 'PX', ttl)
+        redis.call('PUBLISH', channel, 'granted ' .. head .. ' ' .. token .. ' ' .. nonce)
+        notify_first(KEYS[1], KEYS[3], KEYS[4], ttl)
+        return 1
+    end
 end
 
 -- @include queue.lua

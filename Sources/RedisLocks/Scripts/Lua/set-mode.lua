@@ -4,6 +4,7 @@
 -- Returns {0} if the lock is not held by that owner, {2} if it cannot be the writer, since other claims hold the lock or wait for it;
 -- {1, its fencing token}; or {'more', one of these}, see `acquire`
 -- @include holders.lua
+-- @include waiters.lua
 -- @include queue.lua
 
 local owner, mode, ttl = ARGV[1], ARGV[2], tonumber(ARGV[3])

@@ -27,3 +27,14 @@ local function living(lock, clients, owner, now)
         return mode, tonumber(ttl), nonce, text, channel
     end
 end
+
+-- Sends the client of the first waiter a message if a new holder has a shorter lease than its heartbeats are apart: it asks again when
+-- that lease ends.
+local function notify_first(lock, queue, clients, lease)
+    local owner = lease < 5000 and redis.call('ZRANGE', queue, '0', '0')[1]
+    local ttl, text = string.match(owner and redis.call('HGET', clients, owner) or '', '^%w+ (%d+) %x+ (.*)$')
+    local channel = text and ttl / 3 > lease and channel_of(lock, text)
+    if channel then
+        redis.call('PUBLISH', channel, 'first ' .. owner)
+    end
+end

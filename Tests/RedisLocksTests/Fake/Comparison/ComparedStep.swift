@@ -137,7 +137,8 @@ struct ComparedStepWriter {
 
     private mutating func onSortedSet(_ key: String) -> [String] {
         switch number(8) {
-        case 0, 1: ["ZADD", key, one(["1", "2", "-3", "2.5", "x", "1e3", "inf"]), field()]
+        case 0: ["ZADD", key, one(["1", "2", "-3", "2.5", "x", "1e3", "inf"]), field()]
+        case 1: ["ZADD", key, "NX", one(["1", "2", "-3", "2.5", "x", "1e3", "inf"]), field()]
         case 2: ["ZADD", key, "5", field(), integer(), field()]
         case 3: ["ZRANGE", key, integer(), integer()] + (chance(2) ? ["WITHSCORES"] : [])
         case 4: [one(["ZSCORE", "ZRANK"]), key, field()]

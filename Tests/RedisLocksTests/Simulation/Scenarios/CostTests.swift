@@ -109,6 +109,45 @@ import Testing
         #expect((1...4).contains(steps.value))
     }
 
+    /// Waiters with these leases join a queue, and are served.
+    ///
+    /// - Returns: The grants, all that the keys have held, and the steps of the server for one join and one hand-over.
+    private func queue(_ ttl: Duration, changes: [(String, String)]) -> (story: [String], steps: [Int]) {
+        let scenario = Scenario(processes: 4, lasting: .seconds(5), changes: changes)
+        for user in 0..<4 {
+            scenario.want(
+                by: user,
+                at: .milliseconds(200 * user),
+                for: .milliseconds(700),
+                ttl: user == 2 ? .seconds(60) : ttl
+            )
+        }
+        var story: [String] = []
+        for step in 1..<100 {
+            scenario.at(.milliseconds(30 * step)) {
+                let keyspace = scenario.redis.instances[0].keyspace
+                story += keyspace.keys.map { "\($0.wordText): \(String(describing: keyspace.peek($0)))" }
+            }
+        }
+        let steps = [590, 690].map { start in
+            scenario.count(from: .milliseconds(start), to: .milliseconds(start + 50)) { scenario.redis.work.steps }
+        }
+        scenario.run()
+        #expect(scenario.grants.map(\.user) == [0, 1, 2, 3])
+        return (story + scenario.grants.map { "\($0)" }, steps.map(\.value))
+    }
+
+    @Test(arguments: [Duration.seconds(3), .seconds(30), .seconds(7_200)])
+    func `The usual join and the usual hand-over do what the general ones do`(_ ttl: Duration) {
+        let usual = queue(ttl, changes: [])
+        let general = queue(
+            ttl,
+            changes: [("join(KEYS, ARGV) or ", ""), ("local head = found", "local head = false and found")]
+        )
+        #expect(usual.story == general.story)
+        if ttl == .seconds(30) { #expect(usual.steps == [11, 12] && general.steps[0] > 11) }
+    }
+
     @Test func `Heartbeats take a few steps of the server`() {
         let scenario = Scenario(processes: 3, lasting: .seconds(20))
         scenario.want(by: 0, at: .zero, for: .seconds(19), ttl: .seconds(90))

@@ -1,0 +1,18 @@
+/// The facet of a store that can give a held claim back without a task. No cancellation can stop such a release.
+package protocol PromptReleasing: LockStore {
+    /// Makes one attempt at ``LockStore/release(_:)``, without blocking.
+    ///
+    /// - Parameters:
+    ///   - claim: The claim.
+    ///   - report: Called once, on any thread, perhaps before this function returns. It must not block.
+    func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void)
+}
+
+/// How the attempt of a ``PromptReleasing`` store has ended.
+package enum PromptRelease: Sendable {
+    case answered(ClaimRemoval)
+    /// The claim is still in the store as it was: this case needs ``LockStore/release(_:)``.
+    case declined
+    /// The claim may be gone or not.
+    case failed(any Error)
+}
