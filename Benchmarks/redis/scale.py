@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures whether a lock costs the server more when there are many: of names, of waiters, of clients.
 
-Sends the scripts of `RedisStore` on one connection, a hundred at a time, and asks the server for its processor time. Each figure is
-the median of several rounds, in which the server is empty and full by turns. Prints Markdown tables.
+Sends the scripts of `RedisStore` on one connection, a hundred at a time, and asks the server for its processor time. Two servers,
+one with few and one with many, do the same work in turn; each factor is the median of such pairs. Prints Markdown tables.
 
     scale.py [ROUNDS]
 """
 
+import contextlib
 import signal
 import socket
 import statistics
@@ -17,7 +18,8 @@ import threading
 from run import LUA, Server, expanded
 
 HELD, WAITERS, CLIENTS = 100_000, 10_000, 2_000
-CYCLES = 20_000
+STEPS = 1_000
+PAIRS_PER_ROUND = 7
 BATCH = 100
 
 
@@ -110,112 +112,81 @@ class Listeners:
             connection.close()
 
 
-class Scale:
-    def __init__(self, server: Server) -> None:
-        self.server, self.line = server, Line(server)
-        self.figures: dict[str, list[float]] = {}
-        self.next_owner = 1
+class Stage:
+    """A server with so many held names, waiters for one name, and clients."""
+
+    def __init__(self, stack: contextlib.ExitStack, held: int = 0, waiters: int = 10, clients: int = 1) -> None:
+        self.server = Server(stack.enter_context(tempfile.TemporaryDirectory()))
+        stack.callback(self.server.stop)
+        self.line, self.waiters, self.next_owner = Line(self.server), waiters, 1
+        stack.callback(Listeners(self.server, clients).close)
+        self.held = self.owners(max(held, STEPS))
+        self.bytes_of_lock = self.growth([self.line.acquire(f"held:{owner}", owner) for owner in self.held])
+        self.bytes_of_waiter = 0.0
 
     def owners(self, count: int) -> range:
-        first = self.next_owner
         self.next_owner += count
-        return range(first, first + count)
+        return range(self.next_owner - count, self.next_owner)
 
-    def time(self, what: str, commands: list[list], count: int) -> None:
-        """Notes the server's processor time for each of `count` operations, in µs."""
-        before = self.server.cpu_seconds()
+    def growth(self, commands: list[list]) -> float:
+        """By how many bytes each command makes the server grow."""
+        before = self.memory()
         self.line.send(commands)
-        self.figures.setdefault(what, []).append((self.server.cpu_seconds() - before) / count * 1e6)
+        return (self.memory() - before) / len(commands)
 
     def memory(self) -> int:
         return int(self.server.command("INFO", "memory").split("used_memory:")[1].split()[0])
 
-    def cycles(self, what: str) -> None:
-        names = [f"cycle:{number}" for number in range(200)]
-        commands = []
-        for owner in self.owners(CYCLES):
-            name = names[owner % len(names)]
-            commands += [self.line.acquire(name, owner), self.line.free(name, owner)]
-        self.line.send(commands[:1000])
-        self.time(what, commands, CYCLES)
-
-    def hand_overs(self, what: str, waiters: int) -> None:
-        """Each holder releases the lock, and queues again behind all others."""
-        owners = self.owners(waiters + 1 + CYCLES)
-        self.line.send([self.line.acquire("queue", owner) for owner in owners[: waiters + 1]])
-        beats = [self.line.heartbeat("queue", owners[1 + number % waiters]) for number in range(CYCLES // 4)]
-        self.time(f"heartbeat, {what}", beats, len(beats))
-        commands = []
-        for place in range(CYCLES // 4):
-            commands += [self.line.release("queue", owners[place]), self.line.acquire("queue", owners[place + waiters + 1])]
-        self.time(f"hand-over, {what}", commands, CYCLES // 4)
-        self.server.command("FLUSHALL")
-
-    def round(self) -> None:
-        self.server.command("FLUSHALL")
-        listeners = Listeners(self.server, 1)
-        self.cycles("cycle, few")
-        self.hand_overs("few", 10)
-        self.hand_overs("waiters", WAITERS)
-
-        self.line.send([self.line.acquire("other", owner) for owner in self.owners(2)])
-        empty = self.memory()
-        self.line.send([self.line.acquire("other", owner) for owner in self.owners(WAITERS)])
-        self.figures.setdefault("bytes of a waiter", []).append((self.memory() - empty) / WAITERS)
-        self.cycles("cycle, waiters")
-        self.server.command("FLUSHALL")
-
-        self.cycles("cycle, few")
-        empty = self.memory()
-        held = list(self.owners(HELD))
-        self.line.send([self.line.acquire(f"held:{owner}", owner) for owner in held[:1000]])
-        few = [self.line.renew(f"held:{owner}", owner) for owner in held[:1000]] * 10
-        self.time("renewal, few", few, len(few))
-        self.line.send([self.line.acquire(f"held:{owner}", owner) for owner in held[1000:]])
-        self.figures.setdefault("bytes of a held lock", []).append((self.memory() - empty) / HELD)
-        self.time("renewal, held", [self.line.renew(f"held:{owner}", owner) for owner in held[:: HELD // 10_000]], 10_000)
-        self.cycles("cycle, held")
-        self.hand_overs("held", 10)
-        listeners.close()
-
-        listeners = Listeners(self.server, CLIENTS)
-        self.cycles("cycle, clients")
-        self.hand_overs("clients", 10)
-        listeners.close()
-
-    def print_tables(self) -> None:
-        median = {what: statistics.median(values) for what, values in self.figures.items()}
-        states = {
-            "few": "few",
-            "held": f"{HELD:,} held names",
-            "waiters": f"{WAITERS:,} waiters for one name",
-            "clients": f"{CLIENTS:,} clients",
+    def prepare(self) -> dict[str, list[list]]:
+        """Fills the queue anew, since its waiters send no heartbeats. Returns the commands for STEPS of each operation."""
+        line, queued = self.line, self.owners(self.waiters + 1 + STEPS)
+        self.server.command("DEL", *line.keys("queue"))
+        self.bytes_of_waiter = self.growth([line.acquire("queue", owner) for owner in queued[: self.waiters + 1]])
+        names = [(f"cycle:{owner % 200}", owner) for owner in self.owners(STEPS)]
+        # Each holder releases the lock, and queues again behind all others.
+        turns = list(zip(queued, queued[self.waiters + 1 :]))
+        return {
+            "cycle": [command for name, owner in names for command in (line.acquire(name, owner), line.free(name, owner))],
+            "heartbeat": [line.heartbeat("queue", queued[1 + step % self.waiters]) for step in range(STEPS)],
+            "hand-over": [command for old, new in turns for command in (line.release("queue", old), line.acquire("queue", new))],
+            "renewal": [line.renew(f"held:{owner}", owner) for owner in self.held[:: len(self.held) // STEPS]],
         }
-        print(f"| server's µs for | {' | '.join(states.values())} |\n{'|---' * (len(states) + 1)}|")
-        for operation in ("cycle", "hand-over", "heartbeat", "renewal"):
-            few = median[f"{operation}, few"]
-            cells = [f"{few:.1f}"]
-            for state in list(states)[1:]:
-                value = median.get(f"{operation}, {state}")
-                cells.append(f"{value:.1f} ({value / few:.2f})" if value else "–")
-            print(f"| {operation} | {' | '.join(cells)} |")
-        print()
-        for what in ("bytes of a held lock", "bytes of a waiter"):
-            print(f"{what}: {median[what]:,.0f}")
+
+    def time(self, commands: list[list]) -> float:
+        """The server's processor time for each step, in µs."""
+        before = self.server.cpu_seconds()
+        self.line.send(commands)
+        return (self.server.cpu_seconds() - before) / STEPS * 1e6
+
+
+def compare(few: Stage, many: Stage, pairs: int) -> dict[str, list[tuple[float, float]]]:
+    """The times of each operation on both servers, one right after the other."""
+    times: dict[str, list[tuple[float, float]]] = {}
+    for number in range(pairs):
+        work = {stage: stage.prepare() for stage in (few, many)}
+        for operation in work[few]:
+            pair = {stage: stage.time(work[stage][operation]) for stage in ((few, many) if number % 2 else (many, few))}
+            times.setdefault(operation, []).append((pair[few], pair[many]))
+    return times
 
 
 def main() -> None:
-    rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 3
+    pairs = PAIRS_PER_ROUND * (int(sys.argv[1]) if len(sys.argv) > 1 else 3)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    with tempfile.TemporaryDirectory() as folder:
-        server = Server(folder)
-        try:
-            scale = Scale(server)
-            for _ in range(rounds):
-                scale.round()
-            scale.print_tables()
-        finally:
-            server.stop()
+    with contextlib.ExitStack() as stack:
+        few, held, awaited = Stage(stack), Stage(stack, held=HELD), Stage(stack, waiters=WAITERS)
+        stages = {
+            f"{HELD:,} held names": held,
+            f"{WAITERS:,} waiters for one name": awaited,
+            f"{CLIENTS:,} clients": Stage(stack, clients=CLIENTS),
+        }
+        columns = [compare(few, many, pairs) for many in stages.values()]
+    print(f"| the server's time for | few, µs | {' | '.join(f'factor with {name}' for name in stages)} |\n{'|---' * 5}|")
+    for operation in columns[0]:
+        base = statistics.median(time for column in columns for time, _ in column[operation])
+        factors = [statistics.median(many / time for time, many in column[operation]) for column in columns]
+        print(f"| {operation} | {base:.1f} | {' | '.join(f'{factor:.2f}' for factor in factors)} |")
+    print(f"\nbytes of a held lock: {held.bytes_of_lock:,.0f}\nbytes of a waiter: {awaited.bytes_of_waiter:,.0f}")
 
 
 main()

@@ -10,7 +10,7 @@ from svg import WIDTH, Picture
 PAGE = pathlib.Path("docs/benchmarks.md")
 LABEL, BAR, ROW = 190, 520, 24
 # Figures of single requests are limits and no locks, and the second form of `dlock` is for stores of one's own.
-REDIS_LOCKS = ("python-redis-lock", "redis-py, threads", "redis-py, asyncio", "redlock-ng", "Deno script")
+REDIS_LOCKS = ("python-redis-lock", "redis-py, threads", "Deno script")
 LOCKS = ("**dlock**", *REDIS_LOCKS, "Curator", "kazoo")
 NAMES = {"**dlock**": "dlock", "Deno script": "SET NX script, Deno"}
 
