@@ -1,3 +1,4 @@
+import DistributedLocks
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -11,7 +12,8 @@ struct NetworkErrorText: Sendable {
     /// The text of an error, with the remedy where it is known.
     func describe(_ error: any Error) -> String {
         switch error {
-        case let error as IOError: return String(cString: strerror(error.errnoCode))
+        case let error as IOError:
+            return "\(String(cString: strerror(error.errnoCode))) \(LockError.Cause.system(errno: error.errnoCode))"
         case ChannelError.connectTimeout(let amount): return "no answer within \(amount.nanoseconds / 1_000_000) ms"
         case let error as NIOSSLError: return describe(tls: "\(error)")
         case let error as BoringSSLError: return describe(tls: "\(error)")

@@ -9,7 +9,10 @@ import Testing
     private let text = NetworkErrorText(tlsScheme: "zookeepers")
 
     @Test func `Errors of the system have its own texts`() {
-        #expect(text.describe(IOError(errnoCode: ECONNREFUSED, reason: "connect")) == "Connection refused")
+        #expect(
+            text.describe(IOError(errnoCode: ECONNREFUSED, reason: "connect"))
+                == "Connection refused [errno \(ECONNREFUSED)]"
+        )
         #expect(text.describe(ChannelError.connectTimeout(.milliseconds(1_500))) == "no answer within 1500 ms")
         #expect(text.describe(ChannelError.ioOnClosedChannel) == "the server closed the connection at once")
     }

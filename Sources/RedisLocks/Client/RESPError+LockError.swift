@@ -51,6 +51,13 @@ extension RESPError {
     ///   - activity: The request that failed.
     /// - Returns: An error that says what the user can do about it.
     func lockError(store: String, doing activity: String) -> LockError {
+        let error = explanation(store: store, doing: activity)
+        // A proxy may send an error that begins with any word.
+        let isCode = !code.isEmpty && code.utf8.allSatisfy { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) }
+        return isCode ? error.caused(by: .server(code: code)) : error
+    }
+
+    private func explanation(store: String, doing activity: String) -> LockError {
         switch code {
         case "NOAUTH":
             .denied(

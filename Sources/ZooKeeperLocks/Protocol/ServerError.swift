@@ -1,3 +1,5 @@
+import DistributedLocks
+
 /// An error code of a server (`KeeperException.Code`).
 struct ServerError: Error, RawRepresentable, Hashable, Sendable {
     let rawValue: Int32
@@ -77,6 +79,8 @@ extension ServerError {
 }
 
 extension ServerError: CustomStringConvertible {
-    /// For example `no such node (-101)`.
-    var description: String { "\(Self.names[self] ?? "error") (\(rawValue))" }
+    /// For example `no such node [code -101]`.
+    var description: String { "\(Self.names[self] ?? "error") \(cause)" }
+
+    var cause: LockError.Cause { .server(code: "\(rawValue)") }
 }

@@ -28,20 +28,20 @@ extension ZooKeeperStore {
             .denied(
                 store: label,
                 reason:
-                    "no right to the nodes of the lock; it needs read, write, create and delete on them (name a user, or acl=open) (\(error.rawValue))"
+                    "no right to the nodes of the lock; it needs read, write, create and delete on them (name a user, or acl=open) \(error.cause)"
             )
         case .authFailed, .invalidACL, .sessionClosedRequireSASL: .denied(store: label, reason: "\(error)")
         case .unimplemented:
             .storeFailed(
                 store: label,
-                reason: "it does not know a request that is needed; ZooKeeper 3.5 or later has it"
+                reason: "it does not know a request that is needed; ZooKeeper 3.5 or later has it \(error.cause)"
             )
         case .noChildrenForEphemerals:
             .storeFailed(
                 store: label,
-                reason: "the node of the lock is an ephemeral node of some session; choose another name"
+                reason: "the node of the lock is an ephemeral node of some session; choose another name \(error.cause)"
             )
-        case .quotaExceeded: .storeFailed(store: label, reason: "the quota of the nodes is used up")
+        case .quotaExceeded: .storeFailed(store: label, reason: "the quota of the nodes is used up \(error.cause)")
         default: .storeFailed(store: label, reason: "it answers: \(error)")
         }
     }

@@ -38,6 +38,8 @@ import Testing
         let error = RESPError(text: text).lockError(store: "redis://s", doing: "a script")
         #expect(error.kind == kind, "\(text) became \(error)")
         #expect("\(error)".contains(advice) && "\(error)".contains("redis://s"))
+        let code = kind == "unsupported" ? nil : text.split(separator: " ").first
+        #expect(error.cause == code.map { .server(code: String($0)) })
     }
 
     @Test func `Transient refusals and those of replicas are recognized`() {

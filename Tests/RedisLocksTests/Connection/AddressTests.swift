@@ -1,5 +1,6 @@
 import DistributedLocks
 import NetworkSupport
+import SystemCLibrary
 import TestSupport
 import Testing
 
@@ -139,7 +140,8 @@ import Testing
         try await Self.withLock(store) { lock in
             let start = ContinuousClock.now
             let error = await LockError.thrown { try await lock.acquire() }
-            #expect("\(error as Any)".contains("Connection refused; gave up after connect-wait=1s"), "\(error as Any)")
+            #expect(error?.cause == .system(errno: ECONNREFUSED))
+            #expect("\(error as Any)".contains("]; gave up after connect-wait=1s"), "\(error as Any)")
             #expect(ContinuousClock.now - start >= .seconds(1))
         }
     }

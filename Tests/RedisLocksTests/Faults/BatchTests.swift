@@ -115,7 +115,8 @@ import Testing
                 try ["ours-1", "theirs", "ours-2"].map { try Self.request($0) },
                 to: scene.store
             )
-            await expectError("denied") { try await attempts[1].value }
+            let error = await #expect(throws: LockError.self) { try await attempts[1].value }
+            #expect(error?.kind == "denied" && error?.cause == .server(code: "NOPERM"))
             for index in [0, 2] { #expect(try await Self.isGranted(attempts[index])) }
         }
     }

@@ -75,5 +75,6 @@ extension LockError {
         default:
             self = .storeFailed(store: store, reason: "cannot \(action): \(error.text)")
         }
+        self = caused(by: .system(errno: error.code))
     }
 }
