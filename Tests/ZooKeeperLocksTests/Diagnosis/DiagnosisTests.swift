@@ -64,6 +64,43 @@ extension StoreKind {
         }
     }
 
+    @Test func `A server that is far away, open to the network, and has another time is found`() async throws {
+        let server = try await SharedZooKeeper.server()
+        try await server.inspector().create(path)
+        // Loopback, by a name that does not show it.
+        let store = try StoreKind.zooKeeper.read("zookeeper://0x7f000001:\(server.port)\(path)?timeout=1m") { _ in nil }
+        var checkup = Checkup()
+        checkup.wallClock = WallClock { UnixTime(microseconds: WallClock.system.now.microseconds - 3_600_000_000) }
+        let findings = try await store.diagnose(checkup)
+        #expect(findings.problems == ["warning tls", "warning users", "warning clock"], "\(findings.text)")
+        try await ZooKeeperProxy.with(server) { proxy in
+            proxy.delay(.replies, by: .seconds(1))
+            let far = Task { try await StoreKind.zooKeeper.diagnose("zookeeper://\(proxy.address)\(path)") }
+            // The round trip is measured before the first node is made; the rest need not be slow.
+            try await waitUntil("a node", within: .seconds(120)) { proxy.requests.contains(where: Self.isAboutOwnNode) }
+            proxy.delay(.replies, by: .zero)
+            let verdicts = try await far.value.filter { $0.check.name == "round-trip" }.map(\.verdict)
+            #expect(verdicts == [.warning] || verdicts == [.unfit])
+        }
+    }
+
+    private static func isAboutOwnNode(_ request: ProxiedRequest) -> Bool { request.contains("dlock-doctor-") }
+
+    @Test(arguments: [1, 3, 6, 9])
+    func `A diagnosis that is cancelled in its probe or trial leaves nothing behind`(_ nth: Int) async throws {
+        let server = try await SharedZooKeeper.server()
+        try await server.inspector().create(path)
+        try await ZooKeeperProxy.with(server) { proxy in
+            let rule = proxy.when(nth: nth, .holdReply, Self.isAboutOwnNode)
+            let diagnosis = Task { try await StoreKind.zooKeeper.diagnose("zookeeper://\(proxy.address)\(path)") }
+            try await rule.happened()
+            diagnosis.cancel()
+            rule.letGo()
+            await #expect(throws: CancellationError.self) { try await diagnosis.value }
+            try await waitUntil("no node") { try await server.inspector().children(path).isEmpty }
+        }
+    }
+
     @Test func `A client without rights learns that, and one with them passes`() async throws {
         let server = try await SharedZooKeeper.server()
         try await server.inspector().create(path)
