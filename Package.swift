@@ -29,6 +29,12 @@ let formerSettings: [SwiftSetting] = [
 let onServers: TargetDependencyCondition? = .when(traits: ["Redis", "ZooKeeper"])
 /// What only the command needs.
 let inCommand: TargetDependencyCondition? = .when(traits: ["Command"])
+/// The reader of settings, for programs that ask for it.
+let configuration = Target.Dependency.product(
+    name: "Configuration",
+    package: "swift-configuration",
+    condition: .when(traits: ["ConfigurationSupport"])
+)
 
 /// What reads bytes of others, with what has to hold for any bytes, and a corpus of such bytes.
 let fuzzTests = Target.testTarget(
@@ -69,11 +75,13 @@ let package = Package(
         .trait(name: "Redis", description: "The store on Redis and Valkey."),
         .trait(name: "ZooKeeper", description: "The store on ZooKeeper."),
         .trait(name: "Command", description: "The command dlock."),
+        .trait(name: "ConfigurationSupport", description: "A store and a service from swift-configuration."),
         .default(enabledTraits: ["Redis", "ZooKeeper", "Command"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
@@ -159,6 +167,7 @@ let package = Package(
                 "SystemCLibrary",
                 .target(name: "RedisLocks", condition: .when(traits: ["Redis"])),
                 .target(name: "ZooKeeperLocks", condition: .when(traits: ["ZooKeeper"])),
+                configuration,
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: swiftSettings
@@ -312,6 +321,7 @@ let package = Package(
                 "DistributedLocks",
                 "LockStores",
                 "TestSupport",
+                configuration,
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: swiftSettings
@@ -321,7 +331,7 @@ let package = Package(
             name: "Examples",
             dependencies: ["DistributedLocks"],
             path: "Examples",
-            exclude: ["README.md", "crontab", "pipeline.sh"],
+            exclude: ["OrderServer", "README.md", "ci", "crontab", "kubernetes", "pipeline.sh", "systemd"],
             swiftSettings: swiftSettings
         ),
         .testTarget(
@@ -361,6 +371,28 @@ let package = Package(
         fuzzTests,
     ]
 )
+
+// Only the scripts of this project: the example that is a package of its own, so that its tests share this build. Other builds do
+// not fetch Hummingbird.
+if Context.environment["DISTRIBUTED_LOCKS_EXAMPLES"] != nil {
+    package.dependencies.append(.package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.0"))
+    package.targets += [
+        .executableTarget(
+            name: "OrderServer",
+            dependencies: ["DistributedLocks", "LockStores", .product(name: "Hummingbird", package: "hummingbird")],
+            path: "Examples/OrderServer/Sources/OrderServer",
+            swiftSettings: [.treatAllWarnings(as: .error)]
+        ),
+        .testTarget(
+            name: "OrderServerTests",
+            dependencies: [
+                "DistributedLocksTesting", "OrderServer", .product(name: "HummingbirdTesting", package: "hummingbird"),
+            ],
+            path: "Examples/OrderServer/Tests/OrderServerTests",
+            swiftSettings: [.treatAllWarnings(as: .error)]
+        ),
+    ]
+}
 
 // Only for long searches of seeds: in debug builds, the modules in which simulations spend their time are optimized, with their
 // assertions kept. The check does without, since the longer build costs as much as it saves there.

@@ -84,7 +84,7 @@ PARTS = [
     Part("schedules", r"^DistributedLocksTestingTests\.ScheduleTests", has_one_thread=True),
     Part("files", r"^FileLocksTests\.", "ChaosTests|ConformanceTests"),
     Part("testing", r"^(DistributedLocksTesting|HistoryChecking)Tests\.", f"ScheduleTests|{MANUAL_CLOCK}", is_quick=True),
-    Part("stores", r"^(LockStores|Examples|Fuzz|Promise)Tests\.", MANUAL_CLOCK, is_quick=True),
+    Part("stores", r"^(LockStores|Examples|OrderServer|Fuzz|Promise)Tests\.", MANUAL_CLOCK, is_quick=True),
     Part("core", rf"^DistributedLocksTests\.|{MANUAL_CLOCK}", is_quick=True, has_one_thread=True),
     Part("network", r"^NetworkSupportTests\.", is_quick=True),
 ]

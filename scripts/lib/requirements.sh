@@ -5,13 +5,14 @@
 # everything anew when that order has changed. With this the order stays.
 export SWIFT_DETERMINISTIC_HASHING=1
 
-# build_quietly [OPTION...]: `swift build` with DLOCK_BUILD_OPTIONS. Of its thousands of lines only errors are shown.
+# build_quietly [OPTION...]: `swift build` of all traits and examples, with DLOCK_BUILD_OPTIONS. Of its thousands of lines only
+# errors are shown.
 build_quietly() {
     local options
     read -ra options <<<"${DLOCK_BUILD_OPTIONS:-}"
     mkdir -p .build
     [ ! -t 2 ] || echo "building (the first time for some minutes); the output is in .build/build.log" >&2
-    swift build "${options[@]}" "$@" >.build/build.log 2>&1 && return 0
+    DISTRIBUTED_LOCKS_EXAMPLES=1 swift build --enable-all-traits "${options[@]}" "$@" >.build/build.log 2>&1 && return 0
     grep -a -A 6 'error:' .build/build.log >&2 || tail -n 30 .build/build.log >&2
     echo "the build has failed; all of it is in .build/build.log" >&2
     return 1

@@ -24,7 +24,7 @@ def wait_until(what: str, condition: Callable[[], object]) -> float:
     end = time.time() + 90
     while not condition():
         if time.time() > end:
-            sys.exit(f"scripts/bench: no {what} within 90 s")
+            sys.exit(f"no {what} within 90 s")
         time.sleep(0.005)
     return time.time()
 

@@ -24,7 +24,7 @@ extension LockService {
     }
 
     /// Refuses a time to live that the store does not take.
-    func check(ttl: Duration) throws(LockError) {
+    package func check(ttl: Duration) throws(LockError) {
         if case .expiring(let range) = store.capabilities.lifetime, !range.contains(ttl) {
             throw .invalid(
                 "\(store.label) takes leases from \(range.lowerBound.shortText) to \(range.upperBound.shortText); "

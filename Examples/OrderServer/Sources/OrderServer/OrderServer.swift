@@ -1,0 +1,42 @@
+import Configuration
+import DistributedLocks
+import Foundation
+import Hummingbird
+import LockStores
+import Logging
+
+@main struct OrderServer {
+    static func main() async {
+        let logger = Logger(label: "orders")
+        do {
+            try await run(ConfigReader(provider: EnvironmentVariablesProvider()), logger)
+        } catch {
+            logger.critical("\(error)")
+            exit(1)
+        }
+    }
+
+    /// Serves until TERM or INT. The two closures stand for your work: they log, and take their time.
+    private static func run(_ reader: ConfigReader, _ logger: Logger) async throws {
+        var configuration = LockConfiguration()
+        configuration.logger = logger
+        let locks = try LockService(reader: reader.scoped(to: "dlock"), configuration: configuration)
+
+        let router = makeRouter(locks) { order, token in
+            logger.info("shipping order \(order) with token \(token)")
+            try await Task.sleep(for: .seconds(3))
+        }
+        let report = ScheduledJob(name: "report", period: .seconds(3_600), locks: locks, logger: logger) { token in
+            logger.info("sending the report with token \(token)")
+        }
+
+        // Shutdown goes backwards: the server answers its last requests, the job ends, and only then the locks close.
+        let application = Application(
+            router: router,
+            configuration: ApplicationConfiguration(reader: reader.scoped(to: "http")),
+            services: [locks, report],
+            logger: logger
+        )
+        try await application.runService()
+    }
+}

@@ -1,0 +1,17 @@
+# .github/workflows/deploy.yml: one deployment at a time, over all repositories that share the store.
+name: deploy
+on:
+  push:
+    branches: [main]
+permissions:
+  contents: read
+jobs:
+  deploy:
+    # A runner that has dlock, and reaches the store.
+    runs-on: self-hosted
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: dlock run --wait 30m --label "$GITHUB_WORKFLOW $GITHUB_RUN_ID" deploy -- ./deploy.sh
+        env:
+          DLOCK_STORE: ${{ secrets.DLOCK_STORE }}

@@ -1,0 +1,34 @@
+# One leader among the pods; when the leader dies, the next pod starts the command.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: scheduler
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: scheduler}
+  template:
+    metadata:
+      labels: {app: scheduler}
+    spec:
+      terminationGracePeriodSeconds: 60
+      containers:
+        - name: scheduler
+          image: registry.example.org/scheduler
+          command: [dlock, lead, scheduler, --, ./scheduler]
+          env:
+            - name: DLOCK_STORE
+              value: redis://redis
+          # Every pod that reaches the store is ready, leader or not: a rollout ends, and stops at a wrong address or password.
+          readinessProbe:
+            exec:
+              command: [dlock, status, scheduler]
+            periodSeconds: 30
+            timeoutSeconds: 10
+          # Only the leader runs the command, and so only the leader has to answer. The image needs pgrep and curl.
+          livenessProbe:
+            exec:
+              command: [sh, -c, "! pgrep -x scheduler || curl --fail --silent --max-time 5 http://localhost:8080/health"]
+            periodSeconds: 20
+            timeoutSeconds: 10
+            failureThreshold: 3

@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the examples that are no part of the Swift tests: examples.py BUILD
+
+BUILD is the folder with dlock and OrderServer. Files for Kubernetes, systemd and CI are checked against their schemas, and their
+commands are run. The server is started on a real Redis.
+"""
+
+import concurrent.futures
+import contextlib
+import http.client
+import os
+import pathlib
+import re
+import shlex
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from typing import Any
+
+import yaml
+from topologies import Server, free_port, wait_until
+
+BUILD = pathlib.Path(sys.argv[1]).resolve()
+EXAMPLES = pathlib.Path("Examples").resolve()
+TOOLS = pathlib.Path(sys.executable).parent
+
+
+def load(name: str) -> Any:
+    return yaml.safe_load((EXAMPLES / name).read_text())
+
+
+class Case(unittest.TestCase):
+    def setUp(self) -> None:
+        self.stack = self.enterContext(contextlib.ExitStack())
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.redis = Server(self.stack)
+        self.environment = {"PATH": f"{BUILD}:{os.environ['PATH']}", "DLOCK_STORE": f"redis://{self.redis.address}"}
+
+    def succeed(self, *words: object) -> str:
+        command = [str(word) for word in words]
+        done = subprocess.run(
+            command, cwd=self.folder, env=self.environment, capture_output=True, text=True, timeout=120, check=False
+        )
+        self.assertEqual(done.returncode, 0, f"{command}: {done.stdout}{done.stderr}")
+        return done.stdout + done.stderr
+
+
+class Deployments(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        for name in ["report.sh", "deploy.sh", "scheduler"]:
+            (self.folder / name).write_text('#!/bin/sh\necho "ran with $DLOCK_TOKEN"\n')
+            (self.folder / name).chmod(0o700)
+
+    def runs(self, *words: object) -> bool:
+        """Whether a command has run its program under a lock."""
+        return re.search(r"ran with \d+", self.succeed(*words)) is not None
+
+    def test_cronjob_runs_unless_the_lock_is_held(self) -> None:
+        self.succeed(TOOLS / "kubernetes-validate", "--strict", EXAMPLES / "kubernetes/cronjob.yaml")
+        command = load("kubernetes/cronjob.yaml")["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]["command"]
+        self.assertTrue(self.runs(*command))
+        self.redis.ask("SET", "report", "another")
+        self.assertFalse(self.runs(*command))
+
+    def test_a_pod_that_is_no_leader_is_ready_and_alive(self) -> None:
+        self.succeed(TOOLS / "kubernetes-validate", "--strict", EXAMPLES / "kubernetes/leader.yaml")
+        container = load("kubernetes/leader.yaml")["spec"]["template"]["spec"]["containers"][0]
+        self.assertTrue(self.runs(*container["command"]))
+        self.redis.ask("SET", "scheduler", "another")
+        self.succeed(*container["readinessProbe"]["exec"]["command"])
+        # Programs that give these exit codes stand for the search for the command, and for the request to it.
+        self.environment["PATH"] = f"{self.folder}:{self.environment['PATH']}"
+        for search, request, is_alive in [(1, 7, True), (0, 0, True), (0, 7, False)]:
+            for name, code in [("pgrep", search), ("curl", request)]:
+                (self.folder / name).write_text(f"#!/bin/sh\nexit {code}\n")
+                (self.folder / name).chmod(0o700)
+            probe = subprocess.run(container["livenessProbe"]["exec"]["command"], env=self.environment, timeout=120, check=False)
+            self.assertEqual(probe.returncode == 0, is_alive)
+
+    def test_units_are_valid_and_the_timer_runs_once_a_day(self) -> None:
+        (self.folder / "dlock").symlink_to(BUILD / "dlock")
+        commands = {}
+        for unit in (EXAMPLES / "systemd").iterdir():
+            text = unit.read_text().replace("/usr/local/bin", str(self.folder))
+            (self.folder / unit.name).write_text(text)
+            commands[unit.name] = shlex.split("".join(re.findall(r"^ExecStart=(.*)$", text, re.MULTILINE)))
+        # Unknown keys get only a warning.
+        self.assertNotIn(str(self.folder), self.succeed("systemd-analyze", "verify", *[self.folder / name for name in commands]))
+        self.assertTrue(self.runs(*commands["scheduler.service"]))
+        # A day may end between two starts, but not twice.
+        runs = [self.runs(*commands["report.service"]) for _ in range(3)]
+        self.assertTrue(runs[0] and not all(runs), runs)
+
+    def test_workflows_are_valid_and_deploy(self) -> None:
+        for schema, file in [("github-workflows", "ci/github.yml"), ("gitlab-ci", "ci/gitlab.yml")]:
+            self.succeed(TOOLS / "check-jsonschema", "--builtin-schema", f"vendor.{schema}", EXAMPLES / file)
+        self.environment |= {"GITHUB_WORKFLOW": "deploy", "GITHUB_RUN_ID": "7", "CI_PIPELINE_URL": "pipelines/7"}
+        self.assertTrue(self.runs("sh", "-c", load("ci/github.yml")["jobs"]["deploy"]["steps"][-1]["run"]))
+        self.assertTrue(self.runs("sh", "-c", load("ci/gitlab.yml")["deploy"]["script"][0]))
+
+
+def listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def ship(port: int, order: int) -> int:
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=120)) as connection:
+        connection.request("POST", f"/orders/{order}/ship")
+        return connection.getresponse().status
+
+
+class OrderServer(Case):
+    def start(self) -> tuple[subprocess.Popen[bytes], int]:
+        port = free_port()
+        log = self.stack.enter_context((self.folder / "log").open("a"))
+        server = subprocess.Popen([BUILD / "OrderServer"], env={**self.environment, "HTTP_PORT": str(port)}, stdout=log, stderr=log)
+        self.stack.callback(server.wait)
+        self.stack.callback(server.kill)
+        wait_until("order server", lambda: listens(port))
+        return server, port
+
+    def test_conflict_and_outage(self) -> None:
+        _, port = self.start()
+        self.redis.ask("SET", "orders/42", "another")
+        # A machine that stands still makes the answer of the store late, which is 503.
+        wait_until("conflict", lambda: ship(port, 42) == 409)
+        self.redis.process.kill()
+        self.assertEqual(ship(port, 43), 503)
+
+    def test_a_request_finishes_under_its_lock_during_shutdown(self) -> None:
+        server, port = self.start()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            request = pool.submit(ship, port, 42)
+            wait_until("lock", lambda: request.done() or self.redis.ask("EXISTS", "orders/42") == "1")
+            server.terminate()
+            self.assertEqual(request.result(), 200)
+        self.assertEqual(server.wait(120), 0)
+        self.assertEqual(self.redis.ask("EXISTS", "orders/42"), "0")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])
