@@ -126,7 +126,7 @@ import Testing
             let keys = ["a", "{a}:dlock:fence", "{a}:dlock:queue", "{a}:dlock:clients"]
             let arguments = (1...2).flatMap { number -> [String] in
                 let owner = "\(OwnerID(high: 0, low: UInt64(number)))"
-                return [owner, "x", "60000", "0", "f", "1 \(owner) 7 host -", "1", "0", "9000000000000000"]
+                return [owner, "x", "60000", "0", "f", "1 \(owner) 7 host -", "1", "0", "1"]
             }
             let answers = try await server.command(["EVAL", Script.acquire.source, "8"] + keys + keys + arguments).items
             #expect(answers.count == 2 && answers.first?.number != nil && answers.last?.items.first?.text == "busy")

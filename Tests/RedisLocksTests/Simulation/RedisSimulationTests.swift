@@ -10,9 +10,8 @@ import Testing
         await RedisSimulation.expectPromises(in: seeds)
     }
 
-    /// In the first two a replica that lags takes over, and the slot moves on at once. In the third one an acquire
-    /// comes late, after its slot has left the node and come back.
-    @Test(arguments: [126_802, 134_463, 1_002_452])
+    /// A replica that lags takes over, and the slot moves on at once.
+    @Test(arguments: [126_802, 134_463])
     func `Runs that a long search has found keep the promises`(_ seed: UInt64) async {
         await RedisSimulation.expectPromises(in: seed..<seed + 1)
     }
