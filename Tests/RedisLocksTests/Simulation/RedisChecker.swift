@@ -32,7 +32,7 @@ final class RedisChecker: SimulationChecker {
     /// The owners whose locks the server has had, and has no more.
     private var gone: Set<String> = []
     /// The owners whose locks may come back: readers and permits that had expired, and were still written down, when a
-    /// clock was set back; and those of ``noteLateAcquire(_:_:)``.
+    /// clock was set back; and those of ``noteLateRequest(_:_:)``.
     private var revived: Set<String> = []
 
     init(_ simulation: RedisSimulation) {
@@ -107,7 +107,7 @@ final class RedisChecker: SimulationChecker {
     func serving(_ words: [[UInt8]], _ connection: FakeConnection) {
         guard words.count > 3, words[0].wordText.hasPrefix("EVAL") else { return }
         let script = Self.scriptName(words)
-        if script == "acquire" { noteLateAcquire(words, connection) }
+        if script == "acquire" || script == "heartbeat" { noteLateRequest(words, connection) }
         guard script == "force" else { return }
         let name = words[3].wordText
         for lock in holders(of: name, on: simulation.redis.instances[connection.server]) {
@@ -120,7 +120,7 @@ final class RedisChecker: SimulationChecker {
 
     /// The limit that docs/redis.md states: a connection that its client has left delivers a request after the slot has
     /// come back to its node. The client had no reason to connect there again, and so has not ended that connection.
-    private func noteLateAcquire(_ words: [[UInt8]], _ connection: FakeConnection) {
+    private func noteLateRequest(_ words: [[UInt8]], _ connection: FakeConnection) {
         guard connection.number <= simulation.redis.cluster.arrivals[FakeCluster.quarter(of: words[3])],
             !simulation.storeProcesses.contains(where: { $0.links.contains { $0.connection == connection.number } })
         else { return }

@@ -10,8 +10,9 @@ import Testing
         await RedisSimulation.expectPromises(in: seeds)
     }
 
-    /// A replica that lags takes over, and the slot moves on at once.
-    @Test(arguments: [126_802, 134_463])
+    /// In the first two a replica that lags takes over, and the slot moves on at once. In the others a heartbeat comes
+    /// late, after its slot has left the node and come back.
+    @Test(arguments: [126_802, 134_463, 3_018_493, 4_020_763])
     func `Runs that a long search has found keep the promises`(_ seed: UInt64) async {
         await RedisSimulation.expectPromises(in: seed..<seed + 1)
     }

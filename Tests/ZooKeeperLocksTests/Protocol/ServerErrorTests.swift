@@ -15,13 +15,13 @@ import Testing
         ]
         for (error, number) in numbers {
             #expect(error.rawValue == number)
-            #expect(!error.description.hasPrefix("error") && error.description.hasSuffix("(\(number))"))
+            #expect(!error.description.hasPrefix("error") && error.description.hasSuffix("[code \(number)]"))
         }
     }
 
     @Test func `An unknown error code is an error all the same`() {
         let error = ServerError(rawValue: -999)
-        #expect(error.description == "error (-999)")
+        #expect(error.description == "error [code -999]")
         #expect(!error.endsConnection && !error.isTransient)
     }
 
