@@ -35,8 +35,10 @@ final class ConnectionLoop: ConnectionOwner {
         _ purpose: ConnectionPurpose,
         _ platform: ClientPlatform,
         _ timers: Timers,
-        _ handlers: RedisClient.Handlers
+        _ handlers: RedisClient.Handlers,
+        after former: ServerConnection?
     ) {
+        self.former = former
         self.configuration = configuration
         self.platform = platform
         self.timers = timers

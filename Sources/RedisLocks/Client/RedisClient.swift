@@ -37,17 +37,19 @@ final class RedisClient: Sendable {
     private let mayStart = Atomic(true)
 
     /// Makes a client that is not connected. The names are those of the servers to try, in their order.
+    /// `former` is the last connection of a client that this one replaces: the server is made to end it.
     init(
         _ configuration: RedisConfiguration,
         to names: [ServerName],
         for purpose: ConnectionPurpose,
         on platform: ClientPlatform,
+        after former: ServerConnection? = nil,
         handlers: Handlers = Handlers()
     ) {
         clock = platform.clock
         eventLoop = platform.executor.eventLoop
         timers = Timers(clock: platform.clock, executor: platform.executor)
-        let connections = ConnectionLoop(configuration, names, purpose, platform, timers, handlers)
+        let connections = ConnectionLoop(configuration, names, purpose, platform, timers, handlers, after: former)
         gate = connections.gate
         loop = NIOLoopBoundBox.makeBoxSendingValue(connections, eventLoop: eventLoop)
     }

@@ -10,6 +10,8 @@ final class ClusterRouter: SlotRouter {
     private struct State {
         var map: SlotMap?
         var targets: [HostAddress: RouteTarget] = [:]
+        /// The last connection to each node. A request may still be under way there when its client is replaced.
+        var connections: [HostAddress: ServerConnection] = [:]
         /// The client for the first map, to the addresses of the URL.
         var seed: RedisClient?
         var hasBeenConnected = false
@@ -18,6 +20,9 @@ final class ClusterRouter: SlotRouter {
 
     /// How long a node may be silent, or without a connection, before the map is in doubt.
     private static let suspicionTime = Duration.milliseconds(250)
+
+    /// A cluster has no more nodes than this; a longer list is mostly of nodes that have gone.
+    private static let mostNodes = 1_000
 
     let platform: ClientPlatform
     let watch: SlotMapWatch
@@ -186,11 +191,22 @@ extension ClusterRouter {
         var handlers = events.handlers { [weak self] slot in self?.state.withLock { $0.map?.primary(of: slot) } == node
         }
         handlers.onConnect = { [weak self, onConnect = handlers.onConnect] profile in
-            self?.state.withLock { $0.hasBeenConnected = true }
+            self?.state.withLock { state in
+                state.hasBeenConnected = true
+                if state.connections.count > Self.mostNodes { state.connections = [:] }
+                state.connections[node] = profile.connection
+            }
             onConnect(profile)
         }
         handlers.suspicion = (Self.suspicionTime, { [weak watch] in watch?.doubt(suspect: node) })
-        let client = RedisClient(configuration, to: [.host(node)], for: purpose, on: platform, handlers: handlers)
+        let client = RedisClient(
+            configuration,
+            to: [.host(node)],
+            for: purpose,
+            on: platform,
+            after: state.connections[node],
+            handlers: handlers
+        )
         client.start()
         timers.schedule(at: platform.clock.now.advanced(by: Self.suspicionTime)) { [weak self] in
             if self?.unconnected.contains(node) == true { self?.watch.doubt(suspect: node) }

@@ -11,8 +11,8 @@ import Testing
     }
 
     /// In the first two a replica that lags takes over, and the slot moves on at once. In the others a heartbeat comes
-    /// late, after its slot has left the node and come back.
-    @Test(arguments: [126_802, 134_463, 3_018_493, 4_020_763])
+    /// late: after its slot has left the node and come back, or, in the last one, after the node has got a new client.
+    @Test(arguments: [126_802, 134_463, 3_018_493, 4_020_763, 4_025_947])
     func `Runs that a long search has found keep the promises`(_ seed: UInt64) async {
         await RedisSimulation.expectPromises(in: seed..<seed + 1)
     }
