@@ -58,6 +58,8 @@ struct ConnectionPlan: Sendable {
     var longestPause: Duration?
     private var phase = Phase.resting
     private var backoff: Backoff
+    /// Whether the next round begins without a pause.
+    private var isHurried = false
     private var round = 0
     private var lastAttempt = 0
     /// When each address failed last, in the order of failures.
@@ -166,6 +168,13 @@ struct ConnectionPlan: Sendable {
         }
     }
 
+    /// The names stand for other servers now, so the present pause or the next one is left out.
+    mutating func hurry(at now: Instant) -> [Effect] {
+        if case .pausing = phase { return beginRound(at: now) }
+        isHurried = true
+        return []
+    }
+
     /// Time has passed.
     mutating func clockReached(_ now: Instant) -> [Effect] {
         switch phase {
@@ -177,6 +186,7 @@ struct ConnectionPlan: Sendable {
 
     private mutating func beginRound(at now: Instant) -> [Effect] {
         round += 1
+        isHurried = false
         phase = .connecting(ConnectionRace(names: names, terms: terms, at: now))
         return names.map { .resolve($0, round: round) } + race(at: now) { _ in [] }
     }
@@ -201,6 +211,7 @@ struct ConnectionPlan: Sendable {
     }
 
     private mutating func pause() -> Duration {
+        guard !isHurried else { return .zero }
         let pause = backoff.next()
         return longestPause.map { min($0, pause) } ?? pause
     }

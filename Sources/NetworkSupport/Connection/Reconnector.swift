@@ -85,6 +85,9 @@ package final class Reconnector<Connection: Sendable> {
     /// Begins to connect, and goes on whenever the connection has ended, until ``stop()``.
     package func start() { perform(plan.start(at: clock.now)) }
 
+    /// The names stand for other servers now: the present pause, or the next one, is left out.
+    package func hurry() { perform(plan.hurry(at: clock.now)) }
+
     /// Closes all connections, and does not connect again.
     package func stop() {
         perform(plan.stop())

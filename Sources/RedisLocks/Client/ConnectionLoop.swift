@@ -52,7 +52,7 @@ final class ConnectionLoop: ConnectionOwner {
             onDenied: handlers.onDenied
         )
         reconnector.owner = self
-        // The sentinels may name another primary at any moment.
+        // Not every failover is heard of: a sentinel may be without a connection at that moment.
         if configuration.topology.sentinels != nil, purpose != .sentinel {
             reconnector.longestPause = .milliseconds(250)
         }
@@ -60,6 +60,9 @@ final class ConnectionLoop: ConnectionOwner {
 
     /// Begins to connect.
     func start() { reconnector.start() }
+
+    /// Leaves out the present pause between attempts to connect, or the next one.
+    func hurry() { reconnector.hurry() }
 
     /// Closes everything.
     func stop() {

@@ -151,6 +151,9 @@ final class RedisClient: Sendable {
         connection.close()
     }
 
+    /// The names stand for another server now: the next attempt to connect comes without a pause.
+    func hurry() { eventLoop.execute { [loop] in loop.value?.hurry() } }
+
     /// Ends the connection, and everything that waits for a reply.
     func close() {
         mayStart.store(false, ordering: .relaxed)

@@ -22,6 +22,7 @@ final class SentinelDialer: Dialer {
         var lastSwitch: (primary: HostAddress?, count: Int) = (nil, 0)
         var links: [Int: Link] = [:]
         var lastLink = 0
+        var clients: [RedisClient] = []
     }
 
     private static let replaced = ConnectionFailure(.passing, "the sentinels have named another primary")
@@ -41,7 +42,13 @@ final class SentinelDialer: Dialer {
     }
 
     /// Ends the connections to the sentinels.
-    func close() { sentinels.close() }
+    func close() {
+        state.withLock { $0.clients = [] }
+        sentinels.close()
+    }
+
+    /// Has a client try again at once whenever a sentinel reports a failover.
+    func announceFailovers(to client: RedisClient) { state.withLock { $0.clients.append(client) } }
 
     func resolve(_ name: ServerName) -> EventLoopFuture<[Endpoint]> {
         let promise = platform.executor.eventLoop.makePromise(of: HostAddress.self)
@@ -93,10 +100,12 @@ final class SentinelDialer: Dialer {
 
     private func heard(_ news: SentinelGroup.News) {
         guard case .switched(let primary) = news else { return tasks.start { _ = try? await self.findPrimary() } }
-        state.withLock { state in
+        let clients = state.withLock { state in
             state.lastSwitch = (primary, state.lastSwitch.count + 1)
             if state.trusted != primary { state.trusted = nil }
+            return state.clients
         }
+        for client in clients { client.hurry() }
         dropConnections(except: primary)
     }
 

@@ -204,6 +204,21 @@ import Testing
         #expect(pauses(longest: .milliseconds(500)) == [50, 100, 200, 400, 500, 500, 500, 500])
     }
 
+    @Test func `News of other servers ends the present pause, or spares the next one only`() {
+        var script = Script.opening("10.0.0.1")
+        _ = script.fail(1)
+        #expect(script.hurry() == ["resolve a:1"])
+        #expect(script.resolve("a", round: 2, "10.0.0.1") == ["open 2 10.0.0.1"])
+        #expect(script.hurry().isEmpty, "the round goes on")
+        _ = script.fail(2)
+        #expect(script.wake() == ["resolve a:1"] && script.now == 0)
+        _ = script.resolve("a", round: 3, "10.0.0.1")
+        _ = script.fail(3)
+        #expect(script.nextWake == 100)
+        _ = script.stop()
+        #expect(script.hurry().isEmpty && script.nextWake == nil)
+    }
+
     @Test func `A server that greets and hangs up is not asked without end`() {
         var script = Script("a")
         _ = script.start()

@@ -83,6 +83,8 @@ struct PlanScript {
 
     mutating func again(_ attempt: Int) -> [String] { words(plan.again(attempt, at: instant)) }
 
+    mutating func hurry() -> [String] { words(plan.hurry(at: instant)) }
+
     mutating func stop() -> [String] { words(plan.stop()) }
 
     /// Time passes until the plan wants something.

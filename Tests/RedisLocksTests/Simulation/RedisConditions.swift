@@ -82,14 +82,19 @@ extension RedisConditions {
         if flaw == nil { become(Self.one(of: FakeOptions.Topology.allCases, &random), &random) }
     }
 
-    /// Makes the servers those of a topology. The URL names one sentinel or node, or all of them.
-    private mutating func become(_ topology: FakeOptions.Topology, _ random: inout SeededGenerator) {
-        guard topology != .group else { return }
+    /// Makes the servers those of sentinels or of a cluster. The URL names all sentinels, or all nodes.
+    mutating func become(_ topology: FakeOptions.Topology) {
         (servers.topology, servers.servers) = (topology, topology == .cluster ? 4 : 5)
-        let addresses = Self.addresses(of: servers).dropFirst(topology == .cluster ? 0 : 2)
-        configuration.addresses = Array(Bool.random(using: &random) ? addresses : addresses.prefix(1))
+        configuration.addresses = Array(Self.addresses(of: servers).dropFirst(topology == .cluster ? 0 : 2))
         configuration.topology =
             topology == .cluster ? .cluster : .sentinel(RedisSentinels(primaryName: FakeSentinel.primaryName))
+    }
+
+    /// Draws the conditions of a topology. The URL names one sentinel or node, or all of them.
+    private mutating func become(_ topology: FakeOptions.Topology, _ random: inout SeededGenerator) {
+        guard topology != .group else { return }
+        become(topology)
+        if !Bool.random(using: &random) { configuration.addresses = Array(configuration.addresses.prefix(1)) }
         configuration.requiredReplicas = Int.random(in: 0...1, using: &random)
         configuration.replicaTimeout = configuration.requestTimeout / 2
         // Two polls of the sentinels, and the connections for them, have to fit in.

@@ -24,6 +24,7 @@ final class Scenario {
     ///   - duration: When users end what they do.
     ///   - latency: How long a message is under way at most.
     ///   - replicas: How many replicas there are, which have to confirm.
+    ///   - topology: How the servers belong together.
     ///   - troubles: What the test lets go wrong, so that the checks allow for it.
     ///   - changes: What is written in the scripts in the place of other texts: a deliberate mistake.
     ///   - configure: Changes how the stores are configured.
@@ -32,11 +33,13 @@ final class Scenario {
         lasting duration: Duration,
         latency: Duration = .milliseconds(1),
         replicas: Int = 0,
+        topology: FakeOptions.Topology = .group,
         troubles: [RedisTrouble] = [.requests],
         changes: [(String, String)] = [],
         configure: (inout RedisConfiguration) -> Void = { _ in }
     ) {
         var conditions = RedisConditions(.uncontended, replicas: replicas)
+        if topology != .group { conditions.become(topology) }
         conditions.servers.replacements = RedisFlaw.edited(changes)
         conditions.processes = processes
         conditions.storm = duration

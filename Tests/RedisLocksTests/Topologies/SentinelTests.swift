@@ -159,7 +159,8 @@ import Testing
     {
         try await TestSentinels.with { group in
             try await TopologyProxies.with(group) { proxies in
-                try await closing(LockService.quiet(try proxies.store(group.url))) { client in
+                // No limit for silence ends these connections within the time of the test.
+                try await closing(LockService.quiet(try proxies.store(group.url + "?timeout=200s"))) { client in
                     try await client.warmUp()
                     let silences = try group.sentinels.map { sentinel in
                         try proxies.before(sentinel).when(.holdRequest) { $0.name == "SENTINEL" }

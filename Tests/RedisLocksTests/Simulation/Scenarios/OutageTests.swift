@@ -25,6 +25,29 @@ import Testing
         #expect(scenario.grant(of: 1) != nil, "\(scenario.denials)")
     }
 
+    @Test(arguments: [false, true])
+    func `A request is granted some round trips after most sentinels have reported the failover`(isFrozen: Bool) throws
+    {
+        let delays = try (0..<9).map { step -> Duration in
+            let scenario = Scenario(processes: 1, lasting: .seconds(10), topology: .sentinel, troubles: [.failovers])
+            let agreement = Duration.milliseconds(3_000 + 30 * step)
+            scenario.want(by: 0, at: .zero)
+            scenario.at(.seconds(1)) { isFrozen ? scenario.redis.stall(0, true) : scenario.redis.stop(0) }
+            scenario.want(by: 0, at: .milliseconds(1_100))
+            scenario.at(.seconds(2)) {
+                scenario.redis.onPromotion = nil
+                scenario.redis.promote(1)
+            }
+            scenario.at(agreement - .milliseconds(100)) { scenario.redis.sentinels[0].learnPrimary() }
+            scenario.at(agreement) { scenario.redis.sentinels[1].learnPrimary() }
+            scenario.run()
+            return try #require(scenario.grant(of: 1)) - agreement
+        }.sorted()
+        #expect(delays[0] > .zero, "one sentinel is no majority")
+        // Some simulated tasks are 40 ms late. A pause between attempts to connect would be up to 250 ms.
+        #expect(delays[4] < .milliseconds(50), "\(delays)")
+    }
+
     @Test func `Tokens are never more than a second behind the server's clock, whatever the last token was`() throws {
         let scenario = Scenario(processes: 1, lasting: .seconds(10))
         for time in [0, 2, 5] { scenario.want(by: 0, at: .seconds(time)) }
