@@ -10,6 +10,8 @@ final class ClusterRouter: SlotRouter {
     private struct State {
         var map: SlotMap?
         var targets: [HostAddress: RouteTarget] = [:]
+        /// The targets that have been looked up since the map changed, by their places in its runs.
+        var shortcuts: [RouteTarget?] = []
         /// The last connection to each node. A request may still be under way there when its client is replaced.
         var connections: [HostAddress: ServerConnection] = [:]
         /// The client for the first map, to the addresses of the URL.
@@ -58,7 +60,13 @@ final class ClusterRouter: SlotRouter {
     var isClosed: Bool { state.withLock { $0.isClosed } }
 
     func target(for slot: Int) -> RouteTarget? {
-        state.withLock { state in state.map?.primary(of: slot).flatMap { target(at: $0, &state) } }
+        state.withLock { state in
+            guard let place = state.map?.place(of: slot) else { return nil }
+            if state.shortcuts[place] == nil, let primary = state.map?.runs[place].primary {
+                state.shortcuts[place] = target(at: primary, &state)
+            }
+            return state.shortcuts[place]
+        }
     }
 
     /// A node, whether or not the map gives it a slot.
@@ -119,6 +127,7 @@ final class ClusterRouter: SlotRouter {
             let old = state.map
             if !state.isClosed { change(&state.map) }
             guard let new = state.map else { return nil }
+            state.shortcuts = Array(repeating: nil, count: new.runs.count)
             let primaries = Set(new.firstSlots.map(\.primary))
             let losers = old?.primaries(withSlotsMissingIn: new) ?? []
             let gainers = old.map(new.primaries(withSlotsMissingIn:)) ?? []

@@ -9,7 +9,7 @@ struct SlotMap: Hashable, Sendable {
     }
 
     /// In order. Neighbours with the same primary are one run.
-    private var runs: [Run] = []
+    private(set) var runs: [Run] = []
     /// All nodes that the answer has named, replicas too.
     private(set) var nodes: [HostAddress] = []
 
@@ -64,14 +64,17 @@ struct SlotMap: Hashable, Sendable {
         return Set(changed.map(\.primary))
     }
 
-    private func run(with slot: Int) -> Run? {
+    /// The place of a slot in ``runs``; `nil` if it has no primary.
+    func place(of slot: Int) -> Int? {
         var (low, high) = (0, runs.count)
         while low < high {
             let middle = (low + high) / 2
             if runs[middle].slots.upperBound <= slot { low = middle + 1 } else { high = middle }
         }
-        return low < runs.count && runs[low].slots.contains(slot) ? runs[low] : nil
+        return low < runs.count && runs[low].slots.contains(slot) ? low : nil
     }
+
+    private func run(with slot: Int) -> Run? { place(of: slot).map { runs[$0] } }
 
     /// Leaves out a run that is empty, or begins within the last one.
     private mutating func append(_ run: Run) {

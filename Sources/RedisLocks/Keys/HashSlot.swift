@@ -8,8 +8,10 @@ enum HashSlot {
     static func of(_ key: [UInt8]) -> Int {
         var crc: UInt16 = 0
         for byte in tag(of: key) ?? key[...] {
-            crc ^= UInt16(byte) << 8
-            for _ in 0..<8 { crc = crc & 0x8000 == 0 ? crc << 1 : crc << 1 ^ 0x1021 }
+            // Eight steps of the division by x^16 + x^12 + x^5 + 1 at once.
+            var quotient = crc >> 8 ^ UInt16(byte)
+            quotient ^= quotient >> 4
+            crc = crc << 8 ^ quotient << 12 ^ quotient << 5 ^ quotient
         }
         return Int(crc) % all.count
     }

@@ -6,10 +6,10 @@ import Testing
 
 /// Requests that leave together as one script.
 @Suite struct BatchTests {
-    private typealias Attempt = Task<Acquisition, any Error>
+    typealias Attempt = Task<Acquisition, any Error>
     private static let ttl = Duration.seconds(120)
 
-    private static func request(_ name: String, _ mode: LockMode = .exclusive, _ limit: WaitLimit = .unlimited) throws
+    static func request(_ name: String, _ mode: LockMode = .exclusive, _ limit: WaitLimit = .unlimited) throws
         -> LockRequest
     {
         let claim = LockClaim(name: try LockName(name), mode: mode, owner: OwnerID(from: .system))
@@ -17,13 +17,13 @@ import Testing
     }
 
     /// Sends requests in one turn of the event loop.
-    private static func send(_ requests: [LockRequest], to store: RedisStore) async -> [Attempt] {
+    static func send(_ requests: [LockRequest], to store: RedisStore) async -> [Attempt] {
         await Task(executorPreference: store.executor) {
             requests.map { request in Task(executorPreference: store.executor) { try await store.acquire(request) } }
         }.value
     }
 
-    private static func isGranted(_ attempt: Attempt) async throws -> Bool {
+    static func isGranted(_ attempt: Attempt) async throws -> Bool {
         if case .granted = try await attempt.value { true } else { false }
     }
 

@@ -97,9 +97,12 @@ import Testing
                         }.contains("is being moved")
                     }
                     for name in Self.names { try await clients[1].lock(name).waitForTurn() }
-                    // This request spends its time in the pauses between redirections.
-                    let cancelled = Task { try await clients[2].lock("job").acquire() }
-                    try await Task.sleep(for: .milliseconds(300))
+                    // A new name is sent on to the target, and spends its time in the pauses between redirections.
+                    try await target.must("CONFIG", "RESETSTAT")
+                    let cancelled = Task { try await clients[2].lock("{job}:new").acquire() }
+                    try await waitUntil("a redirection", within: .seconds(60)) {
+                        try await target.info("errorstat_TRYAGAIN") != nil
+                    }
                     cancelled.cancel()
                     await #expect(throws: CancellationError.self) { try await cancelled.value }
                 }
@@ -184,6 +187,33 @@ import Testing
                 #expect(try await client.list().map(\.server) == [address])
                 await lease.release()
                 try await waiter.turn(after: lease)
+            }
+        }
+    }
+
+    @Test(arguments: [ServerKind.redis7, .valkey9])
+    func `Only names of one slot share a script, and each of them follows when that slot has moved`(_ kind: ServerKind)
+        async throws
+    {
+        try await TestCluster.with(kind) { cluster in
+            try await TopologyProxies.with(cluster) { proxies in
+                let store = try proxies.store(cluster.url + "?timeout=60s")
+                try await closing(LockService.quiet(store)) { client in
+                    let (source, target) = try await (cluster.primary(of: "job"), cluster.otherPrimary(than: "job"))
+                    var neighbor = ""
+                    for name in Self.names where try await cluster.primary(of: name) === source { neighbor = name }
+                    try await client.lock("job").waitForTurn()
+                    try await cluster.migrate("job", to: target)
+                    let proxy = try proxies.before(source)
+                    proxy.forget()
+                    let names = ["{job}:a", neighbor, "{job}:b", "{job}:c"]
+                    for attempt in await BatchTests.send(try names.map { try BatchTests.request($0) }, to: store) {
+                        #expect(try await BatchTests.isGranted(attempt))
+                    }
+                    #expect(proxy.commands.filter { $0.runs(.acquire) }.map { $0.text(2) } == ["12", "4"])
+                    #expect(try await target.command(["EXISTS", "{job}:a", "{job}:b", "{job}:c"]).number == 3)
+                    #expect(try await source.command(["EXISTS", neighbor]).number == 1)
+                }
             }
         }
     }
