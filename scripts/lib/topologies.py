@@ -86,26 +86,25 @@ def with_sentinels() -> Iterator[Topology]:
 
 
 @contextlib.contextmanager
-def with_cluster() -> Iterator[Topology]:
+def with_cluster(primaries: int = 3) -> Iterator[Topology]:
+    """A cluster in which each primary has a replica."""
     with contextlib.ExitStack() as stack:
-        buses = [free_port() for _ in range(6)]
+        buses = [free_port() for _ in range(2 * primaries)]
         nodes = [
             Server(stack, "cluster-enabled yes", f"cluster-port {bus}", f"cluster-node-timeout {DOWN_AFTER_MS}") for bus in buses
         ]
         for index, node in enumerate(nodes):
             node.ask("CLUSTER", "SET-CONFIG-EPOCH", index + 1)
-            if index < 3:
-                node.ask("CLUSTER", "ADDSLOTSRANGE", index * 16384 // 3, (index + 1) * 16384 // 3 - 1)
+            if index < primaries:
+                node.ask("CLUSTER", "ADDSLOTSRANGE", index * 16384 // primaries, (index + 1) * 16384 // primaries - 1)
             for other, bus in zip(nodes[:index], buses):
                 node.ask("CLUSTER", "MEET", "127.0.0.1", other.port, bus)
-        wait_until(
-            "replicas",
-            lambda: all(nodes[i + 3].ask("CLUSTER", "REPLICATE", nodes[i].ask("CLUSTER", "MYID")) == "OK" for i in range(3)),
-        )
-        wait_until("cluster", lambda: all(node.ask("CLUSTER", "NODES").count("slave") == 3 for node in nodes))
+        pairs = list(zip(nodes, nodes[primaries:]))
+        wait_until("replicas", lambda: all(two.ask("CLUSTER", "REPLICATE", one.ask("CLUSTER", "MYID")) == "OK" for one, two in pairs))
+        wait_until("cluster", lambda: all(node.ask("CLUSTER", "NODES").count("slave") == primaries for node in nodes))
         wait_until("cluster", lambda: all("cluster_state:ok" in node.ask("CLUSTER", "INFO") for node in nodes))
-        index = int(nodes[0].ask("CLUSTER", "KEYSLOT", "job")) * 3 // 16384
-        yield Topology(f"redis+cluster://{nodes[0].address}", nodes[index], nodes[index + 3], [])
+        primary, replica = pairs[int(nodes[0].ask("CLUSTER", "KEYSLOT", "job")) * primaries // 16384]
+        yield Topology(f"redis+cluster://{nodes[0].address}", primary, replica, [])
 
 
 def rate(dlock: str, url: str, scenario: str, seconds: str) -> float:
@@ -161,9 +160,10 @@ def main() -> None:
     with with_sentinels() as group:
         plain = f"redis://{group.primary.address}"
         compare(dlock, "Sentinel", group.url, plain, seconds, rounds)
-        with with_cluster() as cluster:
-            compare(dlock, "Cluster, one node", cluster.url + "?prefix={job}", plain + "?prefix={job}", seconds, rounds)
-            compare(dlock, "Cluster, all nodes", cluster.url, plain, seconds, rounds)
+        for name, primaries in [("Cluster of one primary", 1), ("Cluster of three primaries", 3)]:
+            with with_cluster(primaries) as cluster:
+                compare(dlock, f"{name}, one slot", cluster.url + "?prefix={job}", plain + "?prefix={job}", seconds, rounds)
+                compare(dlock, f"{name}, any slots", cluster.url, plain, seconds, rounds)
     print("\n| seconds after the first write of the new primary | median | longest |\n|---|---:|---:|")
     for name, start in [("Sentinel", with_sentinels), ("Cluster", with_cluster)]:
         for word, fault in [("killed", signal.SIGKILL), ("frozen", signal.SIGSTOP)]:
