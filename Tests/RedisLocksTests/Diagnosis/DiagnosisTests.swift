@@ -1,4 +1,5 @@
 import DistributedLocks
+import Glibc
 import TestSupport
 import Testing
 
@@ -187,6 +188,22 @@ import Testing
                 handOver.letGo()
                 await #expect(throws: CancellationError.self) { try await diagnosis.value }
                 #expect(try await server.command(["KEYS", "*:fence"]) == .array([]))
+            }
+        }
+    }
+
+    @Test func `Ctrl-C ends dlock doctor in its trial, without a report and without a key left`() async throws {
+        try await TestRedisServer.with { server in
+            try await FaultProxy.with(server) { proxy in
+                try await server.must("SCRIPT", "LOAD", Script.release.source)
+                let handOver = proxy.when(.holdReply) { $0.text(1) == Script.release.sha1 }
+                let url = "redis://\(proxy.address)\(Self.query)"
+                let doctor = try PeerProcess([PackageRoot.program("dlock"), "doctor", "--store", url])
+                try await handOver.happened()
+                doctor.signal(SIGINT)
+                let status = try await doctor.status()
+                #expect(status == SIGINT && doctor.output.isEmpty)
+                #expect(try await server.command(["KEYS", "*"]) == .array([]))
             }
         }
     }
