@@ -70,6 +70,8 @@ struct TopologyChaosTests {
                 let primary = try await servers.primary(of: name)
                 try await primary.kill()
                 try await primary.restart(keepingData: false)
+                // Sentinels would have rewritten its file. Its arguments may make it a replica of its own replica.
+                if !servers.sentinels.isEmpty { try await primary.promote() }
                 try await servers.settle()
             },
         ]
