@@ -203,13 +203,15 @@ import Testing
                     var neighbor = ""
                     for name in Self.names where try await cluster.primary(of: name) === source { neighbor = name }
                     try await client.lock("job").waitForTurn()
-                    try await cluster.migrate("job", to: target)
                     let proxy = try proxies.before(source)
                     proxy.forget()
+                    let batch = proxy.when(.holdRequest) { $0.runs(.acquire) }
                     let names = ["{job}:a", neighbor, "{job}:b", "{job}:c"]
-                    for attempt in await BatchTests.send(try names.map { try BatchTests.request($0) }, to: store) {
-                        #expect(try await BatchTests.isGranted(attempt))
-                    }
+                    let attempts = await BatchTests.send(try names.map { try BatchTests.request($0) }, to: store)
+                    try await batch.happened()
+                    try await cluster.migrate("job", to: target)
+                    batch.letGo()
+                    for attempt in attempts { #expect(try await BatchTests.isGranted(attempt)) }
                     #expect(proxy.commands.filter { $0.runs(.acquire) }.map { $0.text(2) } == ["12", "4"])
                     #expect(try await target.command(["EXISTS", "{job}:a", "{job}:b", "{job}:c"]).number == 3)
                     #expect(try await source.command(["EXISTS", neighbor]).number == 1)
