@@ -1,6 +1,5 @@
 import DistributedLocks
 import TestSupport
-import Testing
 
 @testable import ZooKeeperLocks
 
@@ -98,8 +97,7 @@ extension FaultScene {
 
     /// Ends the present session of the client behind the proxy, as if it had expired.
     func endSession() async throws {
-        let session = try #require(proxy.sessions.last)
-        try await server.inspector().end(session: session.number, password: session.password)
+        try await proxy.endSession(by: server.inspector())
     }
 
     /// Waits until the client behind the proxy watches no node.

@@ -37,6 +37,17 @@ extension ZooKeeperProxy {
 
     /// The sessions that servers have confirmed, in the order of the handshakes: one for each connection.
     var sessions: [ProxiedSession] { allReplies.compactMap(\.session) }
+
+    /// Ends the present session of the client behind the proxy, as if it had expired.
+    ///
+    /// The inspector takes the session over and closes it. The client's handshakes wait meanwhile: one between these
+    /// two steps would take the session back.
+    func endSession(by inspector: ZooKeeperInspector) async throws {
+        guard let session = sessions.last(where: { $0.number != 0 }) else { throw TestFailure("there is no session") }
+        let handshakes = when(.handshake, times: .max - 1, .holdRequest)
+        defer { handshakes.letGo() }
+        try await inspector.end(session: session.number, password: session.password)
+    }
 }
 
 extension ZooKeeperProxyRule.Action {

@@ -48,7 +48,7 @@ import Testing
         try await scene { proxy, client, direct, path in
             try await client.create(path, .ephemeral)
             let session = try #require(proxy.sessions.first)
-            try await direct.end(session: session.number, password: session.password)
+            try await proxy.endSession(by: direct)
             #expect(try await direct.node(path) == nil)
             await #expect(throws: TestFailure("SessionExpiredError")) {
                 try await direct.end(session: session.number, password: session.password)
