@@ -188,6 +188,11 @@ final class Scenario {
     /// When a user was granted its lock; `nil` if that did not happen.
     func grant(of user: Int) -> Duration? { grants.first { $0.user == user }?.time }
 
+    /// When the request of a user ended without a lock; `nil` if that did not happen.
+    func denial(of user: Int) -> Duration? {
+        simulation.checker.events.first { if case .denied(user, _) = $0.kind { true } else { false } }?.time
+    }
+
     /// Why users were not granted their locks, by their numbers.
     var denials: [Int: String] {
         simulation.checker.events.reduce(into: [:]) { denials, event in

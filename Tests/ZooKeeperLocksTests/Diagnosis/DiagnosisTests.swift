@@ -98,6 +98,10 @@ extension StoreKind {
             rule.letGo()
             await #expect(throws: CancellationError.self) { try await diagnosis.value }
             try await waitUntil("no node") { try await server.inspector().children(path).isEmpty }
+            // A session that only expires would take its nodes along, too.
+            let used = Set(proxy.requests.filter(Self.isAboutOwnNode).map(\.connection))
+            let sessions = Set(proxy.replies.filter { used.contains($0.connection) }.compactMap(\.session?.number))
+            try await waitUntil("the end of each session") { proxy.counts[.closeSession, default: 0] >= sessions.count }
         }
     }
 

@@ -25,27 +25,66 @@ import Testing
         #expect(scenario.grant(of: 1) != nil, "\(scenario.denials)")
     }
 
+    /// User 1 waits for the sentinels to name a new primary.
+    private func failover(isFrozen: Bool, agreedAt agreement: Duration) -> Scenario {
+        let scenario = Scenario(processes: 1, lasting: .seconds(10), topology: .sentinel, troubles: [.failovers])
+        scenario.want(by: 0, at: .zero)
+        scenario.at(.seconds(1)) { isFrozen ? scenario.redis.stall(0, true) : scenario.redis.stop(0) }
+        scenario.want(by: 0, at: .milliseconds(1_100))
+        scenario.at(.seconds(2)) {
+            scenario.redis.onPromotion = nil
+            scenario.redis.promote(1)
+        }
+        scenario.at(agreement - .milliseconds(100)) { scenario.redis.sentinels[0].learnPrimary() }
+        scenario.at(agreement) { scenario.redis.sentinels[1].learnPrimary() }
+        return scenario
+    }
+
     @Test(arguments: [false, true])
     func `A request is granted some round trips after most sentinels have reported the failover`(isFrozen: Bool) throws
     {
         let delays = try (0..<9).map { step -> Duration in
-            let scenario = Scenario(processes: 1, lasting: .seconds(10), topology: .sentinel, troubles: [.failovers])
             let agreement = Duration.milliseconds(3_000 + 30 * step)
-            scenario.want(by: 0, at: .zero)
-            scenario.at(.seconds(1)) { isFrozen ? scenario.redis.stall(0, true) : scenario.redis.stop(0) }
-            scenario.want(by: 0, at: .milliseconds(1_100))
-            scenario.at(.seconds(2)) {
-                scenario.redis.onPromotion = nil
-                scenario.redis.promote(1)
-            }
-            scenario.at(agreement - .milliseconds(100)) { scenario.redis.sentinels[0].learnPrimary() }
-            scenario.at(agreement) { scenario.redis.sentinels[1].learnPrimary() }
+            let scenario = failover(isFrozen: isFrozen, agreedAt: agreement)
             scenario.run()
             return try #require(scenario.grant(of: 1)) - agreement
         }.sorted()
         #expect(delays[0] > .zero, "one sentinel is no majority")
         // Some simulated tasks are 40 ms late. A pause between attempts to connect would be up to 250 ms.
         #expect(delays[4] < .milliseconds(50), "\(delays)")
+    }
+
+    @Test(arguments: [false, true])
+    func `A request that is cancelled on its way to the new primary leaves the lock free`(isFrozen: Bool) throws {
+        let agreement = Duration.seconds(3)
+        let undisturbed = failover(isFrozen: isFrozen, agreedAt: agreement)
+        undisturbed.run()
+        let grant = try #require(undisturbed.grant(of: 1))
+        // The steps are closest just before the grant, when the script is under way.
+        for step in 1...16 {
+            let scenario = failover(isFrozen: isFrozen, agreedAt: agreement)
+            scenario.cancel(1, at: grant - (grant - agreement) * step * step / 256)
+            scenario.want(by: 0, at: .seconds(4), waitLimit: .zero)
+            scenario.run()
+            #expect(scenario.grants.map(\.user) == [0, 2], "step \(step): \(scenario.denials)")
+        }
+    }
+
+    @Test func `A cancellation ends the pause of a request whose cluster is down`() throws {
+        let delays = try (0..<9).map { step -> Duration in
+            let scenario = Scenario(processes: 1, lasting: .seconds(10), topology: .cluster, troubles: [.refusals])
+            let cancellation = Duration.milliseconds(2_000 + 30 * step)
+            scenario.want(by: 0, at: .zero)
+            scenario.at(.seconds(1)) { scenario.redis.cluster.down = Set(scenario.redis.instances.indices) }
+            scenario.want(by: 0, at: .milliseconds(1_100))
+            scenario.cancel(1, at: cancellation)
+            scenario.at(.seconds(4)) { scenario.redis.cluster.down = [] }
+            scenario.run()
+            return try #require(scenario.denial(of: 1)) - cancellation
+        }.sorted()
+        // The removal of its claim is refused, too, and is waited for.
+        let limit = LockConfiguration().cleanupTimeout + .milliseconds(20)
+        #expect(delays[0] >= .zero && delays[4] < limit, "\(delays)")
     }
 
     @Test func `Tokens are never more than a second behind the server's clock, whatever the last token was`() throws {
