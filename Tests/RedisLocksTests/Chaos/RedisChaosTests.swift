@@ -33,7 +33,10 @@ import Testing
                     url: { "redis://alice@\($0)?password-file=\(file)&timeout=1s&connect-timeout=1s" },
                     faults: faults.all,
                     peers: try Self.peers(on: server, options.duration),
-                    remains: { try await server.remainsOfLocks() }
+                    remains: {
+                        try await options.askForEachLock(at: server.url)
+                        return try await server.remainsOfLocks()
+                    }
                 ).check()
             }
         }
@@ -89,7 +92,10 @@ import Testing
                 options,
                 faults: pair.faults,
                 peers: [try ChaosPeers(commandsAt: urls[0], "z", for: options.duration)],
-                remains: { try await pair.primary.remainsOfLocks() }
+                remains: {
+                    try await options.askForEachLock(at: pair.primary.url)
+                    return try await pair.primary.remainsOfLocks()
+                }
             )
             report.check()
         }

@@ -81,7 +81,10 @@ struct TopologyChaosTests {
             options,
             faults: own + common + faults(of: "a replica", in: servers, replica),
             peers: [try ChaosPeers(commandsAt: url, "z", for: options.duration)],
-            remains: { try await servers.remainsOfLocks() }
+            remains: {
+                try await options.askForEachLock(at: servers.url)
+                return try await servers.remainsOfLocks()
+            }
         )
         report.check()
     }

@@ -61,7 +61,7 @@ package final class ChaosRun: Sendable {
         let failures = await run.calm()
         var left: [String] = []
         try? await waitUntil("an empty store", within: options.ttl + .seconds(30)) {
-            left = try await remains()
+            do { left = try await remains() } catch { left = ["something unknown (\(error))"] }
             return left.isEmpty
         }
         var report = run.state.withLock { state in
