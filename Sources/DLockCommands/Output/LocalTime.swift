@@ -16,7 +16,9 @@ extension UnixTime {
         // No calendar has a year for every time that another program may have written.
         guard localtime_r(&seconds, &parts) != nil else { return description }
         let text = String(unsafeUninitializedCapacity: 64) { buffer in
-            buffer.withMemoryRebound(to: CChar.self) { strftime($0.baseAddress, $0.count, format, &parts) }
+            buffer.withMemoryRebound(to: CChar.self) { output in
+                output.baseAddress.map { strftime($0, output.count, format, &parts) } ?? 0
+            }
         }
         return text.isEmpty ? description : text
     }

@@ -55,7 +55,13 @@ private struct BufferedSystemGenerator: RandomNumberGenerator, Sendable {
         }
         if let number = numbers.popLast() { return number }
         let isFilled = withUnsafeTemporaryAllocation(of: UInt64.self, capacity: Self.size) { fresh in
-            guard getentropy(fresh.baseAddress, Self.size * MemoryLayout<UInt64>.size) == 0 else { return false }
+            guard let start = fresh.baseAddress else { return false }
+            #if canImport(Darwin)
+                // Apple declares `getentropy` in a header that not every SDK has.
+                arc4random_buf(start, Self.size * MemoryLayout<UInt64>.size)
+            #else
+                guard getentropy(start, Self.size * MemoryLayout<UInt64>.size) == 0 else { return false }
+            #endif
             numbers.append(contentsOf: fresh)
             return true
         }

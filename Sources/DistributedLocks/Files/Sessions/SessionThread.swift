@@ -78,7 +78,7 @@ final class SessionThread: Sendable {
     }
 
     private static func create(_ attributes: inout pthread_attr_t, _ session: UnsafeMutableRawPointer) -> Int32 {
-        #if canImport(Darwin)
+        #if canImport(Darwin) || canImport(Musl)
             var thread: pthread_t?
         #else
             var thread = pthread_t()
