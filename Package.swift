@@ -173,10 +173,12 @@ let package = Package(
             swiftSettings: swiftSettings
         ),
         .target(name: "CDLockChild"),
+        .target(name: "CDLockExecutor"),
         .target(
             name: "DLockCommands",
             dependencies: [
                 "CDLockChild",
+                "CDLockExecutor",
                 "DistributedLocks",
                 "HistoryChecking",
                 "LockStores",

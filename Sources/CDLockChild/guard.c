@@ -12,7 +12,6 @@
 #include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -26,25 +25,12 @@
 #include "descriptors.h"
 #include "pipes.h"
 #include "process.h"
+#include "signals.h"
+#include "system.h"
 #include "view.h"
 
 /// How long after `terminate_at` the guard asks the group to end. A parent that is not stopped has done so before.
 static const int64_t terminate_delay = 250 * 1000 * 1000;
-
-void dlock_reap(pid_t pid) {
-    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
-    }
-}
-
-int64_t dlock_clock(void) {
-    struct timespec now;
-#ifdef __linux__
-    clock_gettime(CLOCK_BOOTTIME, &now);
-#else
-    clock_gettime(CLOCK_MONOTONIC, &now);
-#endif
-    return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
-}
 
 // MARK: The guard's own process
 

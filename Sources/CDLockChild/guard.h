@@ -61,7 +61,4 @@ void dlock_guard_take_name(void);
 /// @param program a descriptor of the program, or -1 if there is none.
 void dlock_give_back(int program, const char *const *arguments, const char *const *environment);
 
-/// Waits for the end of the child process `pid` and reaps it.
-void dlock_reap(pid_t pid);
-
 #endif

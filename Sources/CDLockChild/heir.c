@@ -11,6 +11,7 @@
 #include "guard.h"
 #include "pipes.h"
 #include "process.h"
+#include "system.h"
 
 /// Waits for the death of the parent, and becomes the program that gives the locks back.
 ///

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "CDLockChild.h"
-#include "process.h"
+#include "init.h"
 
 /// Signals that are not passed on: they tell of this process's own faults, or of its use of the terminal.
 static const int own_signals[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGABRT, SIGSYS, SIGTTIN, SIGTTOU};

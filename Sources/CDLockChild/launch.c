@@ -15,6 +15,8 @@
 #include "guard.h"
 #include "pipes.h"
 #include "process.h"
+#include "signals.h"
+#include "system.h"
 
 /// Executes a file that has no format of its own as a shell script, as `execvp` and shells do.
 ///

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
@@ -13,6 +12,7 @@
 
 #include "CDLockChild.h"
 #include "descriptors.h"
+#include "init.h"
 #include "process.h"
 #include "signals.h"
 
@@ -109,14 +109,4 @@ bool dlock_terminal_size(int terminal, int *columns, int *rows) {
     // `stty cols 60` sets only the columns of a new terminal.
     *rows = size.ws_row == 0 ? 24 : size.ws_row;
     return true;
-}
-
-int dlock_terminal_give(int terminal, pid_t group) {
-    sigset_t background_write, before;
-    sigemptyset(&background_write);
-    sigaddset(&background_write, SIGTTOU);
-    pthread_sigmask(SIG_BLOCK, &background_write, &before);
-    int error = tcsetpgrp(terminal, group) == 0 ? 0 : errno;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return error;
 }

@@ -12,10 +12,9 @@
 #include <unistd.h>
 
 #include "CDLockChild.h"
-#include "guard.h"
 #include "pipes.h"
-#include "process.h"
 #include "signals.h"
+#include "system.h"
 
 /// One above the last signal whose action this process may have changed when it executes a command. The real-time signals above
 /// are left alone: `exec` ignores what was ignored, and resets what was handled.

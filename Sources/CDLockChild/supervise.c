@@ -16,6 +16,7 @@
 #include "guard.h"
 #include "pipes.h"
 #include "signal_state.h"
+#include "system.h"
 
 /// Waits for the next change and leaves an end unreaped; returns 0 or an `errno` value.
 static int next_change(pid_t pid, siginfo_t *info) {

@@ -1,5 +1,6 @@
 public import ArgumentParser
 import CDLockChild
+import CDLockExecutor
 import DistributedLocks
 
 /// The `dlock` command.

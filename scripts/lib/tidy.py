@@ -5,6 +5,7 @@
 * No circle between the folders of a module, nor between modules: if a folder uses a type of another one, that one (and what it
   uses in turn) uses none of the first. Found by the names of types that are declared at the top level of a file; a former name in a
   folder `Deprecated` may be that of a type inside another one.
+* No circle between the C files of a module, found by the functions that they define and call.
 * No function is longer than LINES lines.
 * No file declares types that nothing else uses, unless they are public.
 """
@@ -22,6 +23,7 @@ DECLARATION = re.compile(
 EXTENSION = re.compile(r"^(?:public |package |private |fileprivate )?extension (\w+)", re.MULTILINE)
 WORD = re.compile(r"\b[A-Z]\w*\b")
 FUNCTION = re.compile(r"^(\s*)(?:@\w+(?:\([^)]*\))?\s+)*(?:[a-z]+(?:\(set\))? )*(?:func |init[?(<]|deinit\b|subscript\b)")
+C_FUNCTION = re.compile(r"^(?!static|extern)\w[^(\n]*\b(dlock_\w+)\(", re.MULTILINE)
 ONLY_LOCAL = ("private ", "fileprivate ")
 
 
@@ -91,6 +93,15 @@ def circles(uses: dict[str, dict[str, str]]) -> list[list[str]]:
     return [list(circle) for circle in sorted(found)]
 
 
+def c_calls(folder: pathlib.Path) -> dict[str, dict[str, str]]:
+    """For each C file, the other files whose functions it calls, with an example."""
+    files = {path.name: without_text(path.read_text()) for path in sorted(folder.glob("*.c"))}
+    homes = {function: name for name, code in files.items() for function in C_FUNCTION.findall(code)}
+    return {
+        name: {homes[word]: word for word in re.findall(r"\w+", code) if homes.get(word, name) != name} for name, code in files.items()
+    }
+
+
 def long_functions(module: Module) -> list[str]:
     problems = []
     for path, code in module.files.items():
@@ -136,6 +147,7 @@ def main() -> int:
             for circle in circles(uses):
                 problems.append(f"{module.name}: the folders {', '.join(circle)} use each other:")
                 problems += [f"    {room} -> {other}: {uses[room][other]}" for room in circle for other in uses[room] if other in circle]
+        problems += [f"{module.name}: {', '.join(circle)} call each other" for circle in circles(c_calls(module.folder))]
         problems += long_functions(module)
     for module in modules + tests:
         problems += unused_files(module, everything)

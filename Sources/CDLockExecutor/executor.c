@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "CDLockChild.h"
+#include "CDLockExecutor.h"
 
 #if defined(__linux__) && __has_attribute(swiftcall)
 
@@ -99,6 +99,15 @@ static void *run_jobs(void *context) {
     return context;
 }
 
+static bool start_thread(void) {
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, run_jobs, NULL) != 0) {
+        return false;
+    }
+    pthread_detach(thread);
+    return true;
+}
+
 static SWIFT_CALL void enqueue(struct job *job, enqueue_original original) {
     pthread_mutex_lock(&mutex);
     if (!make_room()) {
@@ -117,7 +126,7 @@ static SWIFT_CALL void enqueue(struct job *job, enqueue_original original) {
     pthread_mutex_unlock(&mutex);
     if (idle != NULL) {
         sem_post(&idle->wake);
-    } else if (is_start && dlock_thread_start(run_jobs, NULL) != 0) {
+    } else if (is_start && !start_thread()) {
         // The threads that there are will come to it; the first one never ends.
         pthread_mutex_lock(&mutex);
         threads--;

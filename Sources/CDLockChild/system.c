@@ -1,0 +1,39 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include "system.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "CDLockChild.h"
+
+void dlock_reap(pid_t pid) {
+    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
+    }
+}
+
+int64_t dlock_clock(void) {
+    struct timespec now;
+#ifdef __linux__
+    clock_gettime(CLOCK_BOOTTIME, &now);
+#else
+    clock_gettime(CLOCK_MONOTONIC, &now);
+#endif
+    return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
+int dlock_terminal_give(int terminal, pid_t group) {
+    sigset_t background_write, before;
+    sigemptyset(&background_write);
+    sigaddset(&background_write, SIGTTOU);
+    pthread_sigmask(SIG_BLOCK, &background_write, &before);
+    int error = tcsetpgrp(terminal, group) == 0 ? 0 : errno;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return error;
+}

@@ -1,0 +1,15 @@
+#ifndef CDLOCKEXECUTOR_H
+#define CDLOCKEXECUTOR_H
+
+/// Replaces the global executor of the Swift runtime: tasks run on `dlock_executor_run`, and on threads that start on demand.
+///
+/// By default tasks run on the queues of libdispatch. Its event thread wakes once a second, and aborts the process if a task waits
+/// while /proc cannot be read, or no descriptor is left to read it. Sleeping tasks still use libdispatch. Does nothing outside Linux.
+///
+/// Call it on the main thread, before the first task.
+void dlock_executor_install(void);
+
+/// Runs tasks on the calling thread until the process ends. The main thread calls it after `dlock_executor_install`.
+void dlock_executor_run(void) __attribute__((noreturn));
+
+#endif
