@@ -17,15 +17,13 @@
 
 #ifdef __linux__
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #endif
 
 #include "CDLockChild.h"
 #include "descriptors.h"
 #include "pipes.h"
-#include "process.h"
-#include "signals.h"
+#include "program.h"
 #include "system.h"
 #include "view.h"
 
@@ -58,13 +56,14 @@ static void set_alarm(int alarm, int64_t when) {
 #endif
 }
 
-/// Milliseconds until `when`, for poll(2), rounded up; -1 for ever.
-static int milliseconds_until(int64_t when) {
+/// The timeout of poll(2) where there is no alarm: milliseconds until `when`, rounded up; -1 for ever. At most a second, since that
+/// timeout does not count the time for which the machine is suspended.
+static int poll_timeout(int64_t when) {
     if (when == INT64_MAX) {
         return -1;
     }
     int64_t left = (when - dlock_clock() + 999999) / 1000000;
-    return left < 0 ? 0 : left > 3600000 ? 3600000 : (int)left;
+    return left < 0 ? 0 : left > 1000 ? 1000 : (int)left;
 }
 
 /// What the guard has still to do.
@@ -106,7 +105,7 @@ static void guard_until_death(struct watch watch, int lifeline) {
             set_alarm(alarm, next);
         }
         struct pollfd polled[2] = {{lifeline, POLLIN, 0}, {alarm, POLLIN, 0}};
-        if (poll(polled, 2, alarm >= 0 ? -1 : milliseconds_until(next)) < 0 && errno != EINTR) {
+        if (poll(polled, 2, alarm >= 0 ? -1 : poll_timeout(next)) < 0 && errno != EINTR) {
             return;
         }
         char news[64];
@@ -140,26 +139,6 @@ void dlock_guard_take_name(void) {
     *end = ' ';
 }
 
-void dlock_give_back(int program, const char *const *arguments, const char *const *environment) {
-    if (program < 0) {
-        return;
-    }
-    for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; stream++) {
-        if (open("/dev/null", O_RDWR) < 0) {
-            return;
-        }
-    }
-    // A request to end that has come to all processes, as from systemd, must not end the one that gives the locks back.
-    dlock_signals_ignore_all();
-    dlock_signals_reset(false);
-#ifdef __linux__
-    syscall(SYS_execveat, program, "", arguments, environment, AT_EMPTY_PATH);
-#else
-    (void)arguments;
-    (void)environment;
-#endif
-}
-
 /// The whole life of the guard.
 ///
 /// The guard keeps the files of its parent open. That is deliberate: a kernel lock that the parent holds through a descriptor is
@@ -176,7 +155,7 @@ static _Noreturn void guard_main(
     }
     setsid();
     dlock_descriptors_close_streams();
-    int kept[] = {lifeline.reading, tether.reading, tether.writing, plan->group.leader, plan->return_program};
+    int kept[] = {lifeline.reading, tether.reading, tether.writing, plan->group.leader, dlock_program_descriptor()};
     dlock_descriptors_keep_locks(kept, sizeof kept / sizeof kept[0]);
     dlock_guard_take_name();
     struct work work = {plan->group, &terms->record};
@@ -189,7 +168,9 @@ static _Noreturn void guard_main(
     }
     dlock_work_kill(work);
     dlock_work_await_end(work);
-    dlock_give_back(plan->return_program, plan->return_arguments, plan->return_environment);
+    if (plan->return_arguments != NULL) {
+        dlock_program_execute(plan->return_arguments, plan->return_environment);
+    }
     _exit(0);
 }
 

@@ -29,8 +29,7 @@ struct guard_plan {
     int64_t kill_at;
     /// Descriptors that the guard must close: the parent's ends of other pipes.
     int foreign[4];
-    /// The program that gives the lock back when the parent has died, or -1; then `arguments` and `environment`.
-    int return_program;
+    /// How this program releases the lock when the parent has died; NULL if the death of the parent releases it.
     const char *const *return_arguments;
     const char *const *return_environment;
 };
@@ -54,11 +53,5 @@ void dlock_guard_dismiss(const struct guard *guard);
 /// Gives this process a name and a command line of its own, so that a signal to all that is called `dlock`, or has its arguments, does
 /// not reach it. Guards know each other by this name. For a forked child; async-signal-safe.
 void dlock_guard_take_name(void);
-
-/// Becomes the program that gives locks back. Returns only if it cannot be executed. For a forked child without standard streams;
-/// async-signal-safe.
-///
-/// @param program a descriptor of the program, or -1 if there is none.
-void dlock_give_back(int program, const char *const *arguments, const char *const *environment);
 
 #endif

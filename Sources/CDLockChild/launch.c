@@ -14,7 +14,6 @@
 #include "descriptors.h"
 #include "guard.h"
 #include "pipes.h"
-#include "process.h"
 #include "signals.h"
 #include "system.h"
 
@@ -150,7 +149,6 @@ static int start_guard(
         .terminate_at = plan->terminate_at,
         .kill_at = plan->kill_at,
         .foreign = {pipes->permission.reading, pipes->permission.writing, pipes->report.reading, pipes->report.writing},
-        .return_program = plan->return_arguments != NULL ? dlock_own_program() : -1,
         .return_arguments = plan->return_arguments,
         .return_environment = plan->return_environment,
     };

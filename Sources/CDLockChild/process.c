@@ -14,6 +14,7 @@
 #include "descriptors.h"
 #include "init.h"
 #include "process.h"
+#include "program.h"
 #include "signals.h"
 
 #ifdef __GLIBC__
@@ -26,8 +27,6 @@
 
 /// How many descriptors this process needs beside the ones that it was started with.
 static const rlim_t needed_descriptors = 24;
-
-static int own_program = -1;
 
 static pid_t first_number;
 
@@ -67,9 +66,7 @@ int dlock_process_prepare(void) {
         return error;
     }
     occupy_standard_streams();
-#ifdef __linux__
-    own_program = open("/proc/self/exe", O_PATH | O_CLOEXEC);
-#endif
+    dlock_program_remember();
     return dlock_signals_prepare();
 }
 
@@ -77,10 +74,6 @@ void dlock_process_share_heap(void) {
 #ifdef __GLIBC__
     mallopt(M_ARENA_MAX, 1);
 #endif
-}
-
-int dlock_own_program(void) {
-    return own_program;
 }
 
 const char *const *dlock_environment(void) {

@@ -6,7 +6,4 @@
 /// The number under which the system has started this program; another one than its own where it has been pid 1.
 pid_t dlock_first_number(void);
 
-/// A descriptor of this very program, to be executed; -1 where the system has none.
-int dlock_own_program(void);
-
 #endif
