@@ -6,6 +6,13 @@ public struct FileStoreConfiguration: Sendable {
     package var fileSystemProbe: @Sendable (Descriptor) -> FileSystemKind = { FileSystemKind.probe($0) }
     /// The clock for claims that are kept without a process.
     package var bootClock = BootClock.system
+    /// Whether `poll` reports that the writer of a named pipe has closed it. The kernel of macOS does not; a waiter
+    /// then checks on a timer whether the sessions before it are alive.
+    #if os(Linux) || os(Android)
+        package var kernelReportsHangUp = true
+    #else
+        package var kernelReportsHangUp = false
+    #endif
     /// How often a session with claims checks that its files are in place, if the system does not report changes of
     /// files.
     package var tickInterval = Duration.seconds(2)

@@ -1,6 +1,6 @@
 /// The watch for the end of one session.
 struct DeathWatch {
-    /// The pipe of the session, open for reading; `nil` while it cannot be waited for.
+    /// The pipe of the session, open for reading; `nil` if it cannot report the end of the session.
     var pipe: Descriptor?
     /// When to probe the session next; `nil` if no probe is due.
     var nextProbe: ContinuousClock.Instant?
@@ -13,6 +13,8 @@ struct DeathWatch {
     private static let firstDelay = Duration.microseconds(300)
     /// A new watch probes a second time after this long, in case the pipe was closed before it was opened here.
     private static let secondLook = Duration.milliseconds(5)
+    /// How often a session is probed if no pipe reports its end: on macOS, or when no descriptor was free.
+    private static let pollInterval = Duration.milliseconds(100)
     /// How long an unneeded watch stays open. Sessions that hand a lock to each other watch each other again and again,
     /// and opening a watch costs as much as a hand-over.
     static let linger = Duration.milliseconds(250)
@@ -40,7 +42,7 @@ struct DeathWatch {
     /// A probe has found the session alive.
     mutating func provedAlive(at now: ContinuousClock.Instant) {
         guard probes < Self.maximumProbes else {
-            nextProbe = nil
+            nextProbe = pipe == nil ? now.advanced(by: Self.pollInterval) : nil
             return
         }
         nextProbe = now.advanced(by: Self.firstDelay * (1 << probes))

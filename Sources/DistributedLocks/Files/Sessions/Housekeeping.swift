@@ -39,9 +39,7 @@ struct Housekeeping {
     }
 
     /// Does the work that is due.
-    ///
-    /// - Returns: Whether the watched sessions have to be probed.
-    mutating func run(at now: Instant) -> Bool {
+    mutating func run(at now: Instant) {
         // A task has used the session since it was parked.
         if isParked, session.thread.isUsed {
             isParked = false
@@ -50,10 +48,9 @@ struct Housekeeping {
         if !isParked, now >= nextBeat { beat(at: now) }
         if now >= nextTouch { touch(at: now) }
         if now >= nextRetirement { retire(at: now) }
-        guard isBlind, now >= nextTick else { return false }
+        guard isBlind, now >= nextTick else { return }
         nextTick = now.advanced(by: session.configuration.tickInterval)
         if !inspection.run() { session.breakDown() }
-        return true
     }
 
     private mutating func beat(at now: Instant) {

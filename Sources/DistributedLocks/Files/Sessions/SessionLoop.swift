@@ -36,7 +36,7 @@ struct SessionLoop {
             retryDelay = max(work(), recheck())
             sleep()
             let now = Clock.now
-            if housekeeping.run(at: now) { checkWatches() }
+            housekeeping.run(at: now)
             closeUnneededWatches(at: now)
         }
         housekeeping.end()
@@ -55,7 +55,7 @@ extension SessionLoop {
     }
 
     private mutating func watch(_ id: SessionID) {
-        let pipe = try? session.peers.watch(id)
+        let pipe = session.configuration.kernelReportsHangUp ? try? session.peers.watch(id) : nil
         watches[id] = DeathWatch(pipe, at: Clock.now)
         if pipe != nil { session.registry.arm(id) }
         // The session may have ended before its pipe was opened here.
@@ -81,17 +81,6 @@ extension SessionLoop {
                 session.registry.disarm(id)
                 session.registry.suspect(id)
             }
-        }
-    }
-
-    /// Probes the watched sessions whose end the kernel does not report.
-    private mutating func checkWatches() {
-        for (id, watch) in watches where watch.pipe == nil {
-            if let pipe = try? session.peers.watch(id) {
-                watches[id]?.pipe = pipe
-                session.registry.arm(id)
-            }
-            watches[id]?.nextProbe = Clock.now
         }
     }
 }
