@@ -52,7 +52,7 @@ enum DirectoryPath {
 
     /// Makes the parents of the default directory, if `path` is the default directory.
     static func makeParents(ofDefault path: String) {
-        guard geteuid() != 0, path == standard(), let home = usableHome() else { return }
+        guard path == standard(), let home = usableHome(), path == stateDirectory(in: home) else { return }
         var parent = home
         for component in stateComponents {
             parent += "/" + component
@@ -62,25 +62,33 @@ enum DirectoryPath {
 }
 
 extension DirectoryPath {
+    /// Root's directory for state that ends with a reboot; `nil` if the system has no such place that only root can
+    /// write to. `/var/run` of macOS is writable for a group.
+    #if canImport(Darwin)
+        static let runtimeDirectory: String? = nil
+    #else
+        static let runtimeDirectory: String? = "/run"
+    #endif
+
     /// The default directory of stores; see ``FileStore/defaultDirectory()``.
-    static func standard() -> String {
+    static func standard(
+        user: uid_t = geteuid(),
+        runtimeDirectory: String? = runtimeDirectory,
+        home: () -> String? = usableHome
+    ) -> String {
         // It does not depend on the environment or on a login, since the cron jobs and shells of a user have to share
         // it. XDG_RUNTIME_DIR is not set for cron jobs, and exists only while the user is logged in; sudo and cron
-        // change HOME and XDG_STATE_HOME.
-        #if canImport(Darwin)
-            var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
-            let length = confstr(_CS_DARWIN_USER_TEMP_DIR, &buffer, buffer.count)
-            if length > 1, length <= buffer.count {
-                let path = String(decoding: buffer.prefix(length - 1).map { UInt8(bitPattern: $0) }, as: UTF8.self)
-                return path.endsWithSlash ? path + "dlock" : path + "/dlock"
-            }
-        #endif
+        // change HOME and XDG_STATE_HOME. macOS cleans the user's temporary directory.
         var info = stat()
-        if geteuid() == 0 {
-            if stat("/run", &info) == 0, info.kind == S_IFDIR { return "/run/dlock" }
-        } else if let home = usableHome() {
-            return ([home] + stateComponents + ["dlock"]).joined(separator: "/")
+        if user == 0, let runtimeDirectory {
+            if stat(runtimeDirectory, &info) == 0, info.kind == S_IFDIR { return runtimeDirectory + "/dlock" }
+        } else if let home = home() {
+            return stateDirectory(in: home)
         }
-        return "/tmp/dlock-\(geteuid())"
+        return "/tmp/dlock-\(user)"
+    }
+
+    private static func stateDirectory(in home: String) -> String {
+        ([home] + stateComponents + ["dlock"]).joined(separator: "/")
     }
 }

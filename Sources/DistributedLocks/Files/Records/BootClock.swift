@@ -46,9 +46,22 @@ package struct BootClock: Sendable {
 
     /// A number that no other run of the system has; zero if the kernel does not provide one.
     private static let thisBoot: UInt64 = {
-        guard let file = try? Descriptor.open("/proc/sys/kernel/random/boot_id", O_RDONLY) else { return 0 }
-        var text = [UInt8](repeating: 0, count: 36)
-        guard let count = try? file.read(into: &text, 0..<text.count, at: 0), count == text.count else { return 0 }
-        return text.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } | 1
+        var text = [UInt8](repeating: 0, count: 64)
+        #if canImport(Darwin)
+            var size = text.count
+            let count = sysctlbyname("kern.bootsessionuuid", &text, &size, nil, 0) == 0 ? size : 0
+        #else
+            let file = try? Descriptor.open("/proc/sys/kernel/random/boot_id", O_RDONLY)
+            let count = (try? file?.read(into: &text, 0..<text.count, at: 0)) ?? 0
+        #endif
+        return number(ofBoot: text.prefix(count))
     }()
+
+    /// Hashes the UUID of a boot, which a line end or a null byte may follow; zero if the text is too short for one.
+    /// Lock files store the result.
+    static func number(ofBoot text: some Collection<UInt8>) -> UInt64 {
+        let length = 36
+        guard text.count >= length else { return 0 }
+        return text.prefix(length).reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } | 1
+    }
 }

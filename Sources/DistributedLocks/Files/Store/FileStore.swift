@@ -132,10 +132,9 @@ public final class FileStore: LockStore {
 extension FileStore {
     /// The directory that all processes of this user on this machine share, and that no other user can write to:
     ///
-    /// - for root, `/run/dlock`;
-    /// - for every other user, `.local/state/dlock` in the home directory of the user database;
+    /// - for root on Linux, `/run/dlock`;
+    /// - for every other user, and for root on macOS, `.local/state/dlock` in the home directory of the user database;
     /// - `/tmp/dlock-<uid>` if that home is not the user's own or is on a network file system, or if there is no
-    ///   `/run`; if another user has made this directory, its use fails with an error that says so;
-    /// - on Apple's systems, `dlock` in the user's temporary directory.
+    ///   `/run`; if another user has made this directory, its use fails with an error that says so.
     public static func defaultDirectory() -> String { DirectoryPath.standard() }
 }
