@@ -10,7 +10,7 @@ has it. Three things stand there in words that are not Swift, since others notic
 * `is Hashable`: a conformance;
 * `… // deprecated: …`: an old spelling, with its new name.
 
-LISTS/promised/MODULE.txt is such a list as it was when its declarations were promised. It is never written here.
+LISTS/promised/COMMIT/MODULE.txt is such a list as it was at a commit whose declarations are promised. It is never written here.
 """
 
 import json
@@ -123,8 +123,10 @@ def main() -> int:
             stale.append(str(path))
         complaints += [f"{module}: {line} has no new name" for line in sorted(lines) if line.endswith(DEPRECATED + ":")]
         today = {line.split(DEPRECATED)[0] for line in lines}
-        promises = [read(folder / "promised" / f"{name}.txt") for name in [module, *FORMER_HOMES.get(module, [])]]
-        complaints += [f"{module}: {line}" for line in broken(set().union(*promises), today, changes)]
+        for version in sorted(path for path in (folder / "promised").iterdir() if path.is_dir()):
+            homes = [version / f"{name}.txt" for name in FORMER_HOMES.get(module, [])]
+            promises = [read(path) for path in [version / f"{module}.txt", *filter(pathlib.Path.exists, homes)]]
+            complaints += [f"{module}, since {version.name}: {line}" for line in broken(set().union(*promises), today, changes)]
     if stale:
         print(f"{', '.join(stale)}: not the public API as it is; run scripts/api, and look at what has changed", file=sys.stderr)
     if complaints:
