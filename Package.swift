@@ -1,60 +1,233 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
+/// Set by the scripts of this project. It makes warnings errors, and adds the tests that need Linux, servers or a long time.
+let isCheck = Context.environment["DISTRIBUTED_LOCKS_CHECK"] != nil
+
+/// Only in the check: a new warning of a newer compiler must not break a user's build.
+let warnings: [SwiftSetting] = isCheck ? [.treatAllWarnings(as: .error)] : []
+
 /// One set of settings for every Swift target of the package.
-let swiftSettings: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0335-existential-any.md
-    .enableUpcomingFeature("ExistentialAny"),
-    // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0409-access-level-on-imports.md
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0444-member-import-visibility.md
-    .enableUpcomingFeature("MemberImportVisibility"),
-    // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0461-async-function-isolation.md
-    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-    // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0470-isolated-conformances.md
-    .enableUpcomingFeature("InferIsolatedConformances"),
-    // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0481-weak-let.md
-    .enableUpcomingFeature("ImmutableWeakCaptures"),
-    // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0443-warning-control-flags.md
-    .treatAllWarnings(as: .error),
-]
+let swiftSettings: [SwiftSetting] =
+    warnings + [
+        .swiftLanguageMode(.v6),
+        // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0335-existential-any.md
+        .enableUpcomingFeature("ExistentialAny"),
+        // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0409-access-level-on-imports.md
+        .enableUpcomingFeature("InternalImportsByDefault"),
+        // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0444-member-import-visibility.md
+        .enableUpcomingFeature("MemberImportVisibility"),
+        // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0461-async-function-isolation.md
+        .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+        // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0470-isolated-conformances.md
+        .enableUpcomingFeature("InferIsolatedConformances"),
+        // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0481-weak-let.md
+        .enableUpcomingFeature("ImmutableWeakCaptures"),
+    ]
 
-/// For code that was written against former versions: a deprecated name is no error there.
-let formerSettings: [SwiftSetting] = [
-    .swiftLanguageMode(.v6), .treatAllWarnings(as: .error), .treatWarning("DeprecatedDeclaration", as: .warning),
-]
+// MARK: - Products of other packages
 
-/// What only the stores on servers need.
-let onServers: TargetDependencyCondition? = .when(traits: ["Redis", "ZooKeeper"])
-/// What only the command needs.
-let inCommand: TargetDependencyCondition? = .when(traits: ["Command"])
-/// The reader of settings, for programs that ask for it.
-let configuration = Target.Dependency.product(
-    name: "Configuration",
-    package: "swift-configuration",
-    condition: .when(traits: ["ConfigurationSupport"])
-)
+extension Target.Dependency {
+    static func product(_ name: String, of package: String, traits: Set<String>? = nil) -> Self {
+        .product(name: name, package: package, condition: traits.flatMap { .when(traits: $0) })
+    }
 
-/// What reads bytes of others, with what has to hold for any bytes, and a corpus of such bytes.
-let fuzzTests = Target.testTarget(
-    name: "FuzzTests",
-    dependencies: [
-        "DLockCommands",
+    static var argumentParser: Self { product("ArgumentParser", of: "swift-argument-parser", traits: ["Command"]) }
+    static var configuration: Self {
+        product("Configuration", of: "swift-configuration", traits: ["ConfigurationSupport"])
+    }
+    static var deque: Self { product("DequeModule", of: "swift-collections") }
+    static var heap: Self { product("HeapModule", of: "swift-collections") }
+    static var histogram: Self { product("Histogram", of: "hdrhistogram-swift", traits: ["Command"]) }
+    static var logging: Self { product("Logging", of: "swift-log") }
+    static var metrics: Self { product("Metrics", of: "swift-metrics") }
+    static var nioCore: Self { network("NIOCore") }
+    static var nioEmbedded: Self { network("NIOEmbedded") }
+    static var nioPosix: Self { network("NIOPosix") }
+    static var nioSSL: Self { network("NIOSSL", of: "swift-nio-ssl") }
+    static var nioTLS: Self { network("NIOTLS") }
+    static var serviceContext: Self { product("ServiceContextModule", of: "swift-service-context") }
+    static var serviceLifecycle: Self { product("ServiceLifecycle", of: "swift-service-lifecycle") }
+    static var tracing: Self { product("Tracing", of: "swift-distributed-tracing") }
+
+    /// Only the stores on servers need it.
+    private static func network(_ name: String, of package: String = "swift-nio") -> Self {
+        product(name, of: package, traits: ["Redis", "ZooKeeper"])
+    }
+}
+
+// MARK: - The libraries and the command
+
+func module(_ name: String, _ dependencies: [Target.Dependency] = [], resources: [Resource]? = nil) -> Target {
+    .target(name: name, dependencies: dependencies, resources: resources, swiftSettings: swiftSettings)
+}
+
+let modules: [Target] = [
+    // The C library of the system; not a product.
+    module("SystemCLibrary"),
+    module(
         "DistributedLocks",
-        "DistributedLocksTesting",
-        "LockStores",
-        "NetworkSupport",
+        ["SystemCLibrary", .deque, .heap, .logging, .metrics, .serviceContext, .serviceLifecycle, .tracing]
+    ),
+    // The former home of the file store, for programs that import it.
+    module("FileLocks", ["DistributedLocks"]),
+    module("DistributedLocksTesting", ["DistributedLocks", .heap]),
+    // The record of what users of locks saw, and its checker; apart, since `dlock bench` has it, too.
+    module("HistoryChecking", ["DistributedLocks"]),
+    // What both wire drivers need beside SwiftNIO; not a product.
+    module("NetworkSupport", ["DistributedLocks", "SystemCLibrary", .logging, .nioCore, .nioPosix, .nioSSL, .nioTLS]),
+    module(
         "RedisLocks",
-        "SystemCLibrary",
-        "ZooKeeperLocks",
-        .product(name: "NIOCore", package: "swift-nio", condition: onServers),
+        ["DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL],
+        resources: [.embedInCode("Scripts/Lua")]
+    ),
+    module("ZooKeeperLocks", ["DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL]),
+    // All stores of this package behind one URL: for programs that are configured by it.
+    module(
+        "LockStores",
+        [
+            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .configuration, .logging,
+            .target(name: "RedisLocks", condition: .when(traits: ["Redis"])),
+            .target(name: "ZooKeeperLocks", condition: .when(traits: ["ZooKeeper"])),
+        ]
+    ),
+    .target(name: "CDLockChild"),
+    .target(name: "CDLockExecutor"),
+    module(
+        "DLockCommands",
+        [
+            "CDLockChild", "CDLockExecutor", "DistributedLocks", "HistoryChecking", "LockStores", "SystemCLibrary",
+            .argumentParser, .histogram, .logging,
+        ]
+    ),
+    .executableTarget(name: "dlock", dependencies: ["DLockCommands"], swiftSettings: swiftSettings),
+    // Not a product: to read, and for the tests to run.
+    .target(
+        name: "Examples",
+        dependencies: ["DistributedLocks"],
+        path: "Examples",
+        exclude: ["OrderServer", "README.md", "ci", "crontab", "kubernetes", "pipeline.sh", "systemd"],
+        swiftSettings: swiftSettings
+    ),
+]
+
+// MARK: - Tests
+
+/// Tests, or what several of them share. Shared code is a test target too: `swift build` leaves it out, and it can use
+/// `@testable`. A target with tests also needs an entry in scripts/lib/parts.py.
+func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], corpus: String? = nil) -> Target
+{
+    .testTarget(
+        name: name,
+        dependencies: dependencies,
+        exclude: exclude,
+        resources: corpus.map { [.copy($0)] },
+        swiftSettings: swiftSettings
+    )
+}
+
+/// What reads untrusted input, with what has to hold for any bytes, and a corpus of such bytes.
+let fuzzTests = tests(
+    "FuzzTests",
+    [
+        "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "LockStores", "NetworkSupport", "RedisLocks",
+        "SystemCLibrary", "ZooKeeperLocks", .nioCore,
     ],
-    path: "Tests/FuzzTests",
     exclude: ["Fuzzer"],
-    resources: [.copy("Corpus")],
-    swiftSettings: swiftSettings
+    corpus: "Corpus"
 )
+
+/// What `swift test` runs. They need only Swift, on Linux or macOS.
+let portableTests: [Target] = [
+    // Runs all tasks on one thread, for the tests with a manual clock.
+    .target(name: "COneThread", path: "Tests/COneThread", cSettings: isCheck ? [] : [.define("ALWAYS_ONE_THREAD")]),
+    tests(
+        "TestSupport",
+        [
+            "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", .logging, .nioCore,
+            .nioPosix,
+        ]
+    ),
+    tests("FileTestSupport", ["TestSupport"]),
+    tests("RedisTestSupport", ["RedisLocks", "TestSupport", .nioEmbedded]),
+    tests("ZooKeeperTestSupport", ["TestSupport", "ZooKeeperLocks", .nioEmbedded]),
+
+    tests(
+        "DistributedLocksTests",
+        [
+            "COneThread", "DistributedLocks", "DistributedLocksTesting",
+            .product("InMemoryLogging", of: "swift-log"),
+            .product("InMemoryTracing", of: "swift-distributed-tracing"),
+            .product("MetricsTestKit", of: "swift-metrics"),
+            .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle"),
+        ]
+    ),
+    tests("DistributedLocksTestingTests", ["DistributedLocksTesting", "HistoryChecking"]),
+    tests("DLockCommandsTests", ["DLockCommands", "TestSupport"]),
+    tests("ExamplesTests", ["DistributedLocksTesting", "Examples"]),
+    tests("FileLocksTests", ["FileTestSupport"]),
+    fuzzTests,
+    tests("HistoryCheckingTests", ["TestSupport"]),
+    tests("LockStoresTests", ["LockStores", "TestSupport", .configuration]),
+    tests("NetworkSupportTests", ["TestSupport", .nioSSL]),
+    tests("RedisLocksTests", ["RedisTestSupport"], corpus: "RESP/Corpus"),
+    // Reports the integration tests as skipped, with the reasons.
+    tests("SkippedTests", []),
+    tests("ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperTestSupport"], corpus: "Jute/Corpus"),
+    // The programs that the documentation of former versions showed. A deprecated name is no error there.
+    .testTarget(
+        name: "PromiseTests",
+        dependencies: [
+            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "LockStores", "RedisLocks", "ZooKeeperLocks",
+        ],
+        swiftSettings: warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)]
+    ),
+]
+
+/// What only `scripts/test` builds. They need Linux, servers or a long time, and each needs a process of its own.
+let integrationTests: [Target] = [
+    // A process that has a store, for tests that stop it or kill it.
+    .executableTarget(
+        name: "StoreProbe",
+        dependencies: ["DistributedLocks", "DistributedLocksTesting", "LockStores", "SystemCLibrary"],
+        path: "Tests/StoreProbe",
+        swiftSettings: swiftSettings
+    ),
+    // Lua 5.1, on which the fake Redis server runs the scripts.
+    .systemLibrary(name: "CLua51", path: "Tests/CLua51", providers: [.apt(["liblua5.1-0-dev"])]),
+    tests(
+        "LinuxTestSupport",
+        ["StoreProbe", "TestSupport", "dlock"],
+        exclude: ["Chaos/dlock.py", "Preloading/clock.c", "Preloading/no-linux-extras.c"]
+    ),
+    tests("DLockTestSupport", ["DLockCommands", "LinuxTestSupport"]),
+    tests("RedisFake", ["CLua51", "RedisTestSupport"]),
+    tests("RedisServerSupport", ["LinuxTestSupport", "RedisTestSupport"], exclude: ["Peers"]),
+    tests("ZooKeeperServerSupport", ["LinuxTestSupport", "ZooKeeperTestSupport"], exclude: ["Peers"]),
+
+    tests("ChaosTests", ["FileTestSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests("ConformanceTests", ["RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Lists"]),
+    tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),
+    tests("LinuxTestSupportTests", ["LinuxTestSupport"]),
+    tests("RedisFakeTests", ["RedisFake"]),
+    tests("RedisServerTests", ["RedisFake", "RedisServerSupport"]),
+    tests("RedisSimulationTests", ["RedisFake"]),
+    tests("RedisTopologyTests", ["RedisServerSupport"]),
+    // Only scripts/versions and scripts/chaos run these.
+    tests("SoakTests", ["DLockTestSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests("ZooKeeperEnsembleTests", ["ZooKeeperServerSupport"]),
+    tests("ZooKeeperFakeTests", ["ZooKeeperServerSupport"]),
+    tests("ZooKeeperLoadTests", ["ZooKeeperServerSupport"]),
+    tests("ZooKeeperServerTests", ["ZooKeeperServerSupport"]),
+    tests("ZooKeeperSimulationTests", ["ZooKeeperTestSupport"]),
+]
+
+#if os(Linux)
+    let hasIntegrationTests = isCheck
+#else
+    let hasIntegrationTests = false
+#endif
 
 let package = Package(
     name: "swift-distributed-locks",
@@ -91,307 +264,26 @@ let package = Package(
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: [
-        // The C library of the system; not a product.
-        .target(name: "SystemCLibrary", swiftSettings: swiftSettings),
-        .target(
-            name: "DistributedLocks",
-            dependencies: [
-                "SystemCLibrary",
-                .product(name: "DequeModule", package: "swift-collections"),
-                .product(name: "HeapModule", package: "swift-collections"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                .product(name: "ServiceContextModule", package: "swift-service-context"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "Tracing", package: "swift-distributed-tracing"),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        // The former home of the file store, for programs that import it.
-        .target(name: "FileLocks", dependencies: ["DistributedLocks"], swiftSettings: swiftSettings),
-        .target(
-            name: "DistributedLocksTesting",
-            dependencies: ["DistributedLocks", .product(name: "HeapModule", package: "swift-collections")],
-            swiftSettings: swiftSettings
-        ),
-        // The record of what users of locks saw, and its checker; apart, since `dlock bench` has it, too.
-        .target(name: "HistoryChecking", dependencies: ["DistributedLocks"], swiftSettings: swiftSettings),
-        // What both wire drivers need beside SwiftNIO; not a product.
-        .target(
-            name: "NetworkSupport",
-            dependencies: [
-                "DistributedLocks",
-                "SystemCLibrary",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio", condition: onServers),
-                .product(name: "NIOPosix", package: "swift-nio", condition: onServers),
-                .product(name: "NIOSSL", package: "swift-nio-ssl", condition: onServers),
-                .product(name: "NIOTLS", package: "swift-nio", condition: onServers),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        .target(
-            name: "RedisLocks",
-            dependencies: [
-                "DistributedLocks",
-                "NetworkSupport",
-                .product(name: "DequeModule", package: "swift-collections"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio", condition: onServers),
-                .product(name: "NIOPosix", package: "swift-nio", condition: onServers),
-                .product(name: "NIOSSL", package: "swift-nio-ssl", condition: onServers),
-            ],
-            resources: [.embedInCode("Scripts/Lua")],
-            swiftSettings: swiftSettings
-        ),
-        .target(
-            name: "ZooKeeperLocks",
-            dependencies: [
-                "DistributedLocks",
-                "NetworkSupport",
-                .product(name: "DequeModule", package: "swift-collections"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio", condition: onServers),
-                .product(name: "NIOPosix", package: "swift-nio", condition: onServers),
-                .product(name: "NIOSSL", package: "swift-nio-ssl", condition: onServers),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        // All stores of this package behind one URL: for programs that are configured by it.
-        .target(
-            name: "LockStores",
-            dependencies: [
-                "DistributedLocks",
-                "NetworkSupport",
-                "SystemCLibrary",
-                .target(name: "RedisLocks", condition: .when(traits: ["Redis"])),
-                .target(name: "ZooKeeperLocks", condition: .when(traits: ["ZooKeeper"])),
-                configuration,
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        .target(name: "CDLockChild"),
-        .target(name: "CDLockExecutor"),
-        .target(
-            name: "DLockCommands",
-            dependencies: [
-                "CDLockChild",
-                "CDLockExecutor",
-                "DistributedLocks",
-                "HistoryChecking",
-                "LockStores",
-                "SystemCLibrary",
-                .product(name: "ArgumentParser", package: "swift-argument-parser", condition: inCommand),
-                .product(name: "Histogram", package: "hdrhistogram-swift", condition: inCommand),
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        .executableTarget(name: "dlock", dependencies: ["DLockCommands"], swiftSettings: swiftSettings),
-        // A process that has a store, for tests that stop it or kill it.
-        .executableTarget(
-            name: "StoreProbe",
-            dependencies: ["DistributedLocks", "DistributedLocksTesting", "LockStores", "SystemCLibrary"],
-            path: "Tests/StoreProbe",
-            swiftSettings: swiftSettings
-        ),
-        // What the tests of several targets share: processes, folders, proxies.
-        .target(
-            name: "TestSupport",
-            dependencies: [
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                "HistoryChecking",
-                "NetworkSupport",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio", condition: onServers),
-                .product(name: "NIOPosix", package: "swift-nio", condition: onServers),
-            ],
-            path: "Tests/TestSupport",
-            exclude: ["Chaos/dlock.py", "FakeClock/clock.c"],
-            swiftSettings: swiftSettings
-        ),
-        // Runs all tasks on one thread, for the tests with a manual clock.
-        .target(name: "COneThread", path: "Tests/COneThread"),
-        .testTarget(
-            name: "DistributedLocksTests",
-            dependencies: [
-                "COneThread",
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                .product(name: "InMemoryLogging", package: "swift-log"),
-                .product(name: "InMemoryTracing", package: "swift-distributed-tracing"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                .product(name: "MetricsTestKit", package: "swift-metrics"),
-                .product(name: "ServiceContextModule", package: "swift-service-context"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "ServiceLifecycleTestKit", package: "swift-service-lifecycle"),
-                .product(name: "Tracing", package: "swift-distributed-tracing"),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "FileLocksTests",
-            dependencies: [
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                "StoreProbe",
-                "SystemCLibrary",
-                "TestSupport",
-                "dlock",
-            ],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "DistributedLocksTestingTests",
-            dependencies: [
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                "HistoryChecking",
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "HistoryCheckingTests",
-            dependencies: ["DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "TestSupport"],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "NetworkSupportTests",
-            dependencies: [
-                "DistributedLocks",
-                "NetworkSupport",
-                "SystemCLibrary",
-                "TestSupport",
-                .product(name: "NIOCore", package: "swift-nio", condition: onServers),
-                .product(name: "NIOPosix", package: "swift-nio", condition: onServers),
-                .product(name: "NIOSSL", package: "swift-nio-ssl", condition: onServers),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        // Lua 5.1, for the fake Redis server of the tests.
-        .systemLibrary(name: "CLua51", path: "Tests/CLua51", providers: [.apt(["liblua5.1-0-dev"])]),
-        .testTarget(
-            name: "RedisLocksTests",
-            dependencies: [
-                "CLua51",
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                "HistoryChecking",
-                "NetworkSupport",
-                "RedisLocks",
-                "StoreProbe",
-                "TestSupport",
-                "dlock",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio", condition: onServers),
-                .product(name: "NIOEmbedded", package: "swift-nio", condition: onServers),
-                .product(name: "NIOPosix", package: "swift-nio", condition: onServers),
-            ],
-            exclude: ["Peers"],
-            resources: [.copy("RESP/Corpus")],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "ZooKeeperLocksTests",
-            dependencies: [
-                "DLockCommands",
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                "HistoryChecking",
-                "NetworkSupport",
-                "StoreProbe",
-                "TestSupport",
-                "ZooKeeperLocks",
-                "dlock",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio", condition: onServers),
-                .product(name: "NIOEmbedded", package: "swift-nio", condition: onServers),
-                .product(name: "NIOPosix", package: "swift-nio", condition: onServers),
-            ],
-            exclude: ["Peers"],
-            resources: [.copy("Jute/Corpus")],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "LockStoresTests",
-            dependencies: [
-                "DistributedLocks",
-                "LockStores",
-                "TestSupport",
-                configuration,
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            swiftSettings: swiftSettings
-        ),
-        // Not a product: to read, and for the tests to run.
-        .target(
-            name: "Examples",
-            dependencies: ["DistributedLocks"],
-            path: "Examples",
-            exclude: ["OrderServer", "README.md", "ci", "crontab", "kubernetes", "pipeline.sh", "systemd"],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "ExamplesTests",
-            dependencies: ["DistributedLocks", "DistributedLocksTesting", "Examples"],
-            swiftSettings: swiftSettings
-        ),
-        .testTarget(
-            name: "DLockCommandsTests",
-            dependencies: [
-                "DLockCommands",
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                "LockStores",
-                "SystemCLibrary",
-                "TestSupport",
-                "dlock",
-                .product(name: "ArgumentParser", package: "swift-argument-parser", condition: inCommand),
-            ],
-            exclude: ["Promises/712338d.txt"],
-            swiftSettings: swiftSettings
-        ),
-        // The programs that the documentation of former versions showed: they go on being compiled when the documentation changes.
-        .testTarget(
-            name: "PromiseTests",
-            dependencies: [
-                "DistributedLocks",
-                "DistributedLocksTesting",
-                "FileLocks",
-                "HistoryChecking",
-                "LockStores",
-                "RedisLocks",
-                "ZooKeeperLocks",
-            ],
-            swiftSettings: formerSettings
-        ),
-        fuzzTests,
-    ]
+    targets: modules + portableTests + (hasIntegrationTests ? integrationTests : [])
 )
 
-// Only the scripts of this project: the example that is a package of its own, so that its tests share this build. Other builds do
-// not fetch Hummingbird.
-if Context.environment["DISTRIBUTED_LOCKS_EXAMPLES"] != nil {
+// The example that is a package of its own, so that its tests share the build of the check. Other builds do not fetch Hummingbird.
+if isCheck {
     package.dependencies.append(.package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.0"))
     package.targets += [
         .executableTarget(
             name: "OrderServer",
-            dependencies: ["DistributedLocks", "LockStores", .product(name: "Hummingbird", package: "hummingbird")],
+            dependencies: ["DistributedLocks", "LockStores", .product("Hummingbird", of: "hummingbird")],
             path: "Examples/OrderServer/Sources/OrderServer",
-            swiftSettings: [.treatAllWarnings(as: .error)]
+            swiftSettings: warnings
         ),
         .testTarget(
             name: "OrderServerTests",
             dependencies: [
-                "DistributedLocksTesting", "OrderServer", .product(name: "HummingbirdTesting", package: "hummingbird"),
+                "DistributedLocksTesting", "OrderServer", .product("HummingbirdTesting", of: "hummingbird"),
             ],
             path: "Examples/OrderServer/Tests/OrderServerTests",
-            swiftSettings: [.treatAllWarnings(as: .error)]
+            swiftSettings: warnings
         ),
     ]
 }
@@ -418,7 +310,7 @@ if let libFuzzer = Context.environment["DISTRIBUTED_LOCKS_FUZZING"] {
         .executableTarget(
             name: "Fuzzer",
             dependencies: fuzzTests.dependencies,
-            path: fuzzTests.path,
+            path: "Tests/FuzzTests",
             exclude: ["Corpus", "CorpusTests.swift"],
             swiftSettings: swiftSettings + instrumented,
             linkerSettings: [.unsafeFlags([libFuzzer, "-lstdc++", "-lm"])]

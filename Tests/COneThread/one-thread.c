@@ -1,5 +1,5 @@
-// With DLOCK_ONE_THREAD in the environment, all tasks of the tests run on one thread, in the order in which they
-// become ready.
+// Runs the tests one at a time, and all their tasks on one thread, in the order in which they become ready: always
+// under a plain `swift test`, and under scripts/test with DLOCK_ONE_THREAD in the environment.
 //
 // A test with a manual clock moves the time when other tasks have had their turns. On several threads it cannot know
 // that: the system may hold up a thread in the middle of a task, and the task then sets its timer after the time has
@@ -50,11 +50,19 @@ static void *run(void *unused) {
     }
 }
 
-bool dlock_has_one_thread(void) { return getenv("DLOCK_ONE_THREAD") != NULL; }
+bool dlock_has_one_thread(void) {
+#ifdef ALWAYS_ONE_THREAD
+    return true;
+#else
+    return getenv("DLOCK_ONE_THREAD") != NULL;
+#endif
+}
 
 // Before the first task: Swift Testing has no place for that.
 __attribute__((constructor)) static void begin(void) {
     if (!dlock_has_one_thread()) return;
+    // A test that computes would take the thread from one that runs in real time.
+    setenv("SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH", "1", 1);
     pthread_t thread;
     if (pthread_create(&thread, NULL, run, NULL) != 0) abort();
     swift_task_enqueueGlobal_hook = enqueue;

@@ -24,13 +24,6 @@ import Testing
         #expect(lines[1] == "" && lines[2].hasPrefix("Example") && lines[3].hasPrefix("  "), "\(lines.prefix(5))")
     }
 
-    @Test func `Help has the width of the terminal`() async throws {
-        let shell = "stty cols 50; exec '\(CommandLineTool.path)' run --help"
-        let lines = try await TerminalSession.run(["sh", "-c", shell], []).output.split(whereSeparator: \.isNewline)
-        #expect(lines.count > 50 && lines.filter { $0.count > 50 && !$0.contains("dlock ") } == [])
-        #expect(lines.contains { $0.count > 45 })
-    }
-
     @Test func `The parser's messages begin in lower case, like those of dlock`() {
         #expect(DLock.lowercased("dlock: Missing value for '--ttl'") == "dlock: missing value for '--ttl'")
         #expect(DLock.lowercased("dlock: URL of a store") == "dlock: URL of a store")

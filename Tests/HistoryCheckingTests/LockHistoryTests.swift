@@ -1,6 +1,7 @@
 import DistributedLocks
 import DistributedLocksTesting
 import HistoryChecking
+import TestSupport
 import Testing
 
 @Suite struct LockHistoryTests {

@@ -1,3 +1,5 @@
+import TestSupport
+
 #if ConfigurationSupport
     import Configuration
     import LockStores

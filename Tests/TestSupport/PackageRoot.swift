@@ -5,24 +5,4 @@ package enum PackageRoot {
     /// The folder of the package.
     package static let path = URL(fileURLWithPath: #filePath)
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent().path
-
-    /// The path of a program of the package: it lies beside the test's own executable.
-    package static func program(_ name: String) -> String {
-        let own = (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")) ?? ""
-        return URL(fileURLWithPath: own).deletingLastPathComponent().appendingPathComponent(name).path
-    }
-
-    /// The folders for Python packages in a virtual environment below the root.
-    package static func pythonPackages(_ environment: String) -> [String] {
-        let folder = "\(path)/\(environment)/lib"
-        let versions = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
-        return versions.sorted().map { "\(folder)/\($0)/site-packages" }
-    }
-
-    /// The paths at which a program can be, if it is in `PATH`.
-    package static func searchPath(_ program: String) -> [String] {
-        let folders =
-            (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":") + ["/usr/bin", "/usr/sbin"]
-        return folders.map { "\($0)/\(program)" }
-    }
 }

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the tests in parts, two of them side by side and a simulation beside them, and says how long each took: parts.py BUNDLE LOGS [--quick]
 
-BUNDLE is the program with all tests, LOGS a folder for what each part writes. Exits with 1 if a test fails.
+BUNDLE is the program with all tests, LOGS a folder for what each part writes. Exits with 1 if a test fails, or if one is
+skipped while CI is set in the environment.
 """
 
 import argparse
+import collections
 import concurrent.futures
 import dataclasses
 import os
@@ -21,8 +23,7 @@ class Part:
     """Tests that run in a process of their own: tests of the command fork, and a fork would keep the files of other tests open."""
 
     name: str
-    filter: str
-    skip: str = ""
+    targets: tuple[str, ...]
     width: int = 3
     """How many tests run at a time. More of those that compute would only make each other wait."""
     is_quick: bool = False
@@ -30,28 +31,23 @@ class Part:
     only_computes: bool = False
     """Whether no real time counts in it. It then gets only the time that the other parts, whose leases are short, leave."""
     has_one_thread: bool = False
-    """Whether all its tasks run on one thread, as a manual clock needs it (Tests/COneThread). Not with `--soak`."""
+    """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/COneThread). Not with `--soak`."""
 
 
-SIMULATIONS = r"(Simulation|Flaw|CutSweep)Tests"
-# Protocols as values: what decides, without a server. They compute, and would hold up tests that have to be in time.
-REDIS_VALUES = (
-    r"^RedisLocksTests\.(Answer|GroupConflict|Handshake|Lock(Keys|Value)|Overdue|Pending|RESP|Redis(Command|Configuration|Password|URL)"
-    r"|RefusalText|RepeatedPassword|ReplicationIdentity|ReplyQueue|Script(Batch|Error)|ServerMessage|WaiterQueue"
-    r"|SentinelPoll|SlotMap|TopologyURL|Cost|Outage|Queue|TwoHeartbeats)\w*Tests"
+# Those of the portable tests that use real time, and so also run on all threads.
+CONCURRENT = ("ExamplesTests", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
+PORTABLE = CONCURRENT + (
+    "DLockCommandsTests",
+    "DistributedLocksTestingTests",
+    "DistributedLocksTests",
+    "FuzzTests",
+    "HistoryCheckingTests",
+    "PromiseTests",
+    "RedisLocksTests",
+    "ZooKeeperLocksTests",
 )
-TOPOLOGIES = r"^RedisLocksTests\.(Cluster|Partition|Sentinel|Topology(Step|Conformance|Command|Diagnosis))Tests"
-ZOOKEEPER_VALUES = (
-    r"^ZooKeeperLocksTests\.(Chroot|Contender|ControlFrame|Fake(Fault|Replica|Session)|FrameDecoder|Handshake|Jute|LockPaths|MultiReply"
-    r"|Node|OpCode|Operation|PermitContender|Reply|ServerError|Session|SharedOrder|Upgrade|WaitingClaims|Watch|Xid"
-    r"|ZooKeeper(Configuration|Password|Path|URL))\w*Tests"
-)
-# Tests on the fake server compute, in the process of their clients. More at a time would make each other miss their times.
-ZOOKEEPER_FAKE = r"^ZooKeeperLocksTests\.(Comparison|FakeZooKeeperServer|ZooKeeperStore)Tests"
-# Tests beside those of the core that move a manual clock while tasks run.
-MANUAL_CLOCK = (
-    r"\.(FaultyStore|FullServer|ManualClock|Screen)Tests|\.TestingPromises/.Time|\.MemoryStoreConformanceTests/.*manual clock"
-)
+NOT_IN_A_PART = ("SkippedTests", "SoakTests")
+"""The first is for `swift test`; scripts/versions and scripts/chaos run the second."""
 
 IS_SOAK = "DLOCK_SOAK" in os.environ
 SILENCE_LIMIT = 86_400 if IS_SOAK else 600
@@ -62,31 +58,21 @@ HAS_IDLE_TIME = threading.Event()
 
 # The longest first. Those that mostly wait, for servers, sessions and elections, stand between those that compute.
 PARTS = [
-    Part("zookeeper-simulation", rf"^ZooKeeperLocksTests\.ZooKeeper{SIMULATIONS}", only_computes=True),
-    Part("redis-simulation", rf"^RedisLocksTests\.Redis{SIMULATIONS}", only_computes=True),
-    Part(
-        "zookeeper",
-        r"^ZooKeeperLocksTests\.",
-        rf"{ZOOKEEPER_VALUES}|{ZOOKEEPER_FAKE}|{MANUAL_CLOCK}|ZooKeeper{SIMULATIONS}"
-        r"|ChaosTests|EnsembleTests|ContentionTests|ScaleTests|\.ConformanceTests",
-        width=5,
-    ),
-    Part("redis", r"^RedisLocksTests\.", rf"{REDIS_VALUES}|{TOPOLOGIES}|Redis{SIMULATIONS}|ChaosTests|ConformanceTests", width=4),
-    Part("command", r"^DLockCommandsTests\.", MANUAL_CLOCK),
-    Part("zookeeper-ensembles", r"^ZooKeeperLocksTests\.(Test)?EnsembleTests", width=4),
-    Part("redis-topologies", TOPOLOGIES, width=5),
-    Part("chaos", r"\.(File|Redis|Topology|ZooKeeper)ChaosTests", width=1),
-    Part("protocols", rf"{REDIS_VALUES}|{ZOOKEEPER_VALUES}", is_quick=True),
-    Part("zookeeper-contests", r"^ZooKeeperLocksTests\.(\w*ContentionTests|ScaleTests)", width=2),
-    Part("zookeeper-fake", ZOOKEEPER_FAKE),
-    Part("redis-fake", r"^RedisLocksTests\.FakeConformanceTests"),
-    Part("conformance", r"^(FileLocks|RedisLocks|ZooKeeperLocks)Tests\.(FileStore)?ConformanceTests", width=6, is_quick=True),
-    Part("schedules", r"^DistributedLocksTestingTests\.ScheduleTests", has_one_thread=True),
-    Part("files", r"^FileLocksTests\.", "ChaosTests|ConformanceTests"),
-    Part("testing", r"^(DistributedLocksTesting|HistoryChecking)Tests\.", f"ScheduleTests|{MANUAL_CLOCK}", is_quick=True),
-    Part("stores", r"^(LockStores|Examples|OrderServer|Fuzz|Promise)Tests\.", MANUAL_CLOCK, is_quick=True),
-    Part("core", rf"^DistributedLocksTests\.|{MANUAL_CLOCK}", is_quick=True, has_one_thread=True),
-    Part("network", r"^NetworkSupportTests\.", is_quick=True),
+    Part("zookeeper-simulation", ("ZooKeeperSimulationTests",), only_computes=True),
+    Part("redis-simulation", ("RedisSimulationTests",), only_computes=True),
+    Part("zookeeper", ("ZooKeeperServerTests",), width=5),
+    Part("redis", ("RedisServerTests",), width=4),
+    Part("command", ("DLockProcessTests",)),
+    Part("zookeeper-ensembles", ("ZooKeeperEnsembleTests",), width=4),
+    Part("redis-topologies", ("RedisTopologyTests",), width=5),
+    Part("portable", PORTABLE, is_quick=True, has_one_thread=True),
+    Part("chaos", ("ChaosTests",), width=1),
+    Part("zookeeper-load", ("ZooKeeperLoadTests",), width=2),
+    Part("conformance", ("ConformanceTests",), width=6, is_quick=True),
+    Part("zookeeper-fake", ("ZooKeeperFakeTests",)),
+    Part("redis-fake", ("RedisFakeTests",)),
+    Part("files", ("FileProcessTests",)),
+    Part("all-threads", (*CONCURRENT, "LinuxTestSupportTests", "OrderServerTests"), is_quick=True),
 ]
 
 
@@ -109,6 +95,12 @@ class Outcome:
         failed = len(set(re.findall(r"^✘ Test (?!run with)(.+?) (?:with \d+ test cases )?failed after", text, re.MULTILINE)))
         return int(total[-1]) if total else 0, max(failed, int(self.exit_code != 0))
 
+    def skips(self) -> list[str]:
+        """The reason for each test, or case of a test, that was skipped."""
+        text = self.text()
+        by_trait = re.findall(r'^➜ Test .*? skipped(?:: "(.*)"|\.)$', text, re.MULTILINE)
+        return [reason or "no reason given" for reason in by_trait + re.findall(r"^➜ Skipped: (.*)", text, re.MULTILINE)]
+
     def failures(self) -> str:
         """What the log says of each failure. If the process did not get to its end: its last words, and its open tests."""
         lines = self.text().splitlines()
@@ -124,13 +116,15 @@ class Outcome:
 
 
 def check_parts(bundle: str) -> None:
-    """Every test belongs to one part, or it would never run, or twice."""
+    """Every target with tests is in a part, or it would never run. `swift test` runs it, or says that it is skipped."""
     command = [bundle, "--testing-library", "swift-testing", "--list-tests"]
-    for test in subprocess.run(command, capture_output=True, check=True, text=True).stdout.splitlines():
-        parts = [part for part in PARTS if re.search(part.filter, test)]
-        names = [part.name for part in parts if not (part.skip and re.search(part.skip, test))]
-        if len(names) != 1:
-            sys.exit(f"scripts/lib/parts.py: {test} belongs to {' and '.join(names) or 'no part'}")
+    tests = subprocess.run(command, capture_output=True, check=True, text=True).stdout.splitlines()
+    built = {test.partition(".")[0] for test in tests} - set(NOT_IN_A_PART)
+    if strays := built ^ {target for part in PARTS for target in part.targets}:
+        sys.exit(f"scripts/lib/parts.py: in no part, or without tests: {', '.join(sorted(strays))}")
+    reported = {word for test in tests if test.startswith("SkippedTests.") for word in re.findall(r"\w+", test)}
+    if silent := built - reported - {*PORTABLE, "OrderServerTests"}:
+        sys.exit(f"Tests/SkippedTests does not name {', '.join(sorted(silent))}")
 
 
 def minutes(seconds: float) -> str:
@@ -157,7 +151,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command = ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
     command += ["chrt", "--idle", "0"] if part.only_computes else []
-    command += [bundle, "--testing-library", "swift-testing", "--filter", part.filter]
+    command += [bundle, "--testing-library", "swift-testing", "--filter", rf"^({'|'.join(part.targets)})\."]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
     if part.has_one_thread and not IS_SOAK:
         environment["DLOCK_ONE_THREAD"] = "1"
@@ -167,7 +161,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     start = time.monotonic()
     with log.open("w") as output:
         process = subprocess.Popen(
-            command + (["--skip", part.skip] if part.skip else []),
+            command,
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.STDOUT,
@@ -209,8 +203,18 @@ def main() -> int:
         if outcome.counts()[1]:
             print(f"\n== {outcome.part.name}: failed; all of it is in {outcome.log} ==\n{outcome.failures()}")
     total, failed = (sum(counts) for counts in zip(*(outcome.counts() for outcome in outcomes)))
-    print(f"\nall parts together: {minutes(time.monotonic() - start)}\n{total - failed} passed, {failed} failed")
-    return 1 if failed else 0
+    reasons = collections.Counter(reason for outcome in outcomes for reason in outcome.skips())
+    for reason, count in sorted(reasons.items()):
+        print(f"skipped {count}: {reason}")
+    # These have run, so they do not fail CI: no test may need a quiet machine.
+    if inconclusive := sum(outcome.text().count("➜ No result: ") for outcome in outcomes):
+        print(f"{inconclusive} conformance checks had no result: this machine was too busy")
+    is_incomplete = bool(reasons) and bool(os.environ.get("CI"))
+    if is_incomplete:
+        print("error: in CI no test may be skipped")
+    print(f"\nall parts together: {minutes(time.monotonic() - start)}")
+    print(f"{total - failed} passed, {failed} failed, {reasons.total()} skipped")
+    return 1 if failed or is_incomplete else 0
 
 
 if __name__ == "__main__":

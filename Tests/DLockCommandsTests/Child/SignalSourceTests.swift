@@ -1,4 +1,5 @@
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @testable import DLockCommands

@@ -4,6 +4,7 @@ import Foundation
 import Testing
 
 @testable import DLockCommands
+@testable import TestSupport
 
 @Suite struct OptionReaderTests {
     private func command(_ arguments: String...) throws -> Invocation { try command(arguments) }

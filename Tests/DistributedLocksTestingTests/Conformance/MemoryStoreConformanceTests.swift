@@ -4,24 +4,10 @@ import Testing
 
 @Suite struct MemoryStoreConformanceTests {
     @Test(arguments: StoreConformance.checks)
-    func `A memory store with lasting claims conforms`(_ check: ConformanceCheck) async throws {
-        let store = MemoryStore()
-        try await report(check.run(on: StoreFixture { store }))
-    }
-
-    @Test(arguments: StoreConformance.checks)
     func `A memory store with lasting claims conforms under a manual clock`(_ check: ConformanceCheck) async throws {
         let clock = ManualClock()
         let store = MemoryStore(clock: clock.leaseClock)
         try await report(check.run(on: StoreFixture(clock: clock) { store }))
-    }
-
-    @Test(arguments: StoreConformance.checks)
-    func `A memory store with expiring claims conforms`(_ check: ConformanceCheck) async throws {
-        let store = MemoryStore(lifetime: .expiring(.milliseconds(100)...(.seconds(3_600))))
-        var fixture = StoreFixture { store }
-        fixture.shortTTL = .milliseconds(400)
-        try await report(check.run(on: fixture))
     }
 
     @Test(arguments: StoreConformance.checks)

@@ -3,6 +3,8 @@ import SystemCLibrary
 import TestSupport
 import Testing
 
+@testable import FileTestSupport
+
 @Suite struct FolderDiagnosisTests {
     private let temporary: TemporaryDirectory
     private let path: String

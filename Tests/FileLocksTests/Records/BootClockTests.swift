@@ -10,4 +10,15 @@ import Testing
         #expect(BootClock.offset(in: "boottime soon\n") == 0)
         #expect(BootClock.offset(in: "") == 0)
     }
+
+    /// Lock files store this number, so every version has to compute the same one.
+    @Test(arguments: ["", "\n", "\0"])
+    func `The number of a boot is the FNV-1a hash of its UUID, however the system ends the text`(_ end: String) {
+        #expect(BootClock.number(ofBoot: ("0f8fad5b-d9cb-469f-a165-70867728950e" + end).utf8) == 0x3ec7_2038_cdc7_44c1)
+        #expect(BootClock.number(ofBoot: ("0f8fad5b" + end).utf8) == 0)
+    }
+
+    @Test func `This system names its boot`() {
+        #expect(BootClock.system.now.boot != 0)
+    }
 }

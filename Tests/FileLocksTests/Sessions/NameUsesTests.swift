@@ -1,6 +1,7 @@
 import Testing
 
 @testable import DistributedLocks
+@testable import FileTestSupport
 
 @Suite struct NameUsesTests {
     @Test func `Only the files of names that are held for a whole beat are watched`() throws {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import DistributedLocks
+@testable import FileTestSupport
 
 @Suite struct WorkQueueTests {
     @Test func `The work of a crowd is done in portions, between which other processes get at the file`() async throws {

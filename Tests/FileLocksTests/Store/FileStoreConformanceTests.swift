@@ -1,16 +1,23 @@
 import DistributedLocks
 import DistributedLocksTesting
 import Foundation
+import TestSupport
 import Testing
 
 @Suite struct FileStoreConformanceTests {
-    @Test(arguments: StoreConformance.checks)
-    func `The file store conforms`(_ check: ConformanceCheck) async throws {
+    private static let hangUpReports = Set([FileStoreConfiguration(directory: "").kernelReportsHangUp, false])
+
+    @Test(arguments: StoreConformance.checks, hangUpReports)
+    func `The file store conforms`(_ check: ConformanceCheck, kernelReportsHangUp: Bool) async throws {
         let directory = FileManager.default.temporaryDirectory.appendingPathComponent("dlock-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: directory) }
-        var fixture = StoreFixture { try FileStore(directory: directory) }
+        var fixture = StoreFixture {
+            var configuration = FileStoreConfiguration(directory: directory)
+            configuration.kernelReportsHangUp = kernelReportsHangUp
+            return try FileStore(configuration)
+        }
         fixture.limit = .seconds(120)
         let outcome = try await check.run(on: fixture)
-        if case .skipped(let reason) = outcome { try Test.cancel("\(reason)") }
+        try outcome.cancelTestIfSkipped()
     }
 }

@@ -1,7 +1,10 @@
 import DistributedLocks
 import DistributedLocksTesting
 import Synchronization
+import TestSupport
 import Testing
+
+@testable import FileTestSupport
 
 @Suite struct FileStoreKeepTests {
     private let room: StoreRoom

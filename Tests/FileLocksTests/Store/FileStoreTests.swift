@@ -1,7 +1,10 @@
 import DistributedLocks
 import DistributedLocksTesting
 import SystemCLibrary
+import TestSupport
 import Testing
+
+@testable import FileTestSupport
 
 @Suite struct FileStoreTests {
     private let room: StoreRoom

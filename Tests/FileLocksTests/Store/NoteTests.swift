@@ -1,7 +1,9 @@
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @testable import DistributedLocks
+@testable import FileTestSupport
 
 /// Notes beside lock files.
 @Suite struct NoteTests {

@@ -1,7 +1,9 @@
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @testable import DistributedLocks
+@testable import FileTestSupport
 
 /// Opens lock files that commit 90e4bb1 wrote, in the former format: `idle` was held and released; `held` had a holder
 /// and two waiters when their processes were killed.

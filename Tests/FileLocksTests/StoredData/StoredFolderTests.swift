@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import DistributedLocks
+@testable import FileTestSupport
 
 /// Opens the folder that commit 712338d wrote, see `Tests/StoredData/make_files.py`. The formats are the same since: a
 /// test that fails here means that folders of users no longer open.

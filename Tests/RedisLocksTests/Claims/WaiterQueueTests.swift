@@ -1,8 +1,10 @@
 import DistributedLocks
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct WaiterQueueTests {
     private static func queue(earliness: UInt64 = 0) throws -> WaiterQueue {
@@ -40,6 +42,19 @@ import Testing
     private static let token = RESPValue.text("1700000000000000")
 
     private static func owner(_ number: UInt64) -> OwnerID { OwnerID(high: 0, low: number) }
+
+    @Test func `A closed set of waiters admits no waiter`() async throws {
+        let store = try RedisStore("redis://127.0.0.1:1")
+        let waiter = try Self.waiter(1)
+        await store.close()
+        let keys = try LockKeys(LockName("a"), prefix: "")
+        let slot = WaitSlot<ServerGrant>()
+        store.claims.admit(waiter, in: slot, keys, try Self.blocker(), ahead: 0)
+        guard case .failed(LockError.closed) = slot.current else {
+            Issue.record("it waits, or has something else")
+            return
+        }
+    }
 
     @Test func `An empty queue has no heartbeat`() throws {
         var queue = try Self.queue()

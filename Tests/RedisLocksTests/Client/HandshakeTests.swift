@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct HandshakeTests {
     private static func handshake(

@@ -21,12 +21,12 @@ import Testing
         _ clock: ManualClock,
         _ timers: Timers,
         _ group: MultiThreadedEventLoopGroup
-    ) async throws -> RedisLocks.RedisConnection {
+    ) async throws -> RedisConnection {
         let eventLoop = group.any()
         return try await eventLoop.submit {
             let reader = ReplyReader(clock: clock.leaseClock, configuration: RedisConfiguration())
             reader.transport = Hole()
-            return RedisLocks.RedisConnection(reader: reader, eventLoop: eventLoop, timers: timers)
+            return RedisConnection(reader: reader, eventLoop: eventLoop, timers: timers)
         }.get()
     }
 

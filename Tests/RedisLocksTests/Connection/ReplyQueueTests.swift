@@ -3,6 +3,7 @@ import NIOCore
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct ReplyQueueTests {
     private static let message = [RESPValue.text("message"), .text("dlock:1"), .text("granted")]

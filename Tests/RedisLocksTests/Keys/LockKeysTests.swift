@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct LockKeysTests {
     /// Names of every kind: braces anywhere, what looks like a key of ours, text that joins what stands beside it.

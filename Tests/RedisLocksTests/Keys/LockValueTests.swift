@@ -3,6 +3,7 @@ import DistributedLocksTesting
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct LockValueTests {
     static let owner = OwnerID(high: 0x0123_4567_89AB_CDEF, low: 7)

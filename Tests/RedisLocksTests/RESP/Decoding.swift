@@ -49,7 +49,4 @@ extension RESPValue {
         default: self
         }
     }
-
-    /// A string of these letters.
-    static func text(_ text: String) -> RESPValue { .string(ByteBuffer(string: text)) }
 }

@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct RESPDecoderTests {
     /// Every type of both versions: what a server sends, and what it means.

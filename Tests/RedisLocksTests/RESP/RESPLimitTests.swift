@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct RESPLimitTests {
     /// A value just within a limit, one just beyond, and what is said about that.

@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct RedisCommandTests {
     private func encoded(_ command: RedisCommand) -> String {

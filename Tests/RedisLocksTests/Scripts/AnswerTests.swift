@@ -3,6 +3,7 @@ import NIOCore
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct AnswerTests {
     static let owner = OwnerID(high: 1, low: 2)

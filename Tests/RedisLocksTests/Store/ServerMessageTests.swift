@@ -3,6 +3,7 @@ import NIOCore
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct ServerMessageTests {
     private static let owner = OwnerID(high: 0xAB, low: 0xCD)

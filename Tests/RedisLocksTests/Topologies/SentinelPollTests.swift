@@ -2,6 +2,7 @@ import NetworkSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct SentinelPollTests {
     private static let (old, new) = (HostAddress(host: "old", port: 1), HostAddress(host: "new", port: 1))

@@ -3,6 +3,7 @@ import NetworkSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 
 @Suite struct SlotMapTests {
     private static func node(_ port: Int, _ host: String = "h") -> HostAddress { HostAddress(host: host, port: port) }

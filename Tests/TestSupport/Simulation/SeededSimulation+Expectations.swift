@@ -6,6 +6,11 @@ package enum SimulationProperty: CaseIterable, Sendable {
     case sameSeedMakesSameRun
     case leavesNothingInMemory
     case playsGivenStory
+
+    /// The last one only if `DLOCK_STORY` is set.
+    package static var allCases: [Self] {
+        [.sameSeedMakesSameRun, .leavesNothingInMemory] + (SimulationSeeds.story == nil ? [] : [.playsGivenStory])
+    }
 }
 
 /// The tests that the simulation of every store has to pass.
@@ -47,7 +52,7 @@ extension SeededSimulation {
 
     /// The run of `DLOCK_STORY` breaks no promise.
     private static func expectPromisesInGivenStory() throws {
-        guard let text = SimulationSeeds.story else { try Test.cancel("DLOCK_STORY is not set") }
+        let text = try #require(SimulationSeeds.story)
         let simulation = Self(try #require(SimulatedStory(text)), isTraced: true)
         let timeline = simulation.timeline()
         if simulation.violation != nil { Issue.record("\(timeline)") }

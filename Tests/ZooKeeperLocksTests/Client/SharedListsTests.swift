@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct SharedListsTests {
     private struct Request: Identifiable {

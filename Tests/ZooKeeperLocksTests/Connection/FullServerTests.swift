@@ -2,9 +2,11 @@ import DistributedLocks
 import DistributedLocksTesting
 import Logging
 import NetworkSupport
+import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// A server that takes no more connections from one address (`maxClientCnxns`) resets them.
 @Suite struct FullServerTests {

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct FrameDecoderTests {
     static let stream = wire("00000003 'abc' 00000000 00000001 ff 00000005 '12345'")

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// Recorded frames. Their mutations are in `FuzzTests`.
 @Suite struct JuteFuzzTests {

@@ -3,6 +3,7 @@ import NIOCore
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct JuteReaderTests {
     private func reader(_ text: String) -> JuteReader { JuteReader(ByteBuffer(bytes: wire(text))) }

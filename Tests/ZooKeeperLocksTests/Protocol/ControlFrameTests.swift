@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct ControlFrameTests {
     private func bytes(_ control: ControlFrame, below chroot: Chroot = Chroot()) -> [UInt8] {

@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct MultiReplyTests {
     static let end = "ffffffff 01 ffffffff"

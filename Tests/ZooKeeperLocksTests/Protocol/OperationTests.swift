@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct OperationTests {
     /// The rule that grants all clients all rights, as it is sent.

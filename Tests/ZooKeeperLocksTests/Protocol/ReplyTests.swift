@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct ReplyTests {
     /// A node with another number in every field, as it is sent.

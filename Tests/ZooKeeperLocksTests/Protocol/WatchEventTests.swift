@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct WatchEventTests {
     private func read(_ text: String) throws -> WatchEvent? {

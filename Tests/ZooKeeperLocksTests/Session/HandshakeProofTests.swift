@@ -2,6 +2,7 @@ import DistributedLocks
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// With a session timeout of ten seconds, of which 9,898 ms are sure.
 @Suite struct HandshakeProofTests {

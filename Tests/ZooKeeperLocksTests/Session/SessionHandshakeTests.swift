@@ -2,6 +2,7 @@ import DistributedLocks
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct SessionHandshakeTests {
     private typealias Script = SessionScript

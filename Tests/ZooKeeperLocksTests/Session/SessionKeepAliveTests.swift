@@ -3,6 +3,7 @@ import NetworkSupport
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct SessionKeepAliveTests {
     private typealias Script = SessionScript

@@ -3,6 +3,7 @@ import Testing
 @testable import DLockCommands
 @testable import DistributedLocks
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// What an outage may last until `dlock run` ends its command: the session's proofs, the lease and the plan for its
 /// loss together.

@@ -2,6 +2,7 @@ import DistributedLocks
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// With a session timeout of ten seconds: a third is 3,333.3 ms, an eighth 1,250, and what is sure of it after the
 /// allowance for clocks 9,898.

@@ -4,6 +4,7 @@ import NetworkSupport
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite struct SessionRequestTests {
     private typealias Script = SessionScript

@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 @Suite(.timeLimit(.minutes(1))) struct UpgradeTests {
     @Test(arguments: [0, 1])

@@ -9,7 +9,7 @@ from svg import WIDTH, Picture
 ROWS = (
     (("dlock", "the program"),),
     (("DLockCommands", "the command line, as a library"),),
-    (("LockStores", "all stores behind one URL"), ("CDLockChild", "from fork to exec; the guard")),
+    (("LockStores", "all stores behind one URL"), ("CDLockChild", "from fork to exec; the guard"), ("CDLockExecutor", "threads")),
     (("RedisLocks", "Redis, Valkey"), ("ZooKeeperLocks", "ensembles")),
     (("NetworkSupport", "URLs, TLS, connections"), ("HistoryChecking", "what users saw")),
     (("DistributedLocksTesting", "time, faults, simulation"), ("FileLocks", "former home of the file store")),
@@ -24,7 +24,11 @@ def check(package: str) -> None:
     rows = {module: number for number, row in enumerate(ROWS) for module, _ in row}
     if rows.keys() != {path.parts[1] for path in pathlib.Path("Sources").rglob("*.*")}:
         raise SystemExit("modules.py does not have the modules of Sources")
-    for target in re.split(r"^ {8}\.(?:executableT|t)arget\(\s*name: ", package, flags=re.MULTILINE)[1:]:
+    modules = package.partition("let modules: [Target] = [")[2].partition("\n]")[0]
+    targets = re.split(r"^ {4}(?:module\(|\.(?:executableT|t)arget\(\s*name: )", modules, flags=re.MULTILINE)[1:]
+    if len(targets) < len(rows):
+        raise SystemExit("modules.py does not find the modules in Package.swift")
+    for target in targets:
         module, *used = re.findall(r'"(\w+)"', target)
         for other in used:
             if module in rows and rows.get(other, len(ROWS)) <= rows[module]:

@@ -1,6 +1,7 @@
 import NIOCore
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// What a decoder of frames makes of bytes.
 struct Framing: Hashable {

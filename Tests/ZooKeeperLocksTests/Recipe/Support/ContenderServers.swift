@@ -1,6 +1,7 @@
 import DistributedLocks
 import DistributedLocksTesting
 import NetworkSupport
+import TestSupport
 
 @testable import ZooKeeperLocks
 

@@ -4,6 +4,7 @@ import NIOCore
 import NetworkSupport
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// A session among servers and networks that do anything at any time, and what must be true of it all the same.
 struct SessionDriver {

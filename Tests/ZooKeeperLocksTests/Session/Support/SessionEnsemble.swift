@@ -2,6 +2,7 @@ import DistributedLocks
 import DistributedLocksTesting
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// A client, the follower that it is connected to, and the leader, with links between them that keep the order of what
 /// is sent, and nothing else. In microseconds; the timeout is a second, and two ticks.

@@ -2,6 +2,7 @@ import NIOCore
 import NetworkSupport
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// What a session wants to be done, in a form that can be compared, with the bytes taken apart.
 enum SessionLine: Hashable {

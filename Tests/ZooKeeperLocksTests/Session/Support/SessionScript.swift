@@ -2,6 +2,7 @@ import DistributedLocks
 import NIOCore
 
 @testable import ZooKeeperLocks
+@testable import ZooKeeperTestSupport
 
 /// A session with an ensemble, its time, and short ways to say what arrives. The session timeout is ten seconds.
 struct SessionScript {

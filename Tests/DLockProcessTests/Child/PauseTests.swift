@@ -1,0 +1,45 @@
+import SystemCLibrary
+import TestSupport
+import Testing
+
+@testable import DLockTestSupport
+
+/// An operator pauses a command, or a `dlock` that waits, and lets it go on: nothing else stops.
+@Suite(.timeLimit(.minutes(1))) struct PauseTests {
+    private let scratch = Scratch()
+    private let tool = CommandLineTool()
+
+    @Test func `A paused command does not stop the script around dlock`() async throws {
+        let command = "echo $$ > \(scratch.path("command")); until [ -e \(scratch.path("go")) ]; do sleep 0.01; done"
+        let run = "\(CommandLineTool.path) run --store \(tool.store) name -- sh -c '\(command)'"
+        // The shell has a process group of its own, which is not orphaned, as the jobs of a CI runner have.
+        let result = try await runProgram(["sh", "-c", "\(run); echo after"]) { _ in
+            guard let pid = try? await scratch.awaitNumber("command") else { return }
+            for _ in 0..<3 {
+                sendSignal(SIGSTOP, to: pid)
+                _ = await eventually { await processState(pid) == "T" }
+                sendSignal(SIGCONT, to: pid)
+            }
+            scratch.create("go")
+        }
+        #expect(result.output == "after\n")
+    }
+
+    @Test func `A waiter that is asked to stop stops alone`() async throws {
+        let holder = try await tool.hold("name")
+        let run = "\(CommandLineTool.path) run --store \(tool.store) name -- true"
+        let script = "\(run) & echo $! > \(scratch.path("waiter")); wait $!; echo $?"
+        let result = try await runProgram(["sh", "-c", script]) { shell in
+            guard (try? await tool.waitUntil("name", waiters: 1)) != nil, let pid = scratch.number("waiter") else {
+                return
+            }
+            sendSignal(SIGTSTP, to: pid)
+            #expect(await eventually { await processState(pid) == "T" })
+            #expect(await processState(shell) != "T")
+            sendSignal(SIGCONT, to: pid)
+            holder.send()
+        }
+        #expect(result.output == "0\n")
+        _ = try await holder.finished()
+    }
+}

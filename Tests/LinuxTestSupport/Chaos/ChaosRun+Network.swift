@@ -1,0 +1,52 @@
+import TestSupport
+import Testing
+
+extension ChaosRun {
+    /// Runs chaos on real servers whose network has faults, too.
+    ///
+    /// The processes reach the servers through one of two proxies, or directly, or from another machine where that can
+    /// be had. Processes of `dlock` contend for `z`.
+    ///
+    /// - Parameters:
+    ///   - wire: The protocol of the servers.
+    ///   - ports: The ports of the servers.
+    ///   - options: How long, and what decides.
+    ///   - url: The URL of the store for the addresses of the servers, with commas between them.
+    ///   - faults: What happens to the servers.
+    ///   - peers: Processes of other libraries.
+    ///   - remains: What is left in the servers.
+    /// - Returns: What was found.
+    /// - Throws: What a fault throws that cannot happen, or if a process cannot be started.
+    package static func run<Wire: ProxiedProtocol>(
+        _ wire: Wire.Type,
+        ports: [Int],
+        _ options: ChaosOptions,
+        url: (String) -> String,
+        faults: [ChaosFault],
+        peers: [ChaosPeers],
+        remains: () async throws -> [String]
+    ) async throws -> ChaosReport {
+        func address(_ ports: [Int], at host: String = "127.0.0.1") -> String {
+            url(ports.map { "\(host):\($0)" }.joined(separator: ","))
+        }
+        let proxies = [try FaultProxy<Wire>(ports), try FaultProxy<Wire>(ports.reversed())]
+        defer { for proxy in proxies { proxy.end() } }
+        var places = (proxies.map { [$0.port] } + [ports, ports]).map { ChaosPlace(address($0)) }
+        let machine = try await blocking { NetworkNamespace() }
+        let roads = try machine.map { machine in try ports.map { try StreamProxy(to: $0, at: machine.address) } } ?? []
+        defer { for road in roads { road.end() } }
+        if let machine { places.append(ChaosPlace(address(roads.map(\.port), at: machine.address), on: machine)) }
+        let network = proxies.flatMap { $0.faults("some processes") } + (machine?.faults ?? [])
+        let commands = try ChaosPeers(commandsAt: places[0].url, "z", for: options.duration)
+        return try await run(at: places, options, faults: faults + network, peers: peers + [commands], remains: remains)
+    }
+}
+
+extension ChaosReport {
+    /// Prints the report. No promise may be broken, and there have to be grants to look at.
+    package func check() {
+        print("\n\(self)\n")
+        #expect(violations.isEmpty, "\(violations.prefix(20).joined(separator: "\n"))")
+        #expect(grants > 50, "nothing happened that is worth to be checked")
+    }
+}

@@ -1,0 +1,89 @@
+import Foundation
+import Glibc
+import TestSupport
+
+/// A machine of its own as far as the network is concerned: a network namespace of Linux, joined with this one by a
+/// cable that a test can pull. It ends with this object, and with the test process.
+package final class NetworkNamespace: Sendable {
+    /// The address of this machine at its end of the cable.
+    package let address: String
+    /// The address of that machine.
+    package let ownAddress: String
+    private let plugged = Shared(true)
+    /// The namespace lives as long as a process in it.
+    private let keeper: ChildProgram
+    /// The name of the cable's end here; there it is `eth0`.
+    private let cable: String
+
+    /// Makes one. Blocks for some milliseconds.
+    ///
+    /// Only root can have one, with the programs `ip`, `unshare` and `nsenter`; `nil` elsewhere.
+    package init?() {
+        guard getuid() == 0, let nothing = try? Descriptors.appending(to: "/dev/null") else { return nil }
+        defer { close(nothing) }
+        let words = ["unshare", "--net", "sleep", "1000000"]
+        guard let keeper = try? ChildProgram(words, output: nothing, errors: nothing) else { return nil }
+        let number = Int(keeper.pid)
+        let network = "10.\(200 + number >> 14 & 31).\(number >> 6 & 255)"
+        let place = number % 64 * 4
+        (self.keeper, cable, address) = (keeper, "dlock\(number)", "\(network).\(place + 1)")
+        ownAddress = "\(network).\(place + 2)"
+        for _ in 0..<5_000 where keeper.isRunning && !Self.isApart(keeper.pid) { usleep(1_000) }
+        guard keeper.isRunning else { return nil }
+        do {
+            try run("link add \(cable) type veth peer name eth0 netns \(number)")
+            try run("address add \(address)/30 dev \(cable)")
+            try run("link set \(cable) up")
+            try runThere("address add \(ownAddress)/30 dev eth0")
+            for interface in ["lo", "eth0"] { try runThere("link set \(interface) up") }
+        } catch {
+            return nil
+        }
+    }
+
+    /// Whether a process has left the network of this one.
+    private static func isApart(_ pid: Int32) -> Bool {
+        func network(of process: String) -> String? {
+            try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(process)/ns/net")
+        }
+        return network(of: "\(pid)") != network(of: "self")
+    }
+
+    /// What comes before the words that start a program, so that it runs there.
+    package var words: [String] { ["nsenter", "--net=/proc/\(keeper.pid)/ns/net"] }
+
+    private func run(_ words: String) throws {
+        try ChildProgram.run(["ip"] + words.split(separator: " ").map(String.init))
+    }
+
+    private func runThere(_ words: String) throws {
+        try ChildProgram.run(self.words + ["ip"] + words.split(separator: " ").map(String.init))
+    }
+
+    /// Whether the cable is plugged in there.
+    package var isPlugged: Bool { plugged.withLock { $0 } }
+
+    /// Pulls the cable out there, or plugs it in. Each machine still reaches its own address.
+    package func setPlugged(_ isPlugged: Bool) async throws {
+        try await blocking { [self] in try runThere("link set eth0 \(isPlugged ? "up" : "down")") }
+        plugged.withLock { $0 = isPlugged }
+    }
+
+    /// What happens to the network of that machine.
+    package var faults: [ChaosFault] {
+        [
+            // Nothing that it sends arrives, and no error tells it.
+            ChaosFault("the cable of a machine pulled") { [self] duration in
+                try await blocking { [self] in try run("link set \(cable) down") }
+                try await Task.sleep(for: duration)
+                try await blocking { [self] in try run("link set \(cable) up") }
+            },
+            // It has no way to anywhere, and knows that.
+            ChaosFault("a machine without a network") { [self] duration in
+                try await setPlugged(false)
+                try await Task.sleep(for: duration)
+                try await setPlugged(true)
+            },
+        ]
+    }
+}

@@ -1,0 +1,48 @@
+import DistributedLocksTesting
+import NIOCore
+import NetworkSupport
+import Synchronization
+import TestSupport
+
+@testable import DistributedLocks
+@testable import RedisLocks
+@testable import RedisTestSupport
+
+/// A process that uses the real store: only what is around it is simulated.
+final class RedisProcess: StoreProcess {
+    let store: RedisStore
+    private unowned let simulation: RedisSimulation
+
+    init(_ simulation: RedisSimulation) {
+        self.simulation = simulation
+        let parts = Parts(simulation)
+        let conditions = simulation.conditions
+        let platform = ClientPlatform(
+            clock: parts.leaseClock,
+            random: parts.random,
+            logger: parts.logger,
+            executor: EventLoopExecutor(parts.eventLoop),
+            dialer: parts.dialer
+        )
+        store = RedisStore(conditions.configuration, on: platform)
+        super.init(simulation, parts, servers: conditions.servers.servers, store: store, ttl: conditions.leaseTime)
+    }
+
+    override var leaseTime: Duration { simulation.conditions.leaseTime }
+
+    override func heard(_ message: ByteBuffer, on link: Int) -> ByteBuffer? {
+        let isHeard =
+            simulation.flaw != .deaf || message.getInteger(at: message.readerIndex) != UInt8(ascii: ">")
+            || message.getString(at: message.readerIndex, length: message.readableBytes)?.contains("subscribe") == true
+        return isHeard ? message : nil
+    }
+
+    override var pendingCount: Int { super.pendingCount + store.tasks.count }
+
+    override var possessions: [String: Int] {
+        [
+            "claims": store.allClaims.count, "queues": store.claims.state.withLock { $0.queues.count },
+            "requests": pendingCount,
+        ]
+    }
+}

@@ -1,0 +1,57 @@
+import DistributedLocks
+import LinuxTestSupport
+import TestSupport
+import Testing
+
+@testable import RedisFake
+@testable import RedisLocks
+@testable import RedisServerSupport
+@testable import RedisTestSupport
+
+/// Requests that are written by the threads that make them.
+@Suite struct DirectWritingTests {
+    @Test func `A request that the system does not take at once arrives whole, and later ones after it`() async throws {
+        try await FaultScene.with { scene in
+            let client = try scene.store.client
+            let deadline = scene.store.clock.now.advanced(by: .seconds(30))
+            let size = 20_000_000
+            let command = RedisCommand("SET", "large", String(repeating: "7", count: size))
+            let isMade = Latch<Void>()
+            scene.proxy.stall(.requests)
+            let first = Task {
+                try await client.send(until: deadline) { _ in
+                    isMade.open(())
+                    return [command]
+                }
+            }
+            try await isMade.value()
+            try await Task.sleep(for: .milliseconds(100))
+            let later = (0..<20).map { _ in
+                Task { try await client.send(until: deadline) { _ in [RedisCommand("STRLEN", "large")] } }
+            }
+            try await Task.sleep(for: .milliseconds(50))
+            scene.proxy.flow()
+            #expect(try await first.value.value.text == "OK")
+            for task in later { #expect(try await task.value.value.number == Int64(size)) }
+        }
+    }
+
+    @Test func `Many threads get the replies to their own requests`() async throws {
+        try await FaultScene.with { scene in
+            let client = try scene.store.client
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for task in 0..<8 {
+                    group.addTask {
+                        for number in 0..<300 {
+                            let text = "\(task) \(number)"
+                            let deadline = scene.store.clock.now.advanced(by: .seconds(30))
+                            let reply = try await client.send(until: deadline) { _ in [RedisCommand("ECHO", text)] }
+                            #expect(reply.value.text == text)
+                        }
+                    }
+                }
+                try await group.waitForAll()
+            }
+        }
+    }
+}

@@ -1,0 +1,112 @@
+import DistributedLocks
+import Foundation
+import LinuxTestSupport
+import TestSupport
+import Testing
+
+@testable import RedisFake
+@testable import RedisServerSupport
+@testable import RedisTestSupport
+
+extension ScaleTests {
+    @Suite struct ManyLeasesTests {
+        /// How many leases are held, and for how long.
+        struct Load: Sendable, CustomTestStringConvertible {
+            let count: Int
+            let ttl: Duration
+            let time: Duration
+
+            var testDescription: String { "\(count) leases of \(ttl) for \(time)" }
+        }
+
+        private static let soaks = ProcessInfo.processInfo.environment["DLOCK_SOAK"] != nil
+        /// Longer than a lease. The renewals take a tenth of a processor, which a busy machine can spare, too.
+        private static let load =
+            soaks
+            ? Load(count: 10_000, ttl: .seconds(30), time: .seconds(60))
+            : Load(count: 2_000, ttl: .seconds(12), time: .seconds(13))
+
+        @Test(arguments: [load])
+        func `Thousands of leases are renewed in time by one process`(_ load: Load) async throws {
+            try await TestRedisServer.with { server in
+                try await closing(all: makeClients(1, at: server.port)) { clients in
+                    let before = ProcessUse.now
+                    let leases = try await acquire(load, clients[0])
+                    let start = ProcessUse.now
+                    let serverStart = try await serverUse(server)
+                    try await ContinuousClock().sleep(for: load.time)
+                    let end = ProcessUse.now
+                    let serverEnd = try await serverUse(server)
+                    #expect(leases.filter { $0.state != .held }.count == 0)
+                    let seconds = load.time / .seconds(1)
+                    print(
+                        """
+                        \(load.testDescription): \
+                        \(Self.rounded((serverEnd.commands - serverStart.commands) / seconds)) commands per second, \
+                        processor: we \(Self.rounded((end.processor - start.processor) / seconds * 100)) %, \
+                        the server \(Self.rounded((serverEnd.processor - serverStart.processor) / seconds * 100)) %; \
+                        memory: \((start.memory - before.memory) / load.count) bytes per lease
+                        """
+                    )
+                    // Three renewals in the time of a lease, twenty and more of them in a request of two commands.
+                    let renewals = Double(load.count) * (load.time / load.ttl) * 3
+                    let limit = renewals / 10
+                    #expect(serverEnd.commands - serverStart.commands < limit, "of \(renewals) renewals")
+                    await releaseAll(leases)
+                    #expect(leases.allSatisfy { $0.state == .released })
+                }
+                #expect(try await server.command(["KEYS", "lease/*"]).items.isEmpty)
+                try await server.expectClean([])
+            }
+        }
+
+        @Test func `A waiter costs its client a few kilobytes, and its task`() async throws {
+            let count = Self.soaks ? 10_000 : 1_000
+            try await TestRedisServer.withClients(1) { server, clients in
+                let holder = try await clients[0].acquire("x", ttl: .seconds(30))
+                let queued = Shared(0)
+                let before = ProcessUse.now.memory
+                let tasks = (0..<count).map { _ in
+                    Task {
+                        try await clients[0].lock("x").acquire { _ in queued.withLock { $0 += 1 } }
+                    }
+                }
+                try await waitUntil("all to queue", within: .seconds(60)) { queued.withLock { $0 } == count }
+                let each = (ProcessUse.now.memory - before) / count
+                print("\(count) waiters for one name: \(each) bytes each")
+                #expect(each < 50_000)
+                for task in tasks { task.cancel() }
+                for task in tasks { _ = await task.result }
+                #expect(await holder.release() == .released)
+            }
+        }
+
+        private static func rounded(_ number: Double) -> Double { (number * 10).rounded() / 10 }
+
+        private func acquire(_ load: Load, _ client: LockService) async throws -> [Lease] {
+            try await withThrowingTaskGroup(of: Lease.self) { group in
+                var leases: [Lease] = []
+                for number in 0..<load.count {
+                    if number >= 100, let lease = try await group.next() { leases.append(lease) }
+                    group.addTask { try await client.acquire("lease/\(number)", ttl: load.ttl) }
+                }
+                for try await lease in group { leases.append(lease) }
+                return leases
+            }
+        }
+
+        private func releaseAll(_ leases: [Lease]) async {
+            await withTaskGroup(of: Void.self) { group in
+                for lease in leases { group.addTask { await lease.release() } }
+            }
+        }
+
+        /// How many commands of clients a server has carried out, and how many seconds of processor time it has used.
+        private func serverUse(_ server: TestRedisServer) async throws -> (commands: Double, processor: Double) {
+            let commands = try await server.calls("evalsha") + server.calls("client|caching")
+            let user = try await server.info("used_cpu_user").flatMap { Double($0) } ?? 0
+            let system = try await server.info("used_cpu_sys").flatMap { Double($0) } ?? 0
+            return (Double(commands), user + system)
+        }
+    }
+}

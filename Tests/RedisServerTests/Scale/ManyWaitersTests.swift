@@ -1,0 +1,133 @@
+import DistributedLocks
+import Foundation
+import LinuxTestSupport
+import TestSupport
+import Testing
+
+@testable import RedisServerSupport
+
+extension ScaleTests {
+    @Suite struct ManyWaitersTests {
+        private static let ttl = Duration.seconds(20)
+        private static let soaks = ProcessInfo.processInfo.environment["DLOCK_SOAK"] != nil
+
+        @Test func `A thousand waiters of ten clients are served in their order, with one message for each release`()
+            async throws
+        {
+            try await TestRedisServer.withClients(11) { server, clients in
+                let holder = try await clients[10].acquire("job", ttl: Self.ttl)
+                let line = ServingLine("job")
+                let before = try await Counts(server)
+                try await line.rush(Array(clients.dropLast()), each: 100, ttl: Self.ttl)
+                let start = MachineTime.now
+                await holder.release()
+                let turns = try await line.finish()
+                let time = MachineTime.now - start
+                #expect(turns.map(\.number) == Array(0..<1_000))
+                let counts = try await Counts(server) - before
+                print("1,000 hand-overs in \(time / 1_000) ms: \(counts)")
+                // Each client says hello to itself once, when it connects.
+                #expect(counts.messages <= 1_000 + 10)
+                #expect(counts.messages >= 1_000)
+                // Each waiter asks once and releases once; some confirm their places, a hundred in one command.
+                #expect(counts.scripts >= 2_000)
+                #expect(counts.scripts <= 2_300)
+            }
+        }
+
+        /// How many commands a server has carried out.
+        struct Counts: Sendable, CustomStringConvertible {
+            let scripts: Int
+            let messages: Int
+
+            init(scripts: Int, messages: Int) {
+                (self.scripts, self.messages) = (scripts, messages)
+            }
+
+            init(_ server: TestRedisServer) async throws {
+                scripts = try await server.calls("evalsha") + server.calls("eval")
+                messages = try await server.calls("publish")
+            }
+
+            static func - (lhs: Counts, rhs: Counts) -> Counts {
+                Counts(scripts: lhs.scripts - rhs.scripts, messages: lhs.messages - rhs.messages)
+            }
+
+            var description: String { "\(scripts) scripts, \(messages) messages" }
+        }
+
+        /// A server that does not answer for a while, in the middle of a long queue.
+        struct Outage: Sendable, CustomTestStringConvertible {
+            let clients: Int
+            let waitersEach: Int
+            let time: Duration
+
+            var testDescription: String { "\(clients) clients with \(waitersEach) waiters each, \(time)" }
+        }
+
+        private static let outage =
+            soaks
+            ? Outage(clients: 2_000, waitersEach: 5, time: .seconds(30))
+            : Outage(clients: 100, waitersEach: 10, time: .seconds(3))
+
+        @Test(arguments: [outage])
+        func `After an outage all waiters are served in their order, and the server is idle`(_ outage: Outage)
+            async throws
+        {
+            try await TestRedisServer.withClients(outage.clients + 1) { server, clients in
+                let holder = try await clients[outage.clients].acquire("job", ttl: .seconds(90))
+                let line = ServingLine("job", timeout: .seconds(180))
+                try await line.rush(Array(clients.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
+                let count = outage.clients * outage.waitersEach
+                await holder.release()
+                try await waitUntil("a third of the turns") { line.count > count / 3 }
+                try await server.pause()
+                try await ContinuousClock().sleep(for: outage.time)
+                #expect(line.count < count)
+                let start = MachineTime.now
+                server.resume()
+                let turns = try await line.finish()
+                print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
+                #expect(turns.map(\.number) == Array(0..<count))
+                try await waitUntil("an idle server") {
+                    let before = try await Counts(server)
+                    try await ContinuousClock().sleep(for: .milliseconds(300))
+                    return try await (Counts(server) - before).scripts == 0
+                }
+            }
+        }
+
+        enum Fate: Sendable, CaseIterable {
+            case killed, stopped
+        }
+
+        @Test(
+            arguments: Fate.allCases
+        )
+        func `Two hundred waiters that are killed or stopped cost the others one lease at the most`(_ fate: Fate)
+            async throws
+        {
+            let ttl = Duration.seconds(2)
+            try await TestRedisServer.withClients(9, freeing: []) { server, clients in
+                let probe = try await ProbeProcess(server.url)
+                let holder = try await clients[8].acquire("job", ttl: Self.ttl)
+                let line = ServingLine("job")
+                try await line.rush(Array(clients[0..<4]), each: 100, ttl: ttl)
+                probe.send("crowd 200 job 2000")
+                try await waitUntil("the crowd") { try await server.waiterCount("job") == 600 }
+                try await line.rush(Array(clients[4..<8]), each: 100, ttl: ttl)
+                if fate == .killed { try await probe.kill() } else { try await probe.pause() }
+                await holder.release()
+                let turns = try await line.finish()
+                #expect(turns.map(\.number) == Array(0..<400) + Array(600..<1_000))
+                let times = turns.map { MachineTime.of($0.token) }
+                let gaps = zip(times, times.dropFirst()).map { $1 - $0 }
+                let long = gaps.filter { $0 > 1_000_000 }
+                print("200 of 1,000 \(fate): the others waited \((gaps.max() ?? 0) / 1_000) ms at the most")
+                #expect(long.count <= 1, "the dead cost one lease in total: \(long)")
+                #expect((gaps.max() ?? 0) < 4_500_000)
+                try await probe.kill()
+            }
+        }
+    }
+}

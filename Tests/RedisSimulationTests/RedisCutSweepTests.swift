@@ -1,0 +1,23 @@
+import DistributedLocksTesting
+import TestSupport
+import Testing
+
+@testable import RedisFake
+
+/// Every command is cut, in every scene; with `DLOCK_SEEDS` also twice, the second time within the next few commands.
+@Suite(.ownThread) struct RedisCutSweepTests {
+    /// The scenes, and those with a replica that has to confirm; without `DLOCK_SEEDS` only some of these.
+    private static let cases: [(CutScene, Int)] =
+        CutScene.allCases.map { ($0, 0) }
+        + (SimulationSeeds.areMany ? CutScene.allCases : [.handOver, .longHold, .keptRelease]).map { ($0, 1) }
+
+    @Test(arguments: cases)
+    func `No promise breaks wherever a connection is cut once or twice`(_ scene: CutScene, _ replicas: Int) {
+        RedisSimulation.expectSweep(of: scene, in: RedisConditions(scene, replicas: replicas))
+    }
+
+    @Test(arguments: [(CutScene.uncontended, RedisFlaw.forgottenGrant), (.handOver, .unconditionalRelease)])
+    func `A flaw that a scene shows only with a cut is found`(_ scene: CutScene, _ flaw: RedisFlaw) {
+        RedisSimulation.expectSweep(of: scene, in: RedisConditions(scene, replicas: 0, flaw: flaw), flaw: flaw)
+    }
+}

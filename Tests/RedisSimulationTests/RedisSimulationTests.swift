@@ -1,0 +1,26 @@
+import TestSupport
+import Testing
+
+@testable import RedisFake
+
+/// ``SimulationSeeds`` says which seeds run.
+@Suite(.ownThread) struct RedisSimulationTests {
+    @Test(.serialized, arguments: SimulationSeeds.chunks(usual: 75))
+    func `The promises hold at any moment, all waiters get their locks, and no key is left behind`(
+        _ seeds: Range<UInt64>
+    ) async {
+        await RedisSimulation.expectPromises(in: seeds)
+    }
+
+    /// In the first two a replica that lags takes over, and the slot moves on at once. In the others a heartbeat comes
+    /// late: after its slot has left the node and come back, or, in the last one, after the node has got a new client.
+    @Test(arguments: [126_802, 134_463, 3_018_493, 4_020_763, 4_025_947])
+    func `Runs that a long search has found keep the promises`(_ seed: UInt64) async {
+        await RedisSimulation.expectPromises(in: seed..<seed + 1)
+    }
+
+    @Test(arguments: SimulationProperty.allCases)
+    func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
+        try await RedisSimulation.expect(property)
+    }
+}

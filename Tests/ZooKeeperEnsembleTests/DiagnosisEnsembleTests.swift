@@ -1,0 +1,26 @@
+import DistributedLocks
+import LinuxTestSupport
+import TestSupport
+import Testing
+
+@testable import ZooKeeperServerSupport
+
+extension EnsembleTests {
+    @Suite struct DiagnosisEnsembleTests {
+        @Test func `An ensemble passes, unless the URL names one server only, or one that is down`() async throws {
+            let ensemble = try await SharedZooKeeper.ensemble()
+            func quorum(_ addresses: String, _ verdict: Finding.Verdict, _ words: String) async throws {
+                var findings: [Finding] = []
+                // A busy machine can cause an election.
+                try await waitUntil(words, within: .seconds(120), details: { findings.text }) {
+                    findings = try await StoreKind.diagnose(zooKeeper: "zookeeper://\(addresses)")
+                    return findings.has(verdict, "quorum", saying: words) && findings.has(.ok, "trial")
+                }
+            }
+            try await quorum(ensemble.addresses, .ok, "3 servers vote, of which 1 may fail")
+            try await quorum(ensemble.servers[0].address, .warning, "names one of 3")
+            let down = "127.0.0.1:\(try Descriptors.freePort())"
+            try await quorum("\(ensemble.addresses),\(down)", .warning, "\(down) does not serve")
+        }
+    }
+}
