@@ -1,0 +1,56 @@
+name: pull request
+on:
+  pull_request:
+permissions:
+  contents: read
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+jobs:
+  # What a new user does.
+  linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    container: swift:6.3-noble
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: swift build
+      - run: test "$(swift run dlock run hello -- echo ok)" = ok
+      - run: swift test
+
+  macos:
+    runs-on: macos-26
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Select the newest Xcode, for Swift 6.3
+        run: sudo xcode-select --switch "$(printf '%s\n' /Applications/Xcode_*.app | grep -vi beta | sort -V | tail -n 1)"
+      - run: swift build
+      - run: test "$(swift run dlock run hello -- echo ok)" = ok
+      - run: swift test
+
+  # The whole check. It needs namespaces, mounts and an init that reaps orphans.
+  check:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3-noble
+      options: --privileged --init
+    timeout-minutes: 90
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 curl
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run
