@@ -208,6 +208,7 @@ let integrationTests: [Target] = [
     tests("ChaosTests", ["FileTestSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
     tests("ConformanceTests", ["RedisServerSupport", "ZooKeeperServerSupport"]),
     tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Lists"]),
+    tests("ExampleDatabaseTests", ["Examples"]),
     tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),
     tests("LinuxTestSupportTests", ["LinuxTestSupport"]),
     tests("RedisFakeTests", ["RedisFake"]),

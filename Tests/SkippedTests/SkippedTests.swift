@@ -11,6 +11,9 @@ import Testing
     @Test(.disabled("needs Linux, Redis, Valkey and Python: run scripts/test"))
     func `RedisServerTests, RedisTopologyTests`() {}
 
+    @Test(.disabled("needs Python: run scripts/test"))
+    func `ExampleDatabaseTests`() {}
+
     @Test(.disabled("needs Lua 5.1: run scripts/test"))
     func `RedisFakeTests, RedisSimulationTests`() {}
 

@@ -72,7 +72,7 @@ PARTS = [
     Part("zookeeper-fake", ("ZooKeeperFakeTests",)),
     Part("redis-fake", ("RedisFakeTests",)),
     Part("files", ("FileProcessTests",)),
-    Part("all-threads", (*CONCURRENT, "LinuxTestSupportTests", "OrderServerTests"), is_quick=True),
+    Part("all-threads", (*CONCURRENT, "ExampleDatabaseTests", "LinuxTestSupportTests", "OrderServerTests"), is_quick=True),
 ]
 
 
