@@ -6,8 +6,8 @@
 ///
 /// What each lock passes through is inlinable: generic code of another module would look up its types each time.
 @usableFromInline package struct ClaimTable<Place: Sendable, Wait: Sendable, Hold: Sendable>: Sendable {
-    /// How far a claim has got.
-    @usableFromInline package enum State: Sendable {
+    /// How far a claim has got. Indirect, since copies of generic payloads are slow.
+    @usableFromInline package indirect enum State: Sendable {
         /// Not known to wait or to be held.
         case pending
         case waiting(Wait)
@@ -56,6 +56,9 @@
         get { entries[owner] }
         set { entries[owner] = newValue }
     }
+
+    /// Whether an owner has a claim.
+    @inlinable package func contains(_ owner: OwnerID) -> Bool { entries.index(forKey: owner) != nil }
 
     /// All claims, in no order.
     package var all: some Collection<Entry> { entries.values }

@@ -1,4 +1,5 @@
 import Synchronization
+import SystemCLibrary
 
 /// The monotonic clock that leases, deadlines and waits are measured on.
 ///
@@ -20,17 +21,22 @@ public struct LeaseClock: Clock {
 
         /// The instant that lies `duration` later.
         public func advanced(by duration: Duration) -> Instant {
-            Instant(offset: offset + duration)
+            Instant(offset: Duration(attoseconds: offset.attoseconds + duration.attoseconds))
         }
 
         /// The time from this instant to `other`; negative when `other` is earlier.
         public func duration(to other: Instant) -> Duration {
-            other.offset - offset
+            Duration(attoseconds: other.offset.attoseconds - offset.attoseconds)
+        }
+
+        /// Whether both are the same instant.
+        public static func == (lhs: Instant, rhs: Instant) -> Bool {
+            lhs.offset.attoseconds == rhs.offset.attoseconds
         }
 
         /// Whether `lhs` is earlier than `rhs`.
         public static func < (lhs: Instant, rhs: Instant) -> Bool {
-            lhs.offset < rhs.offset
+            lhs.offset.attoseconds < rhs.offset.attoseconds
         }
     }
 
@@ -53,14 +59,40 @@ public struct LeaseClock: Clock {
         resolution = base.minimumResolution
     }
 
+    /// Sleeps on a clock that counts as `ContinuousClock` does.
+    private init(continuous base: some Clock<Duration>) {
+        #if os(Linux)
+            // The system clock behind `ContinuousClock`. A lock reads it seven times, and a generic read costs five
+            // times as much.
+            let read: @Sendable () -> Duration = {
+                var time = timespec()
+                clock_gettime(CLOCK_BOOTTIME, &time)
+                let nanoseconds = Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
+                return Duration(attoseconds: Int128(nanoseconds) * 1_000_000_000)
+            }
+            let origin = read()
+            readOffset = { Duration(attoseconds: read().attoseconds - origin.attoseconds) }
+            sleepUntil = { offset, tolerance in
+                // A pause between the two reads ends the sleep early, never late.
+                repeat {
+                    let start = base.now
+                    try await base.sleep(until: start.advanced(by: origin + offset - read()), tolerance: tolerance)
+                } while read() < origin + offset
+            }
+            resolution = base.minimumResolution
+        #else
+            self = LeaseClock(base)
+        #endif
+    }
+
     /// `ContinuousClock`, with one origin for the whole process.
-    public static let continuous = substitute.withLock { $0 } ?? LeaseClock(ContinuousClock())
+    public static let continuous = substitute.withLock { $0 } ?? LeaseClock(continuous: ContinuousClock())
 
     private static let substitute = Mutex<LeaseClock?>(nil)
 
     /// Lets ``continuous`` sleep on `base`. It has no effect after the first use of that clock.
     package static func useAsContinuous(_ base: some Clock<Duration>) {
-        substitute.withLock { $0 = LeaseClock(base) }
+        substitute.withLock { $0 = LeaseClock(continuous: base) }
     }
 
     /// The present instant.

@@ -76,7 +76,8 @@ extension LockService {
         let attached = adopt(
             grant,
             request: LockRequest(claim: lease.claim, holder: configuration.holder, ttl: lease.ttl, waitLimit: .none),
-            options: LockOptions(ttl: lease.ttl)
+            options: LockOptions(ttl: lease.ttl),
+            at: clock.now
         )
         if let loss = attached.handOut() { throw loss }
         return attached

@@ -4,16 +4,38 @@ import Tracing
 /// Keeps all leases of one service: renews them in batches, ends them on time, and gives claims back.
 ///
 /// One timer queue serves all of them. If leases of the store do not expire, nothing runs in the background.
+///
+/// Most leases end within milliseconds. So a *young* lease has no timer: one sweep sets the timers of all that are
+/// left.
 final class LeaseKeeper: Sendable {
     enum Timer: Sendable {
         case lease(LeaseRecord, wake: Int)
         case giveUp(@Sendable () -> Void)
+        case sweep
     }
 
+    private struct Leases {
+        var young: [OwnerID: LeaseRecord] = [:]
+        var mature: [OwnerID: LeaseRecord] = [:]
+        var isSweepPlanned = false
+        /// The latest instant until which a user waits for a release; closing waits no longer.
+        var lastReturnEnd: LeaseClock.Instant
+    }
+
+    /// One weak reference for the listeners of all leases: each `[weak self]` would be an allocation.
+    private final class Reference: Sendable {
+        struct Target { weak var keeper: LeaseKeeper? }
+        let target = Mutex(Target())
+    }
+
+    /// How long a lease is young at most.
+    private static let youth = Duration.milliseconds(100)
+
     let store: any LockStore
+    let capabilities: StoreCapabilities
     let clock: LeaseClock
     let configuration: LockConfiguration
-    let metrics: LockMetrics
+    let metrics: LockMetrics?
     let log: LeaseLog
     let outages: OutagePolicy
     private let claimReturn: ClaimReturn
@@ -24,14 +46,14 @@ final class LeaseKeeper: Sendable {
     let timers: TimerQueue<Timer>
     /// The pace of leases with the default time to live.
     private let standardPace: RenewalPace
-    private let leases = Mutex<[OwnerID: LeaseRecord]>([:])
+    private let leases: Mutex<Leases>
+    private let reference = Reference()
     private let closed = Atomic(false)
-    /// The latest instant until which a user waits for a release; closing waits no longer.
-    private let lastReturnEnd: Mutex<LeaseClock.Instant>
 
     init(store: any LockStore, configuration: LockConfiguration) {
         self.store = store
         self.configuration = configuration
+        capabilities = store.capabilities
         clock = store.clock
         standardPace = RenewalPace(ttl: configuration.ttl)
         releases = BackgroundTasks(executor: store.executor)
@@ -41,8 +63,9 @@ final class LeaseKeeper: Sendable {
         claimReturn = ClaimReturn(store: store, outages: outages, random: configuration.random, log: log)
         promptStore = store as? any PromptReleasing
         metrics = LockMetrics(store: store.label, factory: configuration.metricsFactory)
-        lastReturnEnd = Mutex(store.clock.now)
+        leases = Mutex(Leases(lastReturnEnd: store.clock.now))
         timers = TimerQueue(clock: store.clock, executor: store.executor)
+        reference.target.withLock { $0.keeper = self }
         timers.deliver(to: { [weak self] due in self?.timersFired(due) })
     }
 
@@ -53,9 +76,13 @@ final class LeaseKeeper: Sendable {
     var isClosed: Bool { closed.load(ordering: .sequentiallyConsistent) }
 
     /// Makes a lease of a grant, and keeps it.
-    func adopt(_ grant: Grant, request: LockRequest, options: LockOptions, span: any Span) -> Lease {
-        let now = clock.now
-        let capabilities = store.capabilities
+    func adopt(
+        _ grant: Grant,
+        request: LockRequest,
+        options: LockOptions,
+        span: (any Span)?,
+        at now: LeaseClock.Instant
+    ) -> Lease {
         let ttl = capabilities.lifetime.renewed(request.ttl)
         let pace = ttl == configuration.ttl ? standardPace : RenewalPace(ttl: ttl)
         let machine = LeaseMachine(
@@ -66,12 +93,30 @@ final class LeaseKeeper: Sendable {
             atMost: options.holdAtMost,
             storeKeeps: capabilities.releasesLater
         )
-        let record = LeaseRecord(grant: grant, request: request, machine: machine, start: now, span: span)
-        leases.withLock { $0[grant.claim.owner] = record }
-        record.reschedule(in: timers)
-        grant.lossSignal?.listen { [weak self, owner = record.owner] reason in
-            guard let self, let record = leases.withLock({ $0[owner] }) else { return }
-            handle(record) { machine, _ in machine.lossReported(reason) }
+        // Twice the time: the sweep may have been planned for a lease that was granted a moment later.
+        let (wake, youngUntil) = (machine.nextWake, now.advanced(by: Self.youth).advanced(by: Self.youth))
+        let isYoung = wake.map { youngUntil < $0 } ?? false
+        let record = LeaseRecord(
+            grant,
+            request,
+            machine,
+            start: now,
+            youngUntil: isYoung ? youngUntil : nil,
+            span: span
+        )
+        let isFirst = leases.withLock { leases in
+            guard isYoung else {
+                leases.mature[record.owner] = record
+                return false
+            }
+            leases.young[record.owner] = record
+            defer { leases.isSweepPlanned = true }
+            return !leases.isSweepPlanned
+        }
+        if isFirst { timers.schedule(.sweep, at: now.advanced(by: Self.youth)) }
+        if !isYoung, wake != nil { record.reschedule(in: timers) }
+        grant.lossSignal?.listen { [reference] reason in
+            reference.target.withLock { $0.keeper }?.handle(record) { machine, _ in machine.lossReported(reason) }
         }
         if isClosed { handle(record) { machine, now in machine.close(at: now) } }
         return Lease(record: record, keeper: self)
@@ -94,9 +139,11 @@ final class LeaseKeeper: Sendable {
 
     /// The leases in the order of their grants, so that each run handles them in the same order.
     private var inOrder: [LeaseRecord] {
-        leases.withLock { Array($0.values) }.map { (record: $0, owner: $0.owner.description) }
-            .sorted { ($0.record.start, $0.owner) < ($1.record.start, $1.owner) }
-            .map(\.record)
+        Self.inOrder(leases.withLock { Array($0.mature.values) + $0.young.values })
+    }
+
+    private static func inOrder(_ records: some Sequence<LeaseRecord>) -> [LeaseRecord] {
+        records.sorted { ($0.start, $0.owner.high, $0.owner.low) < ($1.start, $1.owner.high, $1.owner.low) }
     }
 
     /// Releases a lease for its user. Bounded in time, and unaffected by cancellation.
@@ -104,7 +151,7 @@ final class LeaseKeeper: Sendable {
         let change = beginRelease(record)
         if let result = record.result(after: change) { return result }
         let end = change.now.advanced(by: configuration.releaseTimeout)
-        let result = await value(of: record.released, until: end) ?? .pending
+        let result = await record.result(until: end, timers)
         if result == .pending { log.releaseUnconfirmed(record) }
         return result
     }
@@ -125,7 +172,7 @@ final class LeaseKeeper: Sendable {
     /// Removes the claim of a failed acquire from the store, and waits for that until `end`.
     func withdraw(_ claim: LockClaim, ttl: Duration, until end: LeaseClock.Instant) async {
         let done = Latch<Lease.ReleaseResult>()
-        lastReturnEnd.withLock { $0 = max($0, end) }
+        extendClosing(to: end)
         releases.start(onCallersThread: true) { await done.open(self.claimReturn.run(claim, ttl: ttl)) }
         _ = await value(of: done, until: end)
     }
@@ -148,11 +195,15 @@ final class LeaseKeeper: Sendable {
         }
         // The timers stay open: they limit the waits of releases under way. A second call does not wait for the same
         // claims again.
-        let end = lastReturnEnd.withLock { end in
-            end = min(end, clock.now.advanced(by: configuration.cleanupTimeout))
-            return end
+        let end = leases.withLock { leases in
+            leases.lastReturnEnd = min(leases.lastReturnEnd, clock.now.advanced(by: configuration.cleanupTimeout))
+            return leases.lastReturnEnd
         }
         _ = await value(of: releases.idle, until: end)
+    }
+
+    private func extendClosing(to end: LeaseClock.Instant) {
+        leases.withLock { $0.lastReturnEnd = max($0.lastReturnEnd, end) }
     }
 }
 
@@ -189,8 +240,10 @@ extension LeaseKeeper {
             switch timer {
             case .giveUp(let giveUp):
                 giveUp()
+            case .sweep:
+                sweep()
             case .lease(let record, let wake):
-                record.timerFired(wake)
+                record.timerFired(wake, at: clock.now)
                 let change = record.apply(on: clock) { machine, now in machine.clockReached(now) }
                 carryOut(change, of: record)
                 if change.effects.contains(.renew) { renewals.append(record) }
@@ -200,13 +253,23 @@ extension LeaseKeeper {
         for batch in renewals.groups(by: { servers?.server(of: $0.name) ?? "" }) { renew(batch) }
     }
 
+    /// Sets the timers of the young leases.
+    private func sweep() {
+        let young = leases.withLock { leases in
+            defer { (leases.young, leases.isSweepPlanned) = ([:], false) }
+            leases.mature.merge(leases.young) { $1 }
+            return leases.young
+        }
+        for record in Self.inOrder(young.values) { record.mature(in: timers) }
+    }
+
     /// Sends the renewals of several leases in one batch.
     private func renew(_ records: [LeaseRecord]) {
         renewals.start {
             let requests = records.map { RenewalRequest(claim: $0.claim, ttl: $0.ttl) }
             let answers = await self.store.renew(requests)
             for (record, answer) in zip(records, answers) {
-                self.metrics.renewed(answer)
+                self.metrics?.renewed(answer)
                 let failure: LockError? = if case .unknown(let error) = answer { error } else { nil }
                 record.renewalFailure = failure
                 if let failure { self.log.renewalFailed(record, failure) }
@@ -217,13 +280,17 @@ extension LeaseKeeper {
 
     /// The store no longer holds the claim.
     func ended(_ record: LeaseRecord, _ result: Lease.ReleaseResult) {
-        leases.withLock { _ = $0.removeValue(forKey: record.owner) }
-        record.ended(result)
+        leases.withLock { leases in
+            if leases.young.isEmpty || leases.young.removeValue(forKey: record.owner) == nil {
+                leases.mature[record.owner] = nil
+            }
+        }
+        record.ended(result, timers)
     }
 
     private func giveBack(_ record: LeaseRecord, _ change: LeaseRecord.Change, onCallersThread: Bool) {
         let end = change.now.advanced(by: configuration.releaseTimeout)
-        lastReturnEnd.withLock { $0 = max($0, end) }
+        extendClosing(to: end)
         guard let promptStore, onCallersThread, change.keptUntil == nil else {
             return giveBackInTask(record, keptUntil: change.keptUntil, onCallersThread: onCallersThread)
         }
@@ -265,9 +332,8 @@ extension LeaseKeeper {
         // The loss of a lease that no user got is not logged: its acquire reports the end.
         if change.isHandedOut { log.changed(record, to: change.state, at: change.now) }
         guard !change.state.isValid else { return }
-        guard change.isHandedOut else { return LockSpans.end(record.span, lost: nil) }
-        let reason = change.state.lossReason
-        metrics.ended(lost: reason, heldFor: record.start.duration(to: change.now))
-        LockSpans.end(record.span, lost: reason)
+        let reason = change.isHandedOut ? change.state.lossReason : nil
+        if change.isHandedOut { metrics?.ended(lost: reason, heldFor: record.start.duration(to: change.now)) }
+        if let span = record.span { LockSpans.end(span, lost: reason) }
     }
 }

@@ -5,9 +5,11 @@ import Tracing
 ///
 /// The keeper drives it; ``Lease`` is the user's handle on it. Callbacks run outside the lock.
 final class LeaseRecord: Sendable {
+    private typealias Observer = (number: Int, call: @Sendable (LeaseState) -> Void)
+
     private struct Inner: ~Copyable {
         var machine: LeaseMachine
-        var observers: [Int: @Sendable (LeaseState) -> Void] = [:]
+        var observers: [Observer] = []
         var nextObserver = 0
         var wake: (at: LeaseClock.Instant, number: Int, ticket: TimerQueue<LeaseKeeper.Timer>.Ticket)?
         var nextWake = 0
@@ -21,6 +23,18 @@ final class LeaseRecord: Sendable {
         var result: Lease.ReleaseResult?
         /// Made only if a task asks for it.
         var released: Latch<Lease.ReleaseResult>?
+        /// The tasks that wait for ``result``, each until an instant.
+        var releasers: [(task: UnsafeContinuation<Lease.ReleaseResult, Never>, end: LeaseClock.Instant)] = []
+        /// The keeper's sweep comes before this instant, and sets the timer for anything later; `nil` after the sweep.
+        var youngUntil: LeaseClock.Instant?
+
+        /// When the timer has to fire; `nil` if none is needed now.
+        var wanted: LeaseClock.Instant? {
+            var wanted = machine.nextWake
+            for releaser in releasers { wanted = min(wanted ?? releaser.end, releaser.end) }
+            guard let wanted, let youngUntil else { return wanted }
+            return wanted <= youngUntil ? wanted : nil
+        }
     }
 
     let name: LockName
@@ -29,11 +43,17 @@ final class LeaseRecord: Sendable {
     let ttl: Duration
     let start: LeaseClock.Instant
     let contentionSignal: ContentionSignal?
-    let span: any Span
+    let span: (any Span)?
     private let inner: Mutex<Inner>
 
-    init(grant: Grant, request: LockRequest, machine: consuming LeaseMachine, start: LeaseClock.Instant, span: any Span)
-    {
+    init(
+        _ grant: Grant,
+        _ request: LockRequest,
+        _ machine: consuming LeaseMachine,
+        start: LeaseClock.Instant,
+        youngUntil: LeaseClock.Instant?,
+        span: (any Span)?
+    ) {
         name = grant.claim.name
         owner = grant.claim.owner
         holder = request.holder
@@ -41,7 +61,7 @@ final class LeaseRecord: Sendable {
         contentionSignal = grant.contentionSignal
         self.start = start
         self.span = span
-        inner = Mutex(Inner(machine: machine, mode: grant.claim.mode, token: grant.token))
+        inner = Mutex(Inner(machine: machine, mode: grant.claim.mode, token: grant.token, youngUntil: youngUntil))
     }
 
     /// The claim, in its present mode.
@@ -90,11 +110,30 @@ final class LeaseRecord: Sendable {
     }
 
     /// The store no longer holds the claim; only the first call counts.
-    func ended(_ result: Lease.ReleaseResult) {
-        inner.withLock { inner in
-            (inner.result, inner.keeper) = (inner.result ?? result, nil)
-            return inner.released.take()
-        }?.open(result)
+    func ended(_ result: Lease.ReleaseResult, _ timers: TimerQueue<LeaseKeeper.Timer>) {
+        let (result, released, releasers, hasTimer) = inner.withLock { inner in
+            let result = inner.result ?? result
+            (inner.result, inner.keeper) = (result, nil)
+            defer { inner.releasers = [] }
+            return (result, inner.released.take(), inner.releasers, inner.wake != nil)
+        }
+        if hasTimer { reschedule(in: timers) }
+        released?.open(result)
+        for releaser in releasers { releaser.task.resume(returning: result) }
+    }
+
+    /// Waits until the store no longer holds the claim, but not beyond `end`. Cancellation does not end the wait.
+    func result(until end: LeaseClock.Instant, _ timers: TimerQueue<LeaseKeeper.Timer>) async -> Lease.ReleaseResult {
+        await withUnsafeContinuation { task in
+            let result = inner.withLock { inner in
+                if inner.result == nil {
+                    inner.releasers.append((task, end))
+                    reschedule(&inner, in: timers)
+                }
+                return inner.result
+            }
+            if let result { task.resume(returning: result) }
+        }
     }
 
     /// The effects of an event.
@@ -118,7 +157,8 @@ final class LeaseRecord: Sendable {
         on clock: LeaseClock,
         _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects
     ) -> Change {
-        let (change, observers) = inner.withLock { inner in
+        var observers: [Observer] = []
+        let change = inner.withLock { inner in
             let now = clock.now
             let effects = event(&inner.machine, now)
             let change = Change(
@@ -128,16 +168,14 @@ final class LeaseRecord: Sendable {
                 isHandedOut: inner.machine.isHandedOut,
                 keptUntil: effects.contains(.giveBackLater) ? inner.machine.earliestEnd : nil,
                 isLingering: inner.machine.isLingering,
-                movesTimer: inner.machine.nextWake != inner.wake?.at
+                movesTimer: inner.wanted != inner.wake?.at
             )
-            guard effects.contains(.announce), !inner.observers.isEmpty else {
-                return (change, [@Sendable (LeaseState) -> Void]())
-            }
-            let observers = inner.observers.sorted { $0.key < $1.key }.map(\.value)
-            if !change.state.isValid { inner.observers = [:] }
-            return (change, observers)
+            guard effects.contains(.announce), !inner.observers.isEmpty else { return change }
+            observers = inner.observers
+            if !change.state.isValid { inner.observers = [] }
+            return change
         }
-        for observer in observers { observer(change.state) }
+        for observer in observers { observer.call(change.state) }
         return change
     }
 
@@ -150,7 +188,7 @@ final class LeaseRecord: Sendable {
             let state = inner.machine.state(at: now)
             let number = inner.nextObserver
             inner.nextObserver += 1
-            if state.isValid { inner.observers[number] = observer }
+            if state.isValid { inner.observers.append((number, observer)) }
             return (state, number)
         }
         observer(state)
@@ -158,20 +196,30 @@ final class LeaseRecord: Sendable {
     }
 
     func stopObserving(_ number: Int) {
-        inner.withLock { _ = $0.observers.removeValue(forKey: number) }
+        inner.withLock { $0.observers.removeAll { $0.number == number } }
     }
 
-    /// Keeps the one timer of this lease where the machine wants it.
+    /// Keeps the one timer of this lease where it is needed.
     func reschedule(in timers: TimerQueue<LeaseKeeper.Timer>) {
+        inner.withLock { reschedule(&$0, in: timers) }
+    }
+
+    private func reschedule(_ inner: inout Inner, in timers: TimerQueue<LeaseKeeper.Timer>) {
+        let wanted = inner.wanted
+        guard wanted != inner.wake?.at else { return }
+        timers.cancel(inner.wake.take()?.ticket)
+        guard let wanted else { return }
+        let number = inner.nextWake
+        inner.nextWake += 1
+        let slack = inner.releasers.isEmpty ? inner.machine.wakeSlack : .zero
+        inner.wake = (wanted, number, timers.schedule(.lease(self, wake: number), at: wanted, slack: slack))
+    }
+
+    /// The sweep has come: from now on every instant needs its timer.
+    func mature(in timers: TimerQueue<LeaseKeeper.Timer>) {
         inner.withLock { inner in
-            let wanted = inner.machine.nextWake
-            guard wanted != inner.wake?.at else { return }
-            timers.cancel(inner.wake.take()?.ticket)
-            guard let wanted else { return }
-            let number = inner.nextWake
-            inner.nextWake += 1
-            let timer = LeaseKeeper.Timer.lease(self, wake: number)
-            inner.wake = (wanted, number, timers.schedule(timer, at: wanted, slack: inner.machine.wakeSlack))
+            inner.youngUntil = nil
+            reschedule(&inner, in: timers)
         }
     }
 
@@ -180,9 +228,14 @@ final class LeaseRecord: Sendable {
         inner.withLock { if $0.result == nil { $0.keeper = keeper } }
     }
 
-    /// A timer has fired. None is set then, unless a newer one has replaced it.
-    func timerFired(_ wake: Int) {
-        inner.withLock { if $0.wake?.number == wake { $0.wake = nil } }
+    /// A timer has fired. None is set then, unless a newer one has replaced it. Overdue waits for the release end.
+    func timerFired(_ wake: Int, at now: LeaseClock.Instant) {
+        let overdue = inner.withLock { inner in
+            if inner.wake?.number == wake { inner.wake = nil }
+            defer { inner.releasers.removeAll { $0.end <= now } }
+            return inner.releasers.filter { $0.end <= now }
+        }
+        for releaser in overdue { releaser.task.resume(returning: .pending) }
     }
 }
 

@@ -28,7 +28,7 @@ struct RenewalPace: Hashable, Sendable {
     /// That is one interval later; sooner if the confirmation took long (a grant that waited in a queue, a slow
     /// answer), so that there is time for more than one attempt.
     func next(after now: LeaseClock.Instant, deadline: LeaseClock.Instant) -> LeaseClock.Instant {
-        let latest = deadline.advanced(by: .zero - interval * 2)
+        let latest = deadline.advanced(by: .zero - interval - interval)
         return max(now.advanced(by: retry), min(now.advanced(by: interval), latest))
     }
 }

@@ -41,7 +41,6 @@ final class DeadlockWatch: Sendable {
 
     /// A watch for a task that is about to ask for `lock`; `nil` if it holds nothing.
     init?(_ lock: DistributedLock, holding leases: HeldLeases) {
-        guard !leases.isEmpty || !lock.service.configuration.outerHolds.isEmpty else { return nil }
         var held = leases.valid.filter { $0.mode.kind != .permit }.map {
             Held(store: $0.keeper.store, name: $0.name, owner: $0.owner)
         }

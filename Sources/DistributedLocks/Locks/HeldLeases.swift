@@ -1,20 +1,19 @@
 /// The leases under which the present task runs, innermost last. They show whether a nested acquire is re-entrant, or
 /// waits for its own task.
 struct HeldLeases: Sendable {
-    @TaskLocal static var current = HeldLeases()
+    @TaskLocal static var current = HeldLeases(leases: [])
 
-    private var leases: [Lease] = []
+    private let leases: [Lease]
 
     var isEmpty: Bool { leases.isEmpty }
 
     /// The leases that are still valid, innermost last.
     var valid: [Lease] { leases.filter(\.state.isValid) }
 
+    var innermost: Lease? { leases.last { $0.state.isValid } }
+
     func adding(_ new: [Lease]) -> HeldLeases {
-        var copy = self
-        copy.leases.removeAll { !$0.state.isValid }
-        copy.leases += new
-        return copy
+        HeldLeases(leases: isEmpty ? new : valid + new)
     }
 
     /// The lease that covers a request for `lock`.

@@ -19,15 +19,16 @@ extension LockService {
     ) async throws -> Lease {
         try check(lock)
         try Task.checkCancellation()
-        let start = store.clock.now
+        let start = keeper.clock.now
         if turns.hasEnded(at: start) { await turns.pass(at: start, on: store.clock) }
         let held = HeldLeases.current
-        let watch = waitLimit == .none ? nil : DeadlockWatch(lock, holding: held)
+        let mayDeadlock = (!held.isEmpty || !configuration.outerHolds.isEmpty) && waitLimit != .none
+        let watch = mayDeadlock ? DeadlockWatch(lock, holding: held) : nil
         defer { watch?.end() }
         var request = makeRequest(lock, waitLimit: waitLimit, inside: held, onQueued: queuedAction(watch, onQueued))
         request.beginsLater = !isHandedOut
-        let span = LockSpans.startAcquire(request.claim, store: store.label, tracer: configuration.tracer)
-        if waitLimit != .none, held.blocks(lock), let hold = held.hold(of: lock) {
+        let span = spans?.startAcquire(request.claim)
+        if !held.isEmpty, waitLimit != .none, held.blocks(lock), let hold = held.hold(of: lock) {
             configuration.logger.warning(
                 "This task waits for itself: \(hold.description)",
                 metadata: LockMetadata.of(request.claim)
@@ -37,15 +38,15 @@ extension LockService {
             let lease = try await obtain(request, lock: lock, start: start, watch)
             // The lease may have been lost already; no body may begin then.
             if isHandedOut, let loss = lease.handOut() { throw loss }
-            let now = store.clock.now
+            let now = lease.record.start
             turns.acquired(after: start.duration(to: now), at: now)
-            keeper.metrics.acquireEnded(.acquired, after: start.duration(to: now))
-            LockSpans.end(span, .acquired)
+            keeper.metrics?.acquireEnded(.acquired, after: start.duration(to: now))
+            if let span { LockSpans.end(span, .acquired) }
             return lease
         } catch {
             let outcome = AcquireOutcome(error)
-            keeper.metrics.acquireEnded(outcome, after: start.duration(to: store.clock.now))
-            LockSpans.end(span, outcome, error: error)
+            keeper.metrics?.acquireEnded(outcome, after: start.duration(to: store.clock.now))
+            if let span { LockSpans.end(span, outcome, error: error) }
             throw error
         }
     }
@@ -75,11 +76,12 @@ extension LockService {
         }
         switch acquisition {
         case .granted(let grant):
-            if case .until(let deadline) = grant.validity, deadline <= store.clock.now {
+            let now = keeper.clock.now
+            if case .until(let deadline) = grant.validity, deadline <= now {
                 await withdraw(request)
                 throw LockError.unreachable(store: store.label, reason: "its answer came after the end of the lease")
             }
-            return adopt(grant, request: request, options: lock.options)
+            return adopt(grant, request: request, options: lock.options, at: now)
         case .unavailable(var contention):
             contention.heldByCaller = HeldLeases.current.haveBlocked(lock)
             contention.deadlock = watch?.found
@@ -90,16 +92,11 @@ extension LockService {
     }
 
     /// Makes a lease of a grant, and keeps it.
-    func adopt(_ grant: Grant, request: LockRequest, options: LockOptions) -> Lease {
+    func adopt(_ grant: Grant, request: LockRequest, options: LockOptions, at now: LeaseClock.Instant) -> Lease {
         var grant = grant
         grant.token = grant.token.raised(by: configuration.tokenOffset)
-        let span = LockSpans.startHold(
-            grant.claim,
-            token: grant.token,
-            store: store.label,
-            tracer: configuration.tracer
-        )
-        return keeper.adopt(grant, request: request, options: options, span: span)
+        let span = spans?.startHold(grant.claim, token: grant.token)
+        return keeper.adopt(grant, request: request, options: options, span: span, at: now)
     }
 
     /// Withdraws a request within one time limit, from which the time since the caller's deadline is subtracted.
@@ -125,7 +122,7 @@ extension LockService {
         var holder = configuration.holder
         holder.waitingSince = configuration.wallClock.now
         if let label = lock.options.label { holder.label = label }
-        let outer = held.valid.last?.owner ?? configuration.outerHolds.last?.owner
+        let outer = held.innermost?.owner ?? configuration.outerHolds.last?.owner
         let owner = OwnerID(from: configuration.random, inside: outer)
         return LockRequest(
             claim: LockClaim(name: lock.name, mode: lock.mode, owner: owner),

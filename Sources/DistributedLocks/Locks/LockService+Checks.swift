@@ -2,12 +2,11 @@ extension LockService {
     /// Refuses options that cannot work, before a request is sent.
     func check(_ lock: DistributedLock) throws(LockError) {
         try checkOpen()
-        let capabilities = store.capabilities
-        guard capabilities.modes.contains(lock.mode.kind) else {
+        guard hasAllModes || keeper.capabilities.modes.contains(lock.mode.kind) else {
             throw .unsupported(store: store.label, feature: lock.mode.kind.featureName)
         }
         try check(ttl: lock.options.ttl ?? configuration.ttl)
-        let longest = capabilities.maximumLabelLength
+        let longest = keeper.capabilities.maximumLabelLength
         if let label = lock.options.label ?? configuration.holder.label, label.utf8.count > longest {
             throw .invalid("a label in \(store.label) has at most \(longest) bytes; this one has \(label.utf8.count)")
         }
@@ -25,7 +24,7 @@ extension LockService {
 
     /// Refuses a time to live that the store does not take.
     package func check(ttl: Duration) throws(LockError) {
-        if case .expiring(let range) = store.capabilities.lifetime, !range.contains(ttl) {
+        if case .expiring(let range) = keeper.capabilities.lifetime, !range.contains(ttl) {
             throw .invalid(
                 "\(store.label) takes leases from \(range.lowerBound.shortText) to \(range.upperBound.shortText); "
                     + "\(ttl.shortText) was asked for"

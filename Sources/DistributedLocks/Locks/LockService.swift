@@ -14,6 +14,8 @@ public final class LockService: Sendable {
     let store: any LockStore
     let configuration: LockConfiguration
     let keeper: LeaseKeeper
+    let spans: LockSpans?
+    let hasAllModes: Bool
     let turns = TaskTurns()
 
     /// Makes a service on `store`.
@@ -22,6 +24,8 @@ public final class LockService: Sendable {
         configuration.logger = configuration.logger.escaping
         self.store = store
         self.configuration = configuration
+        spans = LockSpans(store: store.label, tracer: configuration.tracer)
+        hasAllModes = store.capabilities.modes.isSuperset(of: LockMode.Kind.allCases)
         keeper = LeaseKeeper(store: store, configuration: configuration)
     }
 
@@ -32,7 +36,7 @@ public final class LockService: Sendable {
     public var tellsOfContention: Bool { store.capabilities.signalsContention }
 
     /// The clock of the store, on which leases are measured.
-    public var clock: LeaseClock { store.clock }
+    public var clock: LeaseClock { keeper.clock }
 
     /// The exclusive lock of a name: one holder at a time.
     ///

@@ -25,7 +25,7 @@ extension MemoryStore {
             if hasChanged { observers.raise(name) }
         }
         return try state.withLock { state in
-            var record = state.records.removeValue(forKey: name) ?? QueueRecord()
+            var record = try state.records.removeValue(forKey: name) ?? makeQueue(of: name, &state)
             let (now, before) = (clock.now, record.queue.control)
             // Moved, not copied.
             var step = QueueStep(now: now, context: context(now, after: state.lastToken), state: State())

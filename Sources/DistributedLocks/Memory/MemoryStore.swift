@@ -51,6 +51,8 @@ public final class MemoryStore: LockStore, PromptReleasing {
 
     struct State {
         var records: [LockName: QueueRecord] = [:]
+        /// The names in use that have no queue.
+        var soleHolders: [LockName: SoleHolder] = [:]
         var claims = ClaimTable<QueuePlace, WaitSlot<Grant>, FencingToken>()
         /// The highest token of names that are idle now, so that their tokens keep growing.
         var lastToken = FencingToken(rawValue: 0)
@@ -104,6 +106,7 @@ public final class MemoryStore: LockStore, PromptReleasing {
     /// Takes the claim, or waits for it; see ``LockStore/acquire(_:)``.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
+        if let grant = holdAlone(request) { return .granted(grant) }
         switch try enqueue(request) {
         case .granted(let grant):
             return .granted(grant)
@@ -152,6 +155,7 @@ public final class MemoryStore: LockStore, PromptReleasing {
     }
 
     private func remove(_ claim: LockClaim) throws -> ClaimRemoval {
+        if removeSoleHolder(claim) { return .removed }
         let (removal, slot) = try change(claim.name) { record, step in
             let former = step.state.claims.remove(claim.owner)
             return (try record.queue.remove(claim.owner, former?.place, step.context, &step.news), former?.wait)
@@ -213,13 +217,15 @@ public final class MemoryStore: LockStore, PromptReleasing {
     /// All names in use; see ``LockStore/list()``.
     public func list() async throws -> [LockStatus] {
         var all: [LockStatus] = []
-        for name in state.withLock({ Array($0.records.keys) }).sorted() { all.append(try await status(of: name)) }
+        let names = state.withLock { Array($0.records.keys) + $0.soleHolders.keys }
+        for name in names.sorted() { all.append(try await status(of: name)) }
         return all.filter { !$0.isIdle }
     }
 
     /// Ends all waits and gives up all claims; see ``LockStore/close()``.
     public func close() async {
         let claims = state.withLock { state in
+            for name in state.soleHolders.keys.sorted() { _ = try? makeQueue(of: name, &state) }
             (state.records, state.notes) = ([:], [:])
             return state.claims.close()
         }

@@ -1,7 +1,7 @@
 import Metrics
 
 /// The metrics of a service. Resolved once, when the service is made.
-struct LockMetrics: Sendable {
+final class LockMetrics: Sendable {
     private let waitTimers: [AcquireOutcome: Timer]
     private let holdTimer: Timer
     private let lossCounter: Counter
@@ -9,7 +9,9 @@ struct LockMetrics: Sendable {
     private let renewalsRefused: Counter
     private let renewalsUnknown: Counter
 
-    init(store: String, factory: any MetricsFactory) {
+    /// `nil` without a metrics backend.
+    init?(store: String, factory: any MetricsFactory) {
+        guard !(factory is NOOPMetricsHandler) else { return nil }
         func dimensions(_ more: (String, String)...) -> [(String, String)] { [("store", store)] + more }
         func renewals(_ result: String) -> Counter {
             Counter(label: "lock.renewals", dimensions: dimensions(("result", result)), factory: factory)

@@ -2,20 +2,27 @@ import ServiceContextModule
 import Tracing
 
 /// The spans of a lock: `lock.acquire` around the wait, `lock.hold` from the grant until the end of the lease.
-enum LockSpans {
-    static func startAcquire(_ claim: LockClaim, store: String, tracer: any Tracer) -> any Span {
-        start("lock.acquire", claim, store: store, tracer: tracer, kind: .client)
+final class LockSpans: Sendable {
+    private let store: String
+    private let tracer: any Tracer
+
+    /// `nil` without a tracing backend.
+    init?(store: String, tracer: any Tracer) {
+        guard !(tracer is NoOpTracer) else { return nil }
+        (self.store, self.tracer) = (store, tracer)
     }
 
-    static func startHold(_ claim: LockClaim, token: FencingToken, store: String, tracer: any Tracer) -> any Span {
-        let span = start("lock.hold", claim, store: store, tracer: tracer, kind: .internal)
+    func startAcquire(_ claim: LockClaim) -> any Span { start("lock.acquire", claim, kind: .client) }
+
+    func startHold(_ claim: LockClaim, token: FencingToken) -> any Span {
+        let span = start("lock.hold", claim, kind: .internal)
         if span.isRecording { span.attributes[LockMetadata.token] = "\(token)" }
         return span
     }
 
     /// Records the new mode of a lease.
-    static func changed(_ span: any Span, to mode: LockMode, token: FencingToken) {
-        guard span.isRecording else { return }
+    static func changed(_ span: (any Span)?, to mode: LockMode, token: FencingToken) {
+        guard let span, span.isRecording else { return }
         span.attributes[LockMetadata.mode] = mode.kind.rawValue
         span.attributes[LockMetadata.token] = "\(token)"
     }
@@ -39,17 +46,7 @@ enum LockSpans {
         span.end()
     }
 
-    private static func start(
-        _ operation: String,
-        _ claim: LockClaim,
-        store: String,
-        tracer: any Tracer,
-        kind: SpanKind
-    ) -> any Span {
-        // The usual case, without the generic call.
-        guard ObjectIdentifier(type(of: tracer)) != ObjectIdentifier(NoOpTracer.self) else {
-            return NoOpTracer.Span(context: .current ?? .topLevel)
-        }
+    private func start(_ operation: String, _ claim: LockClaim, kind: SpanKind) -> any Span {
         let span = tracer.startSpan(operation, context: .current ?? .topLevel, ofKind: kind)
         guard span.isRecording else { return span }
         span.attributes[LockMetadata.name] = claim.name.text

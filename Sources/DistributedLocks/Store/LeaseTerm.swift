@@ -10,7 +10,7 @@ public struct LeaseTerm: Hashable, Sendable {
 
     /// The time subtracted for clocks that do not run at the same rate: 1 % of the lease and 2 ms, as in Redlock
     /// (https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/).
-    public var driftAllowance: Duration { ttl / 100 + .milliseconds(2) }
+    public var driftAllowance: Duration { Duration(attoseconds: ttl.attoseconds / 100) + .milliseconds(2) }
 
     /// The instant at which the lease must count as lost if the server confirmed a request that left at `sent`.
     public func deadline(confirmedBySending sent: LeaseClock.Instant) -> LeaseClock.Instant {

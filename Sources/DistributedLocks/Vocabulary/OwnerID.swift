@@ -40,6 +40,9 @@ public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
         self.init(high: high, low: low)
     }
 
+    /// Hashes one word: the bits are random.
+    @inlinable public func hash(into hasher: inout Hasher) { hasher.combine(high &+ high &+ low) }
+
     /// Thirty-two lower-case hexadecimal digits.
     public var description: String {
         String(unsafeUninitializedCapacity: Self.digitCount) { text in
@@ -52,15 +55,19 @@ public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
 
     /// Writes the ``description`` to the beginning of `text`.
     package func writeDigits(to text: UnsafeMutableRawBufferPointer) {
-        for place in 0..<16 {
-            let shift = UInt64(60 - 4 * place)
-            text[place] = Self.digit(high >> shift & 0xF)
-            text[16 + place] = Self.digit(low >> shift & 0xF)
-        }
+        text.storeBytes(of: Self.digits(high >> 32), toByteOffset: 0, as: UInt64.self)
+        text.storeBytes(of: Self.digits(high), toByteOffset: 8, as: UInt64.self)
+        text.storeBytes(of: Self.digits(low >> 32), toByteOffset: 16, as: UInt64.self)
+        text.storeBytes(of: Self.digits(low), toByteOffset: 24, as: UInt64.self)
     }
 
-    private static func digit(_ value: UInt64) -> UInt8 {
-        UInt8(truncatingIfNeeded: value) + (value < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
+    /// The eight digits of the lower 32 bits, in memory order: each group of four bits is spread to a byte of its own.
+    private static func digits(_ bits: UInt64) -> UInt64 {
+        var bytes = (bits << 16 & 0x0000_FFFF_0000_0000) | (bits & 0xFFFF)
+        bytes = (bytes << 8 | bytes) & 0x00FF_00FF_00FF_00FF
+        bytes = (bytes << 4 | bytes) & 0x0F0F_0F0F_0F0F_0F0F
+        let letters = (bytes + 0x0606_0606_0606_0606) >> 4 & 0x0101_0101_0101_0101
+        return (bytes + 0x3030_3030_3030_3030 + letters * UInt64(UInt8(ascii: "a") - UInt8(ascii: "9") - 1)).bigEndian
     }
 
     /// Reads sixteen digits.

@@ -1,9 +1,9 @@
 package import DistributedLocks
 package import Logging
-import Synchronization
+public import Synchronization
 
 /// The present connection of a client, and the requests that wait for one.
-package final class ConnectionGate<Connection: Sendable>: Sendable {
+@usableFromInline package final class ConnectionGate<Connection: Sendable>: Sendable {
     private typealias Outcome = Latch<Result<Connection, LockError>>
 
     private struct State {
@@ -37,6 +37,8 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
     private let firstWait: Duration
     private let onDenied: @Sendable (LockError) -> Void
     private let state = Mutex(State())
+    /// A copy of the connection in `state`. Each request reads it, and generic code would look up its types each time.
+    @usableFromInline let present = Mutex<Connection?>(nil)
 
     /// Makes a gate without a connection.
     ///
@@ -63,7 +65,7 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
     }
 
     /// The present connection; `nil` without one.
-    package var current: Connection? { state.withLock { $0.connection } }
+    @inlinable package var current: Connection? { present.withLock { $0 } }
 
     /// Whether there has ever been a connection.
     package var hasBeenConnected: Bool { state.withLock { $0.hasBeenConnected } }
@@ -108,7 +110,7 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
     package func connected(_ connection: Connection) -> Bool {
         let outcomes = state.withLock { state -> [Outcome]? in
             guard !state.isClosed else { return nil }
-            state.connection = connection
+            set(connection, &state)
             state.hasBeenConnected = true
             state.isInRound = false
             state.hasRoundFailed = false
@@ -136,7 +138,7 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
         if let failure { log("The connection has ended", failure) }
         state.withLock { state in
             guard let connection = state.connection, isCurrent(connection) else { return }
-            state.connection = nil
+            set(nil, &state)
             (state.next, state.round) = (Outcome(), Outcome())
             if let failure { state.lastError = failure.lockError(store: store) }
         }
@@ -183,10 +185,15 @@ package final class ConnectionGate<Connection: Sendable>: Sendable {
     package func close() {
         let outcomes = state.withLock { state in
             state.isClosed = true
-            state.connection = nil
+            set(nil, &state)
             return [state.next, state.round]
         }
         for outcome in outcomes { outcome.open(.failure(.closed(store: store))) }
+    }
+
+    private func set(_ connection: Connection?, _ state: inout State) {
+        state.connection = connection
+        present.withLock { $0 = connection }
     }
 
     /// The very first connection. A server that only takes no more connections is waited for longer: other clients will

@@ -1,0 +1,61 @@
+import Synchronization
+
+extension MemoryStore {
+    /// The exclusive holder of a name whose claim does not expire. The name gets a queue only if anything but this
+    /// holder's release happens to it.
+    final class SoleHolder: Sendable {
+        let owner: OwnerID
+        let holder: Holder
+        let ttl: Duration
+        let token: FencingToken
+        let signals = HolderSignals(noticingWaiters: true)
+
+        init(_ request: LockRequest, token: FencingToken) {
+            (owner, holder, ttl, self.token) = (request.claim.owner, request.holder, request.ttl, token)
+        }
+    }
+
+    /// Grants a name that is not in use; `nil` if the request needs a queue.
+    func holdAlone(_ request: LockRequest) -> Grant? {
+        guard case .exclusive = request.claim.mode, !capabilities.lifetime.expires else { return nil }
+        let name = request.claim.name
+        let sole = state.withLock { state -> SoleHolder? in
+            guard !state.claims.isClosed, state.records[name] == nil else { return nil }
+            let new = SoleHolder(request, token: FencingToken(rawValue: state.lastToken.rawValue + 1))
+            if let present = state.soleHolders.updateValue(new, forKey: name) {
+                state.soleHolders[name] = present
+                return nil
+            }
+            state.lastToken = new.token
+            return new
+        }
+        guard let sole else { return nil }
+        observers.raise(name)
+        return sole.signals.grant(request.claim, sole.token, .unlimited)
+    }
+
+    /// Removes a claim if it holds its name without a queue.
+    func removeSoleHolder(_ claim: LockClaim) -> Bool {
+        let isRemoved = state.withLock { state in
+            guard let sole = state.soleHolders.removeValue(forKey: claim.name) else { return false }
+            if sole.owner != claim.owner { state.soleHolders[claim.name] = sole }
+            return sole.owner == claim.owner
+        }
+        if isRemoved { observers.raise(claim.name) }
+        return isRemoved
+    }
+
+    /// The queue of a name that has none, with its sole holder if there is one.
+    func makeQueue(of name: LockName, _ state: inout State) throws(LockError) -> QueueRecord {
+        var (record, news) = (QueueRecord(), QueueNews<Tag>())
+        guard let sole = state.soleHolders.removeValue(forKey: name) else { return record }
+        let tag = Tag(ttl: sole.ttl, arrival: clock.now, waitingSince: sole.holder.waitingSince)
+        let entry = QueueEntry(owner: sole.owner, mode: .exclusive, holder: sole.holder, tag: tag)
+        let context = QueueContext<Tag>(floor: sole.token, since: { $0.tag.waitingSince })
+        if case .granted(let token, let place) = try record.queue.request(entry, mayWait: false, context, &news) {
+            let claim = LockClaim(name: name, mode: .exclusive, owner: sole.owner)
+            state.claims.enter(claim, at: place, .held(token, sole.signals))
+        }
+        return record
+    }
+}
