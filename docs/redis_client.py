@@ -14,8 +14,6 @@ from pathlib import Path
 
 import redis
 
-NO_FLOOR = 9_000_000_000_000_000  # the token is the server's time
-
 LUA = Path(__file__).resolve().parent.parent / "Sources/RedisLocks/Scripts/Lua"
 
 
@@ -80,7 +78,7 @@ class Lock:
         self.is_alone = False
         claim = [self.owner, "x", self.lease_ms, 0, nonce, f"{now} {self.client.text}"]
         sent = time.monotonic()
-        answer = self.client.call("acquire", self.keys, [*claim, now, "1", NO_FLOOR])
+        answer = self.client.call("acquire", self.keys, [*claim, "1"])
         if not isinstance(answer, list):
             self.is_alone = isinstance(answer, int)
             return self.granted(answer, sent)

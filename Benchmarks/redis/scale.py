@@ -72,7 +72,7 @@ class Line:
         return [f"{owner:032x}", "x", 600_000, 0, "1234567890abcdef", holder]
 
     def acquire(self, name: str, owner: int) -> list:
-        return ["EVALSHA", self.scripts["acquire"], 4, *self.keys(name), *self.claim(owner), 1700000000000000, 1, 1]
+        return ["EVALSHA", self.scripts["acquire"], 4, *self.keys(name), *self.claim(owner), 1]
 
     def free(self, name: str, owner: int) -> list:
         return ["EVALSHA", self.scripts["free"], 1, name, f"{owner:032x} dlock"]

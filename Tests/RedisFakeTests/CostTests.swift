@@ -143,7 +143,7 @@ import Testing
         let usual = queue(ttl, changes: [])
         let general = queue(
             ttl,
-            changes: [("join(KEYS, ARGV) or ", ""), ("local head = found", "local head = false and found")]
+            changes: [("join() or ", ""), ("local head = found", "local head = false and found")]
         )
         #expect(usual.story == general.story)
         if ttl == .seconds(30) { #expect(usual.steps == [11, 12] && general.steps[0] > 11) }

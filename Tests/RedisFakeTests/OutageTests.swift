@@ -88,7 +88,7 @@ import Testing
         #expect(delays[0] >= .zero && delays[4] < limit, "\(delays)")
     }
 
-    @Test func `Tokens are never more than a second behind the server's clock, whatever the last token was`() throws {
+    @Test func `Tokens follow the server's clock, whatever the last token was`() throws {
         let scenario = Scenario(processes: 1, lasting: .seconds(10))
         for time in [0, 2, 5] { scenario.want(by: 0, at: .seconds(time)) }
         scenario.want(by: 0, at: .milliseconds(5_100))
@@ -98,7 +98,7 @@ import Testing
         try #require(tokens.count == 5)
         // Between the third and the second one, another server may have taken over, and been replaced by this one.
         #expect(tokens[1] > 1_900_000 && tokens[2] > 4_900_000)
-        #expect(tokens[3] == tokens[2] + 1, "the usual case needs no clock")
+        #expect(tokens[3] > tokens[2] + 90_000)
         #expect(tokens[4] > tokens[3])
     }
 

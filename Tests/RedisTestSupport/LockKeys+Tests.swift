@@ -1,4 +1,5 @@
 import DistributedLocks
+import NIOCore
 
 @testable import RedisLocks
 
@@ -20,7 +21,7 @@ extension LockValue {
     /// What a client writes.
     var text: String {
         let writer = ClientTextWriter(client: client.client, prefix: "")
-        return "\(owner) \(state.rawValue) \(token) \(since.microseconds) \(writer.text(for: client.holder))"
+        return "\(owner) \(state.rawValue) \(token) \(since.microseconds) \(writer.encodedText(for: client.holder))"
     }
 
     /// A lock that is held.
@@ -39,5 +40,16 @@ extension LockValue {
             since: UnixTime(microseconds: since),
             client: ClientText(client: client, holder: holder)
         )
+    }
+}
+
+extension ClientTextWriter {
+    /// The text for a holder, as the server gets it.
+    func encodedText(for holder: Holder) -> String {
+        var (command, bytes) = (RedisCommand(partWithCapacity: 0), ByteBuffer())
+        command.append(text(for: holder))
+        command.write(into: &bytes)
+        let word = bytes.readableBytesView.dropFirst("*1\r\n".utf8.count).drop { $0 != UInt8(ascii: "\n") }
+        return String(decoding: word.dropFirst().dropLast(2), as: UTF8.self)
     }
 }

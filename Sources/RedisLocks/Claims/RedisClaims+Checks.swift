@@ -68,7 +68,7 @@ extension RedisClaims {
     private func sweep() {
         let owners = state.withLock { state in
             defer { state.checks.fresh = [] }
-            return state.checks.fresh.filter { state.table[$0]?.hold != nil }
+            return state.checks.fresh.filter { state.table.contains($0) }
         }
         if tracks.load(ordering: .relaxed) { tasks.start { await self.check(owners) } }
     }
@@ -103,7 +103,7 @@ extension RedisClaims {
     private func check(_ owners: [OwnerID]) async {
         var seen: Set<OwnerID> = []
         let leases = state.withLock { state in
-            owners.compactMap { owner -> (lease: ScriptCalls.ServerLease, isExclusive: Bool)? in
+            owners.compactMap { owner -> (lease: ServerLease, isExclusive: Bool)? in
                 guard seen.insert(owner).inserted, let entry = state.table[owner], let holding = entry.hold else {
                     return nil
                 }
@@ -127,8 +127,14 @@ extension RedisClaims {
         }
     }
 
-    private func check(_ leases: [ScriptCalls.ServerLease], isWatching: Bool) async {
-        guard let answers = try? await calls.check(leases, isWatching: isWatching) else {
+    private func check(_ leases: [ServerLease], isWatching: Bool) async {
+        let request = RenewRequest(
+            leases: leases,
+            isExtending: false,
+            options: isWatching ? .watching : [],
+            silenceLimit: calls.silenceLimit(for: leases.map(\.ttl))
+        )
+        guard let answers = try? await calls.run(request).value else {
             // The server may not report their changes.
             return doubt { state in leases.map(\.owner).filter { state.table[$0]?.hold != nil } }
         }
@@ -141,7 +147,7 @@ extension RedisClaims {
                     signals.loss.raise(holding.lossReason)
                     // A new primary may know the holder as a waiter, and would grant it a lock that it never releases.
                     guard calls.configuration.topology != .server || calls.configuration.namesGroup else { continue }
-                    tasks.start { [calls] in _ = try? await calls.release(owner, lease.keys) }
+                    tasks.start { [calls] in _ = try? await calls.run(ReleaseRequest(owner: owner, keys: lease.keys)) }
                 }
             case .heldAndAwaited:
                 let signals = state.withLock { state in

@@ -45,26 +45,28 @@ extension RedisClaims {
         var route: Route
         /// Whether it names the same waiters as the last one.
         var isRepeated = false
-        /// Whether the server knows the script.
-        var isKnown = true
     }
+
+    /// A heartbeat that is under way.
+    private typealias SentHeartbeat = (request: PendingRequest, connection: RedisConnection, client: RedisClient)
 
     /// Waits for the answer, which ``answered(_:owners:sent:for:_:)`` has noted before.
     ///
     /// - Throws: ``RequestFailure`` or ``RESPError``, unless the heartbeat can be repeated now.
     private func nextAttempt(
-        after sent: ScriptCalls.SentHeartbeat,
+        after sent: SentHeartbeat,
         _ attempt: HeartbeatAttempt,
         _ keys: LockKeys
     ) async throws -> HeartbeatAttempt {
         var again = HeartbeatAttempt(route: attempt.route, isRepeated: true)
+        again.route.isKnown = true
         do {
             let reply = try await sent.request.reply()
             try calls.check(reply, to: .heartbeat, on: sent.connection, of: sent.client)
             await calls.finishHandOver(of: keys, after: HandOverReply(reply))
             return HeartbeatAttempt(route: Route(slot: keys.slot))
         } catch let error as RESPError where error.code == "NOSCRIPT" {
-            again.isKnown = false
+            again.route.isKnown = false
         } catch is RequestFailure where calls.router.target(for: keys.slot)?.client !== sent.client {
             // The slot has got another server meanwhile.
             again.route.detour = nil
@@ -82,25 +84,33 @@ extension RedisClaims {
         for name: LockName,
         _ number: UInt64,
         _ attempt: inout HeartbeatAttempt
-    ) -> ScriptCalls.SentHeartbeat? {
+    ) -> SentHeartbeat? {
         state.withLock { state in
             guard state.queues[name]?.number == number else { return nil }
-            let request = change(name, &state) { queue -> ScriptCalls.SentHeartbeat? in
+            let request = change(name, &state) { queue -> SentHeartbeat? in
                 if attempt.isRepeated { queue.repeatBatch() }
                 let batch = queue.nextBatch(at: calls.clock.now)
                 guard !batch.isEmpty else { return nil }
-                let owners = batch.map(\.claim.owner)
-                let request = calls.heartbeat(
-                    queue.keys,
-                    batch.map(\.claimant),
-                    by: &attempt.route,
-                    isWatching: queue.wantsInvalidation,
-                    isKnown: attempt.isKnown
-                ) { [weak self] answer, sent in
-                    self?.answered(answer, owners: owners, sent: sent, for: name, number)
+                let target = attempt.route.detour ?? calls.router.target(for: queue.keys.slot)
+                attempt.route.last = target?.node ?? attempt.route.last
+                guard let target, let connection = target.client.current else {
+                    target?.client.start()
+                    queue.heartbeatFailed(at: calls.clock.now)
+                    return nil
                 }
-                if request == nil { queue.heartbeatFailed(at: calls.clock.now) }
-                return request
+                let owners = batch.map(\.claim.owner)
+                let request = PendingRequest(
+                    attempt.route.preface(isWatching: queue.wantsInvalidation),
+                    call: HeartbeatRequest(keys: queue.keys, claimants: batch.map(\.claimant), salt: target.salt) {
+                        [weak self] in self?.answered($0, owners: owners, sent: $1, for: name, number)
+                    },
+                    isKnown: attempt.route.isKnown,
+                    deadline: calls.standardDeadline,
+                    sent: calls.clock.now,
+                    silenceLimit: calls.silenceLimit(for: batch.map(\.claimant.ttl))
+                )
+                target.client.send(request, on: connection, isLocked: true)
+                return (request, connection, target.client)
             }
             if let request = request ?? nil { return request }
             stopHeartbeats(for: name, number, &state)

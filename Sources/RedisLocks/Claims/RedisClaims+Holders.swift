@@ -23,7 +23,7 @@ extension RedisClaims {
         let signals = HolderSignals(noticingWaiters: true)
         // A repeated request may be granted while its first copy still waits.
         let slot = try state.withLock { state throws(LockError) in
-            let slot = remove(claim.owner, &state)?.wait
+            let slot = state.table.contains(claim.owner) ? remove(claim.owner, &state)?.wait : nil
             guard state.table.enter(claim, at: keys, .held(holding, signals)) else {
                 throw .closed(store: calls.configuration.label)
             }
@@ -62,7 +62,15 @@ extension RedisClaims {
 
     /// Takes a claim out, if it holds a lock that no other claim wanted.
     func removeUncontended(_ owner: OwnerID) -> LockKeys? {
-        state.withLock { $0.table[owner]?.hold?.isUncontended == true ? remove(owner, &$0)?.place : nil }
+        state.withLock { state in
+            guard let entry = state.table.remove(owner) else { return nil }
+            guard case .held(let holding, _) = entry.state, holding.isUncontended else {
+                state.table[owner] = entry
+                return nil
+            }
+            state.checks.stopWatching(entry.place.lock, for: owner)
+            return entry.place
+        }
     }
 
     /// The server says that a claim has been released by force.

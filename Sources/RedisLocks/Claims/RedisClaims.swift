@@ -4,9 +4,8 @@ import Synchronization
 
 /// The claims of one client: sends the heartbeats of waiters, delivers their grants, and notices the losses of holders.
 ///
-/// A pending claim is one of which the server certainly has nothing: no request for it has left, or the server refused
-/// each request without carrying it out. Such a claim needs no withdrawal. A claim whose request is under way has no
-/// entry.
+/// A pending claim is one whose acquire has failed, and of which the server certainly has nothing: no request for it
+/// has left, or the server refused each one. Such a claim needs no withdrawal.
 final class RedisClaims: Sendable {
     typealias Table = ClaimTable<LockKeys, WaitSlot<ServerGrant>, Holding>
 
@@ -58,21 +57,14 @@ final class RedisClaims: Sendable {
         }
     }
 
-    /// The server has nothing of a claim, unless it is known to wait or to be held.
-    ///
-    /// - Returns: `false` if the store is closed.
-    @discardableResult
-    func keepPending(_ claim: LockClaim, _ keys: LockKeys) -> Bool {
-        state.withLock { $0.table[claim.owner] != nil || $0.table.enter(claim, at: keys, .pending) }
-    }
-
-    /// A request for a claim is about to leave.
-    ///
-    /// - Returns: Whether the claim was pending.
-    func willSend(_ owner: OwnerID) -> Bool {
+    /// An acquire has failed. With `isUntouched` none of its requests was carried out.
+    func acquireFailed(_ claim: LockClaim, _ keys: LockKeys, isUntouched: Bool) {
         state.withLock { state in
-            guard case .pending = state.table[owner]?.state else { return false }
-            return state.table.remove(owner) != nil
+            switch state.table[claim.owner]?.state {
+            case nil: if isUntouched { state.table.enter(claim, at: keys, .pending) }
+            case .pending: if !isUntouched { state.table[claim.owner] = nil }
+            case .waiting, .held: break
+            }
         }
     }
 

@@ -1,7 +1,7 @@
 /// What a connection is for. That decides how the server is greeted, and which server is good enough.
 enum ConnectionPurpose: Hashable, Sendable {
     /// Scripts, and the messages on the channel of the client.
-    case locks(channel: String)
+    case scripts(channel: String)
     /// Commands without messages.
     case commands
     /// Questions to one server, which may be a replica.
@@ -18,7 +18,7 @@ enum ConnectionPurpose: Hashable, Sendable {
     /// The channel to listen to.
     var channel: String? {
         switch self {
-        case .locks(let channel): channel
+        case .scripts(let channel): channel
         case .sentinel: "+switch-master"
         case .commands, .inspection, .slotMap: nil
         }

@@ -63,7 +63,7 @@ struct Handshake: Sendable {
         if configuration.database != 0 { steps.append(.select) }
         if former != nil { steps.append(.endFormer) }
         switch purpose {
-        case .locks: steps += [.identifyConnection, .track, .subscribe, .probe]
+        case .scripts: steps += [.identifyConnection, .track, .subscribe, .probe]
         case .sentinel: steps += [.subscribe] + ConnectionPurpose.optionalChannels.map(Step.listen)
         case .slotMap: steps.append(.readSlots)
         case .commands, .inspection: break

@@ -23,15 +23,6 @@ final class RedisClient: Sendable {
         var suspicion: ReplyReader.Suspicion?
     }
 
-    /// A reply, and what it answers.
-    struct Reply<Value: Sendable>: Sendable {
-        let value: Value
-        /// The time just before the request was sent.
-        let sent: LeaseClock.Instant
-        /// The connection of the request.
-        let connection: RedisConnection
-    }
-
     private let clock: LeaseClock
     private let channel: String?
     private let eventLoop: any EventLoop
@@ -68,79 +59,10 @@ final class RedisClient: Sendable {
     /// Whether waiting for a connection does not help: a certificate that is not trusted, another protocol.
     var isHopeless: Bool { gate.isHopeless }
 
-    /// Sends commands, without anything in between, and waits for the reply to the last.
-    ///
-    /// - Parameters:
-    ///   - deadline: When to give up.
-    ///   - isRepeatable: Whether to send it again on the next connection if this one ends before the reply: for
-    ///     requests that change nothing, or the same as before.
-    ///   - silenceLimit: See ``PendingRequest``.
-    ///   - inspect: See ``PendingRequest``.
-    ///   - fitness: Asked after `make`; see ``PendingRequest``.
-    ///   - make: Makes the commands for a connection; it is called again if the first one turns out to be closed.
-    /// - Returns: The reply, which may be an error.
-    /// - Throws: ``RequestFailure``, or `LockError` if there is no connection.
-    func send(
-        until deadline: LeaseClock.Instant,
-        isRepeatable: Bool = false,
-        silenceLimit: Duration? = nil,
-        inspect: PendingRequest.Inspection? = nil,
-        fitness: () -> ScriptBatch.Fitness? = { nil },
-        _ make: (RedisConnection) -> [RedisCommand]
-    ) async throws -> Reply<RESPValue> {
-        while true {
-            let connection = if let current { current } else { try await connection(.usual(until: deadline)) }
-            subscribeIfNeeded(on: connection, until: deadline)
-            let request = PendingRequest(
-                make(connection),
-                deadline: deadline,
-                sent: clock.now,
-                silenceLimit: silenceLimit,
-                inspect: inspect,
-                fitness: fitness()
-            )
-            connection.send(request)
-            do {
-                return Reply(value: try await request.reply(), sent: request.sent, connection: connection)
-            } catch {
-                guard error.wasNotCarriedOut || (isRepeatable && error.wasCutOff), clock.now < deadline else {
-                    throw error
-                }
-                retire(connection)
-            }
-        }
-    }
-
-    /// Sends commands, without anything in between, in this step: what is sent later arrives later. The caller may hold
-    /// a lock.
-    ///
-    /// - Parameters:
-    ///   - deadline: When to give up.
-    ///   - silenceLimit: See ``PendingRequest``.
-    ///   - inspect: See ``PendingRequest``.
-    ///   - make: Makes the commands.
-    /// - Returns: The request, and the connection; `nil` if there is no connection at this moment, which then is looked
-    ///   for.
-    func sendNow(
-        until deadline: LeaseClock.Instant,
-        silenceLimit: Duration,
-        inspect: PendingRequest.Inspection?,
-        _ make: () -> [RedisCommand]
-    ) -> (request: PendingRequest, connection: RedisConnection)? {
-        guard let connection = gate.current else {
-            start()
-            return nil
-        }
-        subscribeIfNeeded(on: connection, until: deadline)
-        let request = PendingRequest(
-            make(),
-            deadline: deadline,
-            sent: clock.now,
-            silenceLimit: silenceLimit,
-            inspect: inspect
-        )
-        connection.send(request, isLocked: true)
-        return (request, connection)
+    /// Sends a request in this step: what is sent later arrives later. `isLocked` says that the caller holds a mutex.
+    func send(_ request: PendingRequest, on connection: RedisConnection, isLocked: Bool = false) {
+        subscribeIfNeeded(on: connection, until: request.deadline)
+        connection.send(request, isLocked: isLocked)
     }
 
     /// The connection, as soon as there is one.
@@ -172,7 +94,7 @@ final class RedisClient: Sendable {
         timers.close()
     }
 
-    /// Retries a subscription that the handshake did not get, ahead of a request that may make a claim wait.
+    /// Retries a subscription that the handshake did not get, ahead of a request that may cause messages.
     private func subscribeIfNeeded(on connection: RedisConnection, until deadline: LeaseClock.Instant) {
         guard connection.lacksSubscription.load(ordering: .relaxed), let channel,
             connection.lacksSubscription.exchange(false, ordering: .relaxed)
@@ -190,7 +112,7 @@ final class RedisClient: Sendable {
     }
 
     /// Nothing more is sent on a connection.
-    private func retire(_ connection: RedisConnection) {
+    func retire(_ connection: RedisConnection) {
         gate.lost(nil) { $0 === connection }
     }
 

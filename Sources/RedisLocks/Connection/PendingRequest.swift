@@ -1,68 +1,56 @@
 import DistributedLocks
-import NIOCore
 import NetworkSupport
 import Synchronization
 
-/// Commands that are sent together, and the reply to the last of them.
+/// Commands and a script call that are sent together, and the reply to the last of them.
 ///
 /// Completed once: by the reply, by a failure, by its deadline or by the cancellation of the task that waits for it.
 /// What comes later is dropped, but its place among the replies of the connection is kept.
 final class PendingRequest: Sendable {
-    private enum State {
-        case waiting(UnsafeContinuation<RESPValue, any Error>?)
-        /// The reply has come, and no task sees it before the inspection has ended.
-        case inspecting(UnsafeContinuation<RESPValue, any Error>?)
-        case done(Result<RESPValue, RequestFailure>)
+    typealias Ending = @Sendable (Result<RESPValue, RequestFailure>) -> Void
+
+    private struct State {
+        var task: UnsafeContinuation<Void, Never>?
+        /// Set before the reply is inspected. No task sees the reply until ``result`` is set.
+        var isDone = false
+        var result: Result<RESPValue, RequestFailure>?
+        var inspected: (any Sendable)?
     }
 
     let commands: [RedisCommand]
+    let call: (any ScriptRequest)?
+    /// Whether the server is believed to know the script.
+    let isKnown: Bool
+    /// `nil` if the request has to be sent alone.
+    let batch: ScriptBatch.Key?
     /// A reply that comes later counts as lost.
     let deadline: LeaseClock.Instant
-    /// How long the server may be silent after this request before the connection is given up; `nil` if that is not
-    /// urgent.
-    private let silenceLimit: Duration?
-    /// `nil` if it has to be sent alone.
-    let fitness: ScriptBatch.Fitness?
-    /// Gets the result of a request that no task waits for.
-    private let onEnd: Ending?
-
-    private let state = Mutex(State.waiting(nil))
-    /// Sees the reply first, on the event loop, in the order in which replies and messages arrive.
-    private let inspect: Inspection?
     /// The time just before it was sent.
     let sent: LeaseClock.Instant
+    /// How long the server may be silent after this request before the connection is given up; if `nil`, a while longer
+    /// than until the deadline.
+    private let silenceLimit: Duration?
+    /// Gets the result of a request that no task waits for, on any thread. It must not block.
+    private let onEnd: Ending?
+    private let state = Mutex(State())
 
-    /// Sees a reply, and when its request was sent.
-    typealias Inspection = @Sendable (RESPValue, LeaseClock.Instant) -> Void
-    typealias Ending = @Sendable (Result<RESPValue, RequestFailure>) -> Void
-
-    /// Makes a request that has not been sent.
-    ///
-    /// - Parameters:
-    ///   - commands: The commands, which are sent without anything in between.
-    ///   - deadline: When to give up.
-    ///   - sent: The present, just before it is sent.
-    ///   - silenceLimit: How long the server may be silent from then on before the connection is given up; if `nil`, a
-    ///     while longer than until the deadline.
-    ///   - inspect: Called with the reply before the waiting task sees it, unless the request has ended already. It
-    ///     must not block.
-    ///   - fitness: What makes it fit for a batch.
-    ///   - onEnd: Called once with the result, on any thread. It must not block.
     init(
-        _ commands: [RedisCommand],
+        _ commands: [RedisCommand] = [],
+        call: (any ScriptRequest)? = nil,
+        isKnown: Bool = true,
+        batch: ScriptBatch.Key? = nil,
         deadline: LeaseClock.Instant,
         sent: LeaseClock.Instant,
         silenceLimit: Duration? = nil,
-        inspect: Inspection? = nil,
-        fitness: ScriptBatch.Fitness? = nil,
         onEnd: Ending? = nil
     ) {
         self.commands = commands
+        self.call = call
+        self.isKnown = isKnown
+        self.batch = batch
         self.deadline = deadline
         self.sent = sent
         self.silenceLimit = silenceLimit
-        self.inspect = inspect
-        self.fitness = fitness
         self.onEnd = onEnd
     }
 
@@ -81,80 +69,52 @@ final class PendingRequest: Sendable {
     }
 
     /// Whether the request has ended, with or without a reply.
-    var isDone: Bool {
-        state.withLock { state in
-            if case .waiting = state { false } else { true }
-        }
-    }
+    var isDone: Bool { state.withLock { $0.isDone } }
 
-    /// The commands as they are sent.
-    var bytes: ByteBuffer {
-        var bytes = ByteBufferAllocator().buffer(capacity: 512)
-        for command in commands { command.write(into: &bytes) }
-        return bytes
-    }
+    /// What ``ScriptRequest/inspect(_:sent:)`` has returned.
+    var inspected: (any Sendable)? { state.withLock { $0.inspected } }
 
-    /// Waits for the reply.
+    /// Waits for the reply. Only one task may wait.
     ///
     /// - Throws: ``RequestFailure``; ``RequestFailure/cancelled`` as soon as the task is cancelled.
     func reply() async throws(RequestFailure) -> RESPValue {
-        do {
-            return try await withTaskCancellationHandler {
-                try await withUnsafeThrowingContinuation { enter($0) }
-            } onCancel: {
-                fail(.cancelled)
+        await withTaskCancellationHandler {
+            await withUnsafeContinuation { (task: UnsafeContinuation<Void, Never>) in
+                let hasResult = state.withLock { state in
+                    if state.result == nil { state.task = task }
+                    return state.result != nil
+                }
+                if hasResult { task.resume() }
             }
-        } catch let failure as RequestFailure {
-            throw failure
-        } catch {
-            throw .cancelled
+        } onCancel: {
+            fail(.cancelled)
         }
+        return try state.withLock { $0.result ?? .failure(.cancelled) }.get()
     }
 
     /// Delivers the reply.
     func succeed(_ value: RESPValue) {
-        finish(.success(value))
+        if markDone() { finish(.success(value), inspected: call?.inspect(value, sent: sent)) }
     }
 
     /// Ends the request without a reply.
     func fail(_ failure: RequestFailure) {
-        finish(.failure(failure))
+        if markDone() { finish(.failure(failure), inspected: nil) }
     }
 
-    /// The continuation is resumed exactly once: here, or by ``finish(_:)``. (It is not a checked continuation, since
-    /// every request passes through it.)
-    private func enter(_ continuation: UnsafeContinuation<RESPValue, any Error>) {
-        let result = state.withLock { state -> Result<RESPValue, RequestFailure>? in
-            switch state {
-            case .waiting: state = .waiting(continuation)
-            case .inspecting: state = .inspecting(continuation)
-            case .done(let result): return result
-            }
-            return nil
+    /// Whether the caller is the first to end the request.
+    private func markDone() -> Bool {
+        state.withLock { state in
+            defer { state.isDone = true }
+            return !state.isDone
         }
-        if let result { continuation.resume(with: result.mapError { $0 as any Error }) }
     }
 
-    private func finish(_ result: Result<RESPValue, RequestFailure>) {
-        var continuation: UnsafeContinuation<RESPValue, any Error>?
-        let inspection: (value: RESPValue, inspect: Inspection)? =
-            if case .success(let value) = result, let inspect { (value, inspect) } else { nil }
-        let isFirst = state.withLock { state in
-            guard case .waiting(let waiting) = state else { return false }
-            continuation = waiting
-            state = inspection == nil ? .done(result) : .inspecting(waiting)
-            return true
-        }
-        guard isFirst else { return }
-        if let inspection {
-            inspection.inspect(inspection.value, sent)
-            // A task may have begun to wait meanwhile.
-            state.withLock { state in
-                if case .inspecting(let waiting) = state { continuation = waiting }
-                state = .done(result)
-            }
-        }
-        continuation?.resume(with: result.mapError { $0 as any Error })
-        onEnd?(result)
+    private func finish(_ result: Result<RESPValue, RequestFailure>, inspected: (any Sendable)?) {
+        if let onEnd { return onEnd(result) }
+        state.withLock { state in
+            (state.result, state.inspected) = (result, inspected)
+            return state.task.take()
+        }?.resume()
     }
 }

@@ -27,8 +27,6 @@ final class RedisConnection: Sendable {
         var announcements = AnnouncementRule()
     }
 
-    /// The floor of the next fencing tokens.
-    let tokenFloor = ServerTokenFloor()
     /// Whether the server has refused the subscription, and no other attempt is under way.
     let lacksSubscription = Atomic(false)
     /// The event loop that reads the replies.
@@ -93,7 +91,7 @@ final class RedisConnection: Sendable {
     }
 
     /// Flush after this many requests, even if more are queued in this turn, so that the server can start.
-    private static let burst = 16
+    private static let burst = ScriptBatch.mostRequests
 
     /// The server has accepted the client. To be called on the event loop.
     func accepted(by server: ServerName?, announcements: AnnouncementRule = AnnouncementRule()) {
@@ -172,7 +170,8 @@ final class RedisConnection: Sendable {
 
     /// Writes a request on the thread that makes it.
     private func write(_ request: PendingRequest, to socket: DirectSocket) {
-        var bytes = request.bytes
+        var bytes = ByteBufferAllocator().buffer(capacity: 512)
+        ScriptBatch(request).write(into: &bytes)
         bytes.moveReaderIndex(forwardBy: socket.write(bytes))
         guard bytes.readableBytes > 0 else { return endWriting() }
         // What the system does not take at once goes the usual way, before everything else.

@@ -76,9 +76,8 @@ final class ReplyReader {
         if !batches.isEmpty {
             var bytes = ByteBufferAllocator().buffer(capacity: 512 * min(wanted.count, ScriptBatch.mostRequests))
             for batch in batches {
-                let commands = batch.commands
-                expect(batch, replies: commands.count)
-                for command in commands { command.write(into: &bytes) }
+                expect(batch)
+                batch.write(into: &bytes)
             }
             transport.write(bytes)
         }
@@ -86,10 +85,10 @@ final class ReplyReader {
     }
 
     /// Another thread has written a request.
-    func wasSent(_ request: PendingRequest) { expect(ScriptBatch(request), replies: request.commands.count) }
+    func wasSent(_ request: PendingRequest) { expect(ScriptBatch(request)) }
 
-    private func expect(_ batch: ScriptBatch, replies: Int) {
-        owed.sent(batch, replies: replies)
+    private func expect(_ batch: ScriptBatch) {
+        owed.sent(batch, replies: batch.replyCount)
         owedRequests += batch.requests.count
     }
 

@@ -80,7 +80,7 @@ struct NeededCommand {
     /// The commands that make a key, which the last one deletes.
     static func writing(fence: String) -> [Self] {
         [
-            Self("INCR", fence, call: "KEYS[1]"), Self("HSET", fence, "x", "x", "x", call: "KEYS[2], 'x', 'x'"),
+            Self("HSET", fence, "x", "x", "x", call: "KEYS[2], 'x', 'x'"),
             Self("DEL", fence, call: "KEYS[1], KEYS[2]"),
         ]
     }

@@ -4,6 +4,13 @@ import Synchronization
 /// Writes the texts of one client, see ``ClientText``. All but the time is the same from one lock to the next, and is
 /// kept.
 final class ClientTextWriter: Sendable {
+    /// A text in its parts, which are joined when it is encoded.
+    struct Text: Sendable {
+        let asked: UInt64
+        let hasDashLabel: Bool
+        let rest: String
+    }
+
     private struct Written {
         let host: String?
         let processID: Int32?
@@ -31,9 +38,9 @@ final class ClientTextWriter: Sendable {
     }
 
     /// The text for a holder.
-    func text(for holder: Holder) -> String {
-        let asked = max(0, holder.waitingSince?.microseconds ?? 0)
-        return "\(holder.label == "-" ? "0" : "")\(asked) \(textWithoutTime(for: holder))"
+    func text(for holder: Holder) -> Text {
+        let asked = UInt64(max(0, holder.waitingSince?.microseconds ?? 0))
+        return Text(asked: asked, hasDashLabel: holder.label == "-", rest: textWithoutTime(for: holder))
     }
 
     private func textWithoutTime(for holder: Holder) -> String {
@@ -44,6 +51,23 @@ final class ClientTextWriter: Sendable {
             let text = "\(client) \(holder.processID.map { "\($0)" } ?? "-") \(host ?? "-") \(holder.label ?? "-")"
             last = Written(host: holder.host, processID: holder.processID, label: holder.label, text: text)
             return text
+        }
+    }
+}
+
+extension RedisCommand {
+    /// Adds a word: the text of a client.
+    mutating func append(_ text: ClientTextWriter.Text) {
+        var rest = text.rest
+        let start = (text.hasDashLabel ? 1 : 0) + Self.digitCount(of: text.asked) + 1
+        rest.withUTF8 { rest in
+            append(length: start + rest.count) { word in
+                var index = text.hasDashLabel ? 1 : 0
+                word[0] = UInt8(ascii: "0")
+                Self.write(text.asked, to: word, at: &index)
+                word[index] = UInt8(ascii: " ")
+                word.copy(.init(rest), to: start)
+            }
         }
     }
 }

@@ -18,16 +18,15 @@ struct LockKeys: Hashable, Sendable {
     let lock: KeyBytes
     /// The hash slot of the keys in a cluster; 0 elsewhere.
     let slot: Int
-    /// What the keys beside it begin with: it has the hash tag of the lock, or the lock as its hash tag.
-    fileprivate let base: [UInt8]
+    /// Whether the lock has a hash tag. If not, it is the hash tag of the keys beside it.
+    fileprivate let isTagged: Bool
+    fileprivate let isClustered: Bool
 
     /// After the base of a lock that has no hash tag, and so becomes one: `{orders/42}:dlock:fence`.
     private static let plainMarker = ":dlock:"
     /// After that of a lock that has one: `orders/{42}:dlock-tag:fence`.
     private static let taggedMarker = ":dlock-tag:"
-    private static let plainEnd = Array("}\(plainMarker)".utf8)
-    private static let taggedEnd = Array(taggedMarker.utf8)
-    private static let open = UInt8(ascii: "{")
+    fileprivate static let open = UInt8(ascii: "{")
     private static let close = UInt8(ascii: "}")
 
     /// Makes the keys of a name.
@@ -39,18 +38,20 @@ struct LockKeys: Hashable, Sendable {
     /// - Throws: `LockError.invalid` for a name that looks like a key of ours beside a lock, or whose keys would be on
     ///   two nodes.
     init(_ name: LockName, prefix: String, isClustered: Bool = false) throws(LockError) {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(prefix.utf8.count + name.text.utf8.count)
-        bytes.append(contentsOf: prefix.utf8)
-        if name.isText { bytes.append(contentsOf: name.text.utf8) } else { bytes += name.bytes }
+        var (prefix, text) = (prefix, name.text)
+        let bytes = prefix.withUTF8 { prefix in
+            guard name.isText else { return Array(prefix) + name.bytes }
+            return text.withUTF8 { text in
+                [UInt8](unsafeUninitializedCapacity: prefix.count + text.count) { bytes, count in
+                    UnsafeMutableRawBufferPointer(bytes).copy(.init(prefix), to: 0)
+                    UnsafeMutableRawBufferPointer(bytes).copy(.init(text), to: prefix.count)
+                    count = prefix.count + text.count
+                }
+            }
+        }
         lock = KeyBytes(bytes: bytes)
-        let isTagged = Self.hasHashTag(bytes)
-        var base: [UInt8] = []
-        base.reserveCapacity(bytes.count + Self.taggedEnd.count)
-        if !isTagged { base.append(Self.open) }
-        base += bytes
-        base += isTagged ? Self.taggedEnd : Self.plainEnd
-        self.base = base
+        isTagged = Self.hasHashTag(bytes)
+        self.isClustered = isClustered
         slot = isClustered ? HashSlot.of(bytes) : 0
         if isClustered, bytes.contains(Self.close), !isTagged {
             throw .invalid("in a cluster a name with } needs a hash tag, such as {orders}; leave the } out, or add one")
@@ -61,10 +62,10 @@ struct LockKeys: Hashable, Sendable {
     }
 
     /// A key beside the lock.
-    func companion(_ companion: Companion) -> KeyBytes { KeyBytes(bytes: base + companion.rawValue.utf8) }
-
-    /// A key in the same slot that is never written.
-    var absent: KeyBytes { KeyBytes(bytes: base + "absent".utf8) }
+    func companion(_ companion: Companion) -> KeyBytes {
+        let (start, marker) = isTagged ? ([], Self.taggedMarker) : ([Self.open], "}" + Self.plainMarker)
+        return KeyBytes(bytes: start + lock.bytes + (marker + companion.rawValue).utf8)
+    }
 
     /// The lock that a key stands beside; `nil` if it is a lock itself, or none of our business.
     static func lock(besides key: KeyBytes) -> KeyBytes? { companion(key)?.lock }
@@ -83,12 +84,10 @@ struct LockKeys: Hashable, Sendable {
         return nil
     }
 
-    /// Whether the last letter is that of a key beside a lock; spares almost all names the closer look.
+    /// Whether the last colon may be that of a marker; spares almost all names the closer check.
     private static func mayBeCompanion(_ key: [UInt8]) -> Bool {
-        switch key.last {
-        case UInt8(ascii: "e"), UInt8(ascii: "s"): true
-        default: false
-        }
+        guard let colon = key.suffix(8).lastIndex(of: UInt8(ascii: ":")), colon > 0 else { return false }
+        return key[colon - 1] == UInt8(ascii: "k") || key[colon - 1] == UInt8(ascii: "g")
     }
 
     /// Whether only a part of the key decides on its slot.
@@ -111,14 +110,44 @@ struct LockKeys: Hashable, Sendable {
 }
 
 extension RedisCommand {
+    /// Adds the lock and the keys beside it, in the order in which the scripts expect them.
+    mutating func append(_ keys: LockKeys) {
+        append(keys.lock)
+        append(.fence, of: keys)
+        append(.queue, of: keys)
+        append(.clients, of: keys)
+    }
+
+    /// The same for a script that may hand a lock over, with a key that never exists in a cluster. While a slot moves,
+    /// a script stops at the first key that it has emptied itself; with that key, the node refuses it before it starts.
+    mutating func append(forHandOver keys: LockKeys) {
+        append(keys)
+        if keys.isClustered { append("absent", beside: keys) }
+    }
+
     /// Adds a word: a key beside a lock.
     mutating func append(_ companion: LockKeys.Companion, of keys: LockKeys) {
-        var ending = companion.rawValue
-        ending.withUTF8 { ending in
-            append(length: keys.base.count + ending.count) { word in
-                keys.base.withUnsafeBytes { word.copyMemory(from: $0) }
-                UnsafeMutableRawBufferPointer(rebasing: word[keys.base.count...]).copyMemory(from: .init(ending))
-            }
+        switch companion {
+        case .fence: append("fence", beside: keys)
+        case .queue: append("queue", beside: keys)
+        case .clients: append("clients", beside: keys)
+        case .note: append("note", beside: keys)
         }
     }
+
+    private mutating func append(_ ending: StaticString, beside keys: LockKeys) {
+        let (start, marker): (Int, StaticString) = keys.isTagged ? (0, ":dlock-tag:") : (1, "}:dlock:")
+        let end = start + keys.lock.bytes.count
+        append(length: end + marker.utf8CodeUnitCount + ending.utf8CodeUnitCount) { word in
+            word[0] = LockKeys.open
+            keys.lock.bytes.withUnsafeBytes { word.copy($0, to: start) }
+            marker.withUTF8Buffer { word.copy(.init($0), to: end) }
+            ending.withUTF8Buffer { word.copy(.init($0), to: end + marker.utf8CodeUnitCount) }
+        }
+    }
+}
+
+extension UnsafeMutableRawBufferPointer {
+    /// Writes bytes from an index on.
+    func copy(_ bytes: UnsafeRawBufferPointer, to index: Int) { Self(rebasing: self[index...]).copyMemory(from: bytes) }
 }

@@ -9,7 +9,10 @@ struct RedisCommand: Sendable {
     let name: StaticString
     /// How many words there are, with the name.
     private(set) var count = 0
-    private var words: ByteBuffer
+    /// The size of the encoded words.
+    private var byteCount = 0
+    /// The encoded words, and room for more. Each write to a `ByteBuffer` would cost as much as the encoding.
+    private var storage: [UInt8]
 
     /// Begins a command to which words will be added.
     ///
@@ -18,8 +21,14 @@ struct RedisCommand: Sendable {
     ///   - capacity: How many bytes it will have in the end, about.
     init(_ name: StaticString, capacity: Int) {
         self.name = name
-        words = ByteBufferAllocator().buffer(capacity: capacity)
+        storage = Array(unsafeUninitializedCapacity: capacity) { $1 = capacity }
         name.withUTF8Buffer { append(UnsafeRawBufferPointer($0)) }
+    }
+
+    /// Begins a part of a command, which has no name.
+    init(partWithCapacity capacity: Int) {
+        name = ""
+        storage = Array(unsafeUninitializedCapacity: capacity) { $1 = capacity }
     }
 
     /// A command that is written down at once: `RedisCommand("CONFIG", "GET", "maxmemory")`.
@@ -42,7 +51,7 @@ struct RedisCommand: Sendable {
     /// Adds a word of `length` bytes, all of which `fill` writes.
     mutating func append(length: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
         count += 1
-        words.writeWithUnsafeMutableBytes(minimumWritableBytes: length + Self.headRoom + 2) { target in
+        extend(byAtMost: length + Self.headRoom + 2) { target in
             let start = Self.writeHead(UInt8(ascii: "$"), UInt64(length), to: target)
             let end = start + length
             fill(UnsafeMutableRawBufferPointer(rebasing: target[start..<end]))
@@ -52,29 +61,11 @@ struct RedisCommand: Sendable {
         }
     }
 
-    /// Copies the words at these places from another command, whose name is at 0.
-    mutating func append(_ places: Range<Int>, of other: RedisCommand) {
-        count += places.count
-        other.words.withUnsafeReadableBytes { bytes in
-            let start = Self.skip(places.lowerBound, in: bytes, from: 0)
-            let end = places.upperBound == other.count ? bytes.count : Self.skip(places.count, in: bytes, from: start)
-            words.writeBytes(UnsafeRawBufferPointer(rebasing: bytes[start..<end]))
-        }
-    }
-
-    /// The index behind so many encoded words.
-    private static func skip(_ count: Int, in bytes: UnsafeRawBufferPointer, from start: Int) -> Int {
-        var index = start
-        for _ in 0..<count {
-            var length = 0
-            index += 1
-            while bytes[index] != carriageReturn {
-                length = length * 10 + Int(bytes[index] - UInt8(ascii: "0"))
-                index += 1
-            }
-            index += length + 4
-        }
-        return index
+    /// `write` gets the room behind the words, and returns how much of it is used.
+    private mutating func extend(byAtMost size: Int, _ write: (UnsafeMutableRawBufferPointer) -> Int) {
+        let start = byteCount
+        if start + size > storage.count { storage += repeatElement(0, count: max(size, start)) }
+        byteCount += storage.withUnsafeMutableBytes { write(.init(rebasing: $0[start...])) }
     }
 
     /// Adds a word: the decimal digits of `number`.
@@ -90,12 +81,17 @@ struct RedisCommand: Sendable {
         }
     }
 
-    /// Adds the command to what will be sent.
-    func write(into buffer: inout ByteBuffer) {
+    /// Adds the command to what will be sent, followed by `parts`.
+    func write(into buffer: inout ByteBuffer, followedBy parts: [RedisCommand] = []) {
         buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.headRoom) { target in
-            Self.writeHead(UInt8(ascii: "*"), UInt64(count), to: target)
+            Self.writeHead(UInt8(ascii: "*"), UInt64(parts.reduce(count) { $0 + $1.count }), to: target)
         }
-        buffer.writeImmutableBuffer(words)
+        writeWords(into: &buffer)
+        for part in parts { part.writeWords(into: &buffer) }
+    }
+
+    private func writeWords(into buffer: inout ByteBuffer) {
+        storage.withUnsafeBytes { _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[..<byteCount])) }
     }
 
     private mutating func append(_ bytes: UnsafeRawBufferPointer) {
@@ -115,19 +111,20 @@ struct RedisCommand: Sendable {
     }
 
     /// Writes the digits of `number`, and moves `index` behind them.
-    private static func write(_ number: UInt64, to target: UnsafeMutableRawBufferPointer, at index: inout Int) {
-        var digits = 1
-        var rest = number
-        while rest >= 10 {
+    static func write(_ number: UInt64, to target: UnsafeMutableRawBufferPointer, at index: inout Int) {
+        index += digitCount(of: number)
+        var (place, rest) = (index, number)
+        repeat {
+            place &-= 1
+            target[place] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10)
             rest /= 10
-            digits += 1
-        }
-        rest = number
-        for place in stride(from: index + digits - 1, through: index, by: -1) {
-            target[place] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10)
-            rest /= 10
-        }
-        index += digits
+        } while rest > 0
+    }
+
+    static func digitCount(of number: UInt64) -> Int {
+        var (count, limit) = number < 1_000_000_000_000_000 ? (1, UInt64(10)) : (16, 10_000_000_000_000_000)
+        while count < 20, number >= limit { (count, limit) = (count + 1, limit &* 10) }
+        return count
     }
 
     /// A type byte, twenty digits and the end of a line.

@@ -47,17 +47,12 @@ struct Route: Sendable {
     var failures = 0
     /// Whether one of them has stopped halfway.
     var wasInterrupted = false
+    /// Whether the server is believed to know the script.
+    var isKnown = true
 
-    /// The commands of an attempt. `ASKING` and `CLIENT CACHING` each count only for the very next command, so keys are
-    /// not watched on a detour.
-    ///
-    /// - Parameters:
-    ///   - command: The request.
-    ///   - isWatching: Whether the server has to report the next change of the keys that the request reads.
-    /// - Returns: The request, and what has to go before it.
-    func commands(_ command: RedisCommand, isWatching: Bool) -> [RedisCommand] {
-        detour != nil ? [Self.asking, command] : isWatching ? [Self.watch, command] : [command]
-    }
+    /// The commands that go before a request. `isWatching` has the server report the next change of the keys that the
+    /// request reads. `ASKING` and `CLIENT CACHING` each count only for the next command, so a detour watches no keys.
+    func preface(isWatching: Bool) -> [RedisCommand] { detour != nil ? [Self.asking] : isWatching ? [Self.watch] : [] }
 
     private static let asking = RedisCommand("ASKING")
     private static let watch = RedisCommand("CLIENT", "CACHING", "YES")

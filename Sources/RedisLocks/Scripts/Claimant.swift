@@ -10,7 +10,7 @@ struct Claimant: Sendable {
     /// A number that only the server and this client know, by which a message about a grant is believed.
     let nonce: UInt64
     /// The process that asks, see ``ClientText``.
-    let text: String
+    let text: ClientTextWriter.Text
 }
 
 extension RedisCommand {
@@ -28,7 +28,7 @@ extension RedisCommand {
     mutating func append(_ owner: OwnerID, followedBy ending: StaticString = "") {
         append(length: OwnerID.digitCount + ending.utf8CodeUnitCount) { word in
             owner.writeDigits(to: word)
-            ending.withUTF8Buffer { word[OwnerID.digitCount...].copyBytes(from: $0) }
+            ending.withUTF8Buffer { word.copy(.init($0), to: OwnerID.digitCount) }
         }
     }
 }

@@ -25,6 +25,25 @@ extension ScriptCalls {
         return replies
     }
 
+    /// Waits until replicas have confirmed the writes of a connection.
+    ///
+    /// - Returns: How many have confirmed.
+    /// - Throws: Also if the connection has ended: `WAIT` counts only the writes of its own connection.
+    func wait(for replicas: Int, timeout: Duration, on connection: RedisConnection) async throws -> Int {
+        let command = RedisCommand("WAIT", "\(replicas)", "\(max(1, timeout.milliseconds))")
+        let request = PendingRequest([command], deadline: standardDeadline.advanced(by: timeout), sent: clock.now)
+        connection.send(request)
+        let value: RESPValue
+        do {
+            value = try await request.reply()
+        } catch RequestFailure.notSent {
+            throw RequestFailure.unanswered("the connection ended before replicas could confirm")
+        }
+        if case .error(let error) = value { throw error }
+        guard let count = value.number else { throw malformedReply(to: "WAIT") }
+        return Int(count)
+    }
+
     private func send(
         _ commands: [RedisCommand],
         beside slot: Int,

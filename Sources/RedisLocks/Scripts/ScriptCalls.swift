@@ -1,25 +1,14 @@
 import DistributedLocks
-import NIOCore
 import NetworkSupport
-import Synchronization
 
-/// The scripts as functions with typed arguments and results. They throw ``RequestFailure``, ``RESPError`` and
-/// `LockError`.
+/// Sends requests for scripts to their servers. It throws ``RequestFailure``, ``RESPError`` and `LockError`.
 final class ScriptCalls: Sendable {
-    typealias Reply<Answer: Sendable> = RedisClient.Reply<Answer>
-
-    /// The lease of a claim, as the server knows it.
-    struct ServerLease: Sendable {
-        let owner: OwnerID
-        let keys: LockKeys
-        let ttl: Duration
-    }
-
-    /// A heartbeat that is under way.
-    struct SentHeartbeat {
-        let request: PendingRequest
+    /// An answer, and what it answers.
+    struct Reply<Answer: Sendable>: Sendable {
+        let value: Answer
+        /// The time just before the request was sent.
+        let sent: LeaseClock.Instant
         let connection: RedisConnection
-        let client: RedisClient
     }
 
     let configuration: RedisConfiguration
@@ -40,290 +29,118 @@ final class ScriptCalls: Sendable {
         self.restrictions = restrictions
     }
 
-    /// Ten years: a server refuses an expiry that is much longer.
-    private static let longestKeeping = Duration.seconds(315_360_000)
+    /// The request timeout from now.
+    var standardDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.requestTimeout) }
 
-    /// Takes or queues for a lock.
+    /// Runs a request until it has an answer, or the deadline has passed; by default that is the request timeout.
     ///
-    /// - Parameters:
-    ///   - keys: The keys of the lock.
-    ///   - claimant: The claim that asks.
-    ///   - since: The present, by the client's wall clock in microseconds since 1970.
-    ///   - wait: Whether to join the queue.
-    ///   - deadline: When to give up.
-    ///   - onSend: Called just before it is sent. Says whether the claim is new to the server; another claim may get
-    ///     the token of an earlier grant, and is asked for alone.
-    ///   - inspect: Sees the answer before any message that came after it.
-    /// - Returns: The answer.
-    /// - Throws: ``RequestFailure``, ``RESPError``, `LockError`.
-    func acquire(
-        _ keys: LockKeys,
-        _ claimant: Claimant,
-        since: Int64,
-        wait: Bool,
-        deadline: LeaseClock.Instant,
-        onSend: () -> Bool,
-        inspect: @escaping @Sendable (AcquireAnswer, LeaseClock.Instant) -> Void
-    ) async throws -> Reply<AcquireAnswer> {
-        var (isNew, bringsFloor, salt) = (false, false, UInt64(0))
-        let inspected = Mutex<AcquireAnswer?>(nil)
-        let reply = try await handOver(
-            .acquire,
-            keys,
-            until: deadline,
-            inspect: { value, sent in
-                guard let answer = AcquireAnswer(HandOverReply(value).answer) else { return }
-                inspected.withLock { $0 = answer }
-                inspect(answer, sent)
-            },
-            fitness: { isNew ? fitness(of: .acquire, keys, count: 4) : nil },
-            read: { _ in inspected.withLock { $0.take() } },
-            isObstructed: { if case .busy = $0 { true } else { false } }
-        ) { destination, command in
-            isNew = onSend()
-            command.append(claimant, salt: destination.salt)
-            command.append(since)
-            command.append(wait ? "1" : "0")
-            salt = destination.salt
-            let known = destination.connection.tokenFloor.value(in: keys.slot, salt: salt, at: clock.now)
-            let floor = destination.isDetour ? ServerTokenFloor.none : known
-            bringsFloor = floor == ServerTokenFloor.none && isNew && !destination.isDetour
-            command.append(floor)
-        }
-        if bringsFloor, case .granted(let token, _) = reply.value {
-            reply.connection.tokenFloor.note(token, in: keys.slot, salt: salt, sent: reply.sent)
-        }
-        return reply
-    }
-
-    /// Sends a heartbeat for waiters of one lock, at once and without waiting for the answer.
-    ///
-    /// - Parameters:
-    ///   - keys: The keys of the lock.
-    ///   - claimants: The waiters.
-    ///   - route: The way to the server.
-    ///   - isWatching: Whether the server has to report the next change of the lock.
-    ///   - isKnown: Whether the server knows the script.
-    ///   - inspect: Sees the answer before any message that came after it.
-    /// - Returns: `nil` if there is no connection.
-    func heartbeat(
-        _ keys: LockKeys,
-        _ claimants: [Claimant],
-        by route: inout Route,
-        isWatching: Bool,
-        isKnown: Bool,
-        inspect: @escaping @Sendable (HeartbeatAnswer, LeaseClock.Instant) -> Void
-    ) -> SentHeartbeat? {
-        guard let target = route.detour ?? router.target(for: keys.slot) else { return nil }
-        route.last = target.node
-        let inspection: PendingRequest.Inspection = { value, sent in
-            guard let answer = HeartbeatAnswer(HandOverReply(value).answer), answer.places.count == claimants.count
-            else { return }
-            inspect(answer, sent)
-        }
-        let silenceLimit = silenceLimit(for: claimants.map(\.ttl))
-        let sent = target.client.sendNow(until: standardDeadline, silenceLimit: silenceLimit, inspect: inspection) {
-            var command = Script.heartbeat.command(keys: keyCount(of: .heartbeat), isKnown: isKnown)
-            append(keys, of: .heartbeat, to: &command)
-            for claimant in claimants { command.append(claimant, salt: target.salt) }
-            return route.commands(command, isWatching: isWatching)
-        }
-        return sent.map { SentHeartbeat(request: $0, connection: $1, client: target.client) }
-    }
-
-    /// Gives a lock back that no other claim waits for, at once and without a task. All other cases are declined, and
-    /// left to ``release(_:_:deadline:keptFor:)``: also a slot that has moved, and a server that refuses.
-    func free(
-        _ owner: OwnerID,
-        _ keys: LockKeys,
-        isKnown: Bool = true,
-        reportingTo report: @escaping @Sendable (PromptRelease) -> Void
-    ) {
-        guard let connection = router.target(for: keys.slot)?.client.current else { return report(.declined) }
-        var command = Script.free.command(keys: 1, isKnown: isKnown)
-        command.append(keys.lock)
-        command.append(owner, followedBy: " dlock")
-        let (now, fitness) = (clock.now, isKnown ? self.fitness(of: .free, keys, count: 1) : nil)
-        let deadline = now.advanced(by: configuration.requestTimeout)
-        let request = PendingRequest(
-            [command],
-            deadline: deadline,
-            sent: now,
-            fitness: fitness,
-            onEnd: { [self] result in
-                switch result {
-                case .success(.integer(1)): report(.answered(.removed))
-                case .success(.error(let error)) where error.code == "NOSCRIPT" && isKnown:
-                    free(owner, keys, isKnown: false, reportingTo: report)
-                case .success(.error(let error)) where error.isCrossSlot:
-                    restrictions.noteShards()
-                    report(.declined)
-                case .success, .failure(.notSent): report(.declined)
-                case .failure(let failure): report(.failed(failure.lockError(store: configuration.label)))
+    /// The request follows its slot to other servers, and is retried wherever that is certainly harmless.
+    func run<Request: RoutedRequest>(
+        _ request: Request,
+        until limit: LeaseClock.Instant? = nil
+    ) async throws -> Reply<Request.Answer> {
+        var (request, route, options) = (request, Route(slot: request.keys.slot), request.options)
+        var deadline = limit ?? standardDeadline
+        while true {
+            do {
+                let target =
+                    if let known = route.detour ?? router.target(for: route.slot) {
+                        known
+                    } else {
+                        try await router.connectedTarget(for: route.slot, .usual(until: deadline))
+                    }
+                route.last = target.node
+                let client = target.client
+                let connection =
+                    if let current = client.current { current } else {
+                        try await client.connection(.usual(until: deadline))
+                    }
+                request.prepare(for: target)
+                let pending = makePending(request, route, options, until: deadline)
+                client.send(pending, on: connection)
+                let value: RESPValue
+                do throws(RequestFailure) {
+                    value = try await pending.reply()
+                } catch {
+                    let isHarmless = error.wasNotCarriedOut || options.contains(.repeatable) && error.wasCutOff
+                    guard isHarmless, clock.now < deadline else { throw error }
+                    client.retire(connection)
+                    continue
                 }
+                try check(value, to: request.script, on: connection, of: client)
+                let rest = options.contains(.handsOver) && value.elements != nil ? HandOverReply(value) : nil
+                let inspected = pending.inspected.flatMap { $0 as? Request.Answer }
+                guard let answer = inspected ?? request.read(rest?.answer ?? value) else {
+                    throw malformedReply(to: request.script.name)
+                }
+                if let rest { await finishHandOver(of: request.keys, after: rest) }
+                guard rest?.isUnfinished == true, request.isObstructed(answer) else {
+                    return Reply(value: answer, sent: pending.sent, connection: connection)
+                }
+                (route, deadline) = (Route(slot: route.slot), limit ?? standardDeadline)
+            } catch let error as RESPError where error.code == "NOSCRIPT" && route.isKnown {
+                route.isKnown = false
+            } catch let error as RESPError where error.isCrossSlot {
+                restrictions.noteShards()
+                // It may have been part of a batch.
+                guard options.remove(.batchable) != nil else { throw error }
+            } catch {
+                try await router.reroute(&route, after: error, until: deadline)
             }
+        }
+    }
+
+    private func makePending(
+        _ request: some RoutedRequest,
+        _ route: Route,
+        _ options: RequestOptions,
+        until deadline: LeaseClock.Instant
+    ) -> PendingRequest {
+        PendingRequest(
+            route.preface(isWatching: options.contains(.watching)),
+            call: request,
+            isKnown: route.isKnown,
+            batch: options.contains(.batchable) && route.detour == nil ? batchKey(of: request.keys) : nil,
+            deadline: deadline,
+            sent: clock.now,
+            silenceLimit: request.silenceLimit
         )
-        connection.send(request)
     }
 
-    /// Gives a claim back, or withdraws it. With `kept`, a claim that is held stays locked for that long, by the
-    /// server's own doing. Without a deadline, the request timeout counts.
-    func release(
-        _ owner: OwnerID,
-        _ keys: LockKeys,
-        deadline: LeaseClock.Instant? = nil,
-        keptFor kept: Duration? = nil
-    ) async throws -> Reply<ReleaseAnswer> {
-        try await handOver(.release, keys, until: deadline, read: ReleaseAnswer.init) { _, command in
-            command.append(owner)
-            if let kept { command.append(min(kept, Self.longestKeeping).milliseconds) }
-        }
+    /// Uncontended requests with the same key can share a call.
+    func batchKey(of keys: LockKeys) -> ScriptBatch.Key {
+        ScriptBatch.Key(script: .free, slot: restrictions.group(of: keys))
     }
 
-    /// Extends leases of one slot, each to its length. An inspection sees the answer before any message that came after
-    /// it. With one, the server also reports the next change of each lock; the renewal itself comes first.
-    func renew(
-        _ leases: [ServerLease],
-        watching inspection: PendingRequest.Inspection? = nil
-    ) async throws -> Reply<[RenewAnswer]> {
-        try await renew(leases, isExtending: true, isWatching: inspection != nil, inspection)
+    /// How long a server may be silent before another connection has to be made, so that leases are still renewed in
+    /// time, and waiters miss less than three heartbeats.
+    func silenceLimit(for leases: [Duration]) -> Duration {
+        let shortest = min(leases.min() ?? .seconds(20), .seconds(20))
+        return min(max(shortest / 4, .milliseconds(500)), configuration.requestTimeout * 2)
     }
 
-    /// Looks whether leases of one slot are held, and changes nothing. With `isWatching` the server reports the next
-    /// change of each lock.
-    func check(_ leases: [ServerLease], isWatching: Bool) async throws -> [RenewAnswer] {
-        try await renew(leases, isExtending: false, isWatching: isWatching, nil).value
+    /// Throws the error in a reply. A server that has become a replica is left: another address, or the
+    /// same name a moment later, may lead to the server that can be written to.
+    func check(
+        _ reply: RESPValue,
+        to script: Script,
+        on connection: RedisConnection,
+        of client: RedisClient
+    ) throws(RESPError) {
+        guard case .error(let text) = reply else { return }
+        let error = text.insideScript
+        if error.isReadOnly { client.abandon(connection) }
+        // Redis names only the line of a command that it does not know, or does not allow.
+        guard error.code == "ERR", let line = text.scriptLine else { throw error }
+        let commands = script.commands(inLine: line).joined(separator: " or ")
+        guard !commands.isEmpty else { throw error }
+        throw RESPError(code: error.code, message: "\(error.message) (the command \(commands))", isInsideScript: true)
     }
 
-    private func renew(
-        _ leases: [ServerLease],
-        isExtending: Bool,
-        isWatching: Bool,
-        _ inspection: PendingRequest.Inspection?
-    ) async throws -> Reply<[RenewAnswer]> {
-        try await run(
-            .renew,
-            keys: 4 * leases.count,
-            in: leases.first?.keys.slot ?? 0,
-            isWatching: isWatching,
-            silenceLimit: silenceLimit(for: leases.map(\.ttl)),
-            inspect: inspection,
-            read: { value in
-                guard let answers = value.elements, answers.count == leases.count else { return nil }
-                return answers.map { RenewAnswer($0) }
-            }
-        ) { _, command in
-            for lease in leases { command.append(lease.keys) }
-            for lease in leases {
-                command.append(lease.owner)
-                command.append(isExtending ? lease.ttl.milliseconds : 0)
-            }
-        }
+    func malformedReply(to request: String) -> LockError {
+        let reason = "the answer to \(request) is malformed; is there a proxy in between?"
+        return .storeFailed(store: configuration.label, reason: reason)
     }
-
-    /// Has a holder hold a lock as a reader, or as the writer; its lease begins anew.
-    func setMode(_ mode: LockMode, _ lease: ServerLease) async throws -> Reply<ModeChange> {
-        try await handOver(
-            .setMode,
-            lease.keys,
-            isRepeatable: true,
-            read: ModeChange.init,
-            isObstructed: { $0 == .refused }
-        ) { _, command in
-            command.append(lease.owner)
-            command.append(mode == .shared ? "s" : "x")
-            command.append(lease.ttl.milliseconds)
-        }
-    }
-
-    /// Waits until replicas have confirmed the writes of a connection.
-    ///
-    /// - Returns: How many have confirmed.
-    /// - Throws: Also if the connection has ended: `WAIT` counts only the writes of its own connection.
-    func wait(for replicas: Int, timeout: Duration, on connection: RedisConnection) async throws -> Int {
-        let command = RedisCommand("WAIT", "\(replicas)", "\(max(1, timeout.milliseconds))")
-        let request = PendingRequest([command], deadline: standardDeadline.advanced(by: timeout), sent: clock.now)
-        connection.send(request)
-        let value: RESPValue
-        do {
-            value = try await request.reply()
-        } catch RequestFailure.notSent {
-            throw RequestFailure.unanswered("the connection ended before replicas could confirm")
-        }
-        if case .error(let error) = value { throw error }
-        guard let count = value.number else { throw malformedReply(to: "WAIT") }
-        return Int(count)
-    }
-
-    /// The note beside a lock, and the time of the server.
-    func note(_ keys: LockKeys) async throws -> LockNote {
-        try await run(.note, keys: 1, in: keys.slot, isRepeatable: true, read: Self.readNote) { _, command in
-            command.append(.note, of: keys)
-        }.value
-    }
-
-    private static func readNote(_ reply: RESPValue) -> LockNote? {
-        guard let fields = reply.elements, fields.count == 3, let note = KeyBytes(fields[2])?.bytes,
-            let seconds = fields[0].number, let microseconds = fields[1].number, (0..<1_000_000).contains(microseconds)
-        else { return nil }
-        let (whole, isTooLong) = seconds.multipliedReportingOverflow(by: 1_000_000)
-        return isTooLong ? nil : LockNote(bytes: note, storeTime: UnixTime(microseconds: whole &+ microseconds))
-    }
-
-    /// Replaces the note beside a lock if the owner holds that, and says whether it does. An empty note is none. The
-    /// server keeps a note for ten years at the most.
-    func writeNote(
-        _ note: [UInt8],
-        _ owner: OwnerID,
-        _ keys: LockKeys,
-        keptFor time: Duration
-    ) async throws -> Reply<Bool> {
-        try await run(.writeNote, keys: 2, in: keys.slot, isRepeatable: true, read: Self.flag) { _, command in
-            command.append(keys.lock)
-            command.append(.note, of: keys)
-            command.append(owner)
-            command.append(note)
-            command.append(max(1, min(time, Self.longestKeeping).milliseconds))
-        }
-    }
-
-    /// The holders and the waiters of a lock that are at these places. With `isWatching` the server reports the next
-    /// change of the lock.
-    func status(_ keys: LockKeys, places: Range<Int>, isWatching: Bool = false) async throws -> Reply<StatusAnswer> {
-        try await run(
-            .status,
-            keys: 3,
-            in: keys.slot,
-            isWatching: isWatching,
-            isRepeatable: true,
-            read: StatusAnswer.init
-        ) { _, command in
-            command.append(keys.lock)
-            command.append(.queue, of: keys)
-            command.append(.clients, of: keys)
-            for _ in 0..<2 {
-                command.append(Int64(places.lowerBound))
-                command.append(Int64(places.upperBound - 1))
-            }
-        }
-    }
-
-    /// Takes a lock away from all of its holders, or from the one that matches a condition.
-    func force(_ keys: LockKeys, from condition: HolderCondition) async throws -> ForceAnswer {
-        try await handOver(.force, keys, read: ForceAnswer.init) { _, command in
-            switch condition {
-            case .any: command.append("any")
-            case .owner(let owner):
-                command.append("owner")
-                command.append(owner)
-            case .token(let token):
-                command.append("token")
-                command.append(String(token.rawValue))
-            }
-        }.value
-    }
-
-    private static func flag(_ reply: RESPValue) -> Bool? { reply.number.map { $0 == 1 } }
 }
 
 extension Duration {
@@ -332,4 +149,7 @@ extension Duration {
         let (seconds, attoseconds) = components
         return seconds * 1_000 + (attoseconds + 999_999_999_999_999) / 1_000_000_000_000_000
     }
+
+    /// The same for an expiry: ten years at most, since a server refuses much longer ones.
+    var expiryMilliseconds: Int64 { min(self, .seconds(315_360_000)).milliseconds }
 }

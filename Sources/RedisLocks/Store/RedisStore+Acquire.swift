@@ -2,113 +2,159 @@ public import DistributedLocks
 import Logging
 import NetworkSupport
 
+/// One call of ``RedisStore/acquire(_:)``, and the request that it sends. The request may be retried: it names its
+/// owner, so a second copy changes nothing.
+private struct AcquireRequest: RoutedRequest {
+    enum Answer {
+        case decided(AcquireAnswer)
+        /// Only in a batch: the lock was not free. Its place in the queue would have been this time of the server, or
+        /// 0.
+        case notFree(place: Int64)
+        case queued(WaitSlot<ServerGrant>, Contention, at: Int64)
+    }
+
+    let keys: LockKeys
+    var claimant: Claimant
+    let mayWait: Bool
+    let claims: RedisClaims
+    /// Only an exclusive claim that is new to the server, with a lease that its fence key outlives.
+    var isBatchable: Bool
+    var salt: UInt64 = 0
+
+    var owner: OwnerID { claimant.claim.owner }
+    var script: Script { .acquire }
+    var options: RequestOptions { isBatchable ? [.handsOver, .batchable] : .handsOver }
+
+    mutating func prepare(for target: RouteTarget) { salt = target.salt }
+
+    func write(to call: inout ScriptCall) {
+        guard call.isBatch else {
+            // No key for moving slots: this script can stop only between consistent steps.
+            call.keys.append(keys)
+            call.arguments.append(claimant, salt: salt)
+            return call.arguments.append(mayWait ? "1" : "0")
+        }
+        call.keys.append(keys.lock)
+        call.keys.append(.fence, of: keys)
+        call.keys.append(.queue, of: keys)
+        call.arguments.append(claimant.ttl.milliseconds)
+        call.arguments.append(owner)
+        call.arguments.append(claimant.text)
+    }
+
+    /// Admits a waiter before a message can grant it the lock.
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Answer? {
+        guard case .array = reply, let answer = AcquireAnswer(HandOverReply(reply).answer) else { return nil }
+        guard case .queued(let blocker, let ahead, let queuedAt) = answer else { return .decided(answer) }
+        let (slot, contention) = (WaitSlot<ServerGrant>(), Contention(holders: blocker.holders, ahead: ahead))
+        var claimant = claimant
+        claimant.queuedAt = queuedAt
+        let waiter = Waiter(claimant: claimant, confirmed: sent, contention: contention)
+        claims.admit(waiter, in: slot, keys, blocker, ahead: ahead)
+        return .queued(slot, contention, at: queuedAt)
+    }
+
+    func read(_ reply: RESPValue) -> Answer? {
+        if isBatchable, case .integer(let number) = reply, -Int64.max...0 ~= number { return .notFree(place: -number) }
+        return AcquireAnswer(reply).map { .decided($0) }
+    }
+
+    func isObstructed(_ answer: Answer) -> Bool { if case .decided(.busy) = answer { true } else { false } }
+}
+
+/// What one call of ``RedisStore/acquire(_:)`` knows of its retries.
+private struct AcquireRetries {
+    /// What the wait limit of the caller means for each step.
+    let effort: AcquireEffort
+    /// The time of the call.
+    let start: LeaseClock.Instant
+    var backoff: Backoff
+    /// The error of the last attempt.
+    var refusal: (any Error)?
+    /// Whether no request has been carried out, for certain.
+    var isUntouched = true
+}
+
 extension RedisStore {
     /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
-    public func acquire(_ request: LockRequest) async throws -> Acquisition {
+    public func acquire(_ lock: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
-        let now = clock.now
-        var attempt = AcquireAttempt(
-            request: request,
-            keys: try keys(of: request.claim.name),
-            effort: AcquireEffort(request.waitLimit, now: now, requestTimeout: configuration.requestTimeout),
-            start: now,
-            claimant: Claimant(
-                claim: request.claim,
-                ttl: request.ttl,
-                queuedAt: 0,
-                nonce: random.next(),
-                text: texts.text(for: request.holder)
-            )
-        )
-        guard claims.keepPending(request.claim, attempt.keys) else { throw LockError.closed(store: label) }
-        var onQueued = request.onQueued
+        let (claim, keys, start) = (lock.claim, try keys(of: lock.claim.name), clock.now)
+        guard !claims.isClosed else { throw LockError.closed(store: label) }
+        var request = makeRequest(lock, keys)
+        let effort = AcquireEffort(lock.waitLimit, now: start, requestTimeout: configuration.requestTimeout)
+        var retries = AcquireRetries(effort: effort, start: start, backoff: Backoff(random: random))
+        var (onQueued, hasFailed) = (lock.onQueued, true)
+        defer { if hasFailed { claims.acquireFailed(claim, keys, isUntouched: retries.isUntouched) } }
         while true {
-            let slot = WaitSlot<ServerGrant>()
+            let reply: ScriptCalls.Reply<AcquireRequest.Answer>
+            let wasUntouched = retries.isUntouched
+            do {
+                if !isConnected(for: keys) {
+                    _ = try await calls.router.connectedTarget(for: keys.slot, effort.connectionWait(at: clock.now))
+                }
+                retries.isUntouched = false
+                reply = try await calls.run(request, until: effort.replyDeadline(at: clock.now))
+            } catch {
+                if wasUntouched, Self.isUntouched(after: error) { retries.isUntouched = true }
+                if !retries.isUntouched { request.isBatchable = false }
+                try await recover(from: error, keys, &retries)
+                continue
+            }
+            (request.isBatchable, retries.refusal) = (false, nil)
+            retries.backoff.reset()
             let outcome: WaitOutcome<ServerGrant>
-            switch try await ask(attempt, slot) {
-            case .decided(let decision): outcome = decision
-            case .queued(let contention, let queuedAt):
+            switch reply.value {
+            case .notFree(let place):
+                (request.claimant.queuedAt, retries.isUntouched, outcome) = (place, wasUntouched, .again)
+            case .queued(let slot, let contention, let queuedAt):
                 onQueued.take()?(contention)
-                attempt.claimant.queuedAt = queuedAt
-                outcome = try await wait(in: slot, attempt)
+                request.claimant.queuedAt = queuedAt
+                outcome = try await wait(in: slot, request, until: lock.waitLimit.deadline)
+            case .decided(.granted(let token, let isUncontended)):
+                outcome = .granted(ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended))
+            case .decided(.busy(let blocker, let ahead)), .decided(.queued(let blocker, let ahead, _)):
+                outcome = .outOfTime(Contention(holders: blocker.holders, ahead: ahead))
+            case .decided(.withdrawn): outcome = .withdrawn
+            case .decided(.otherLimit(let limit)): outcome = .failed(Self.otherLimit(limit, claim))
             }
             switch outcome {
-            case .granted(let granted): if let grant = try await grant(granted, attempt) { return .granted(grant) }
-            case .again: break
+            case .granted(var granted):
+                if replication != nil {
+                    guard let sent = try await confirm(request, &retries) else { continue }
+                    granted = ServerGrant(token: granted.token, confirmed: sent, isUncontended: granted.isUncontended)
+                }
+                let grant = try hold(granted, lock, keys)
+                hasFailed = false
+                return .granted(grant)
+            case .again: continue
             case .outOfTime(let contention): return .unavailable(contention)
             case .failed(let error): throw error
             }
         }
     }
-}
 
-/// One call of ``RedisStore/acquire(_:)``.
-private struct AcquireAttempt {
-    let request: LockRequest
-    let keys: LockKeys
-    /// What the wait limit of the caller means for each step.
-    let effort: AcquireEffort
-    /// The time of the call.
-    let start: LeaseClock.Instant
-    /// The claim as the scripts get it.
-    var claimant: Claimant
+    private func makeRequest(_ lock: LockRequest, _ keys: LockKeys) -> AcquireRequest {
+        let text = texts.text(for: lock.holder)
+        return AcquireRequest(
+            keys: keys,
+            claimant: Claimant(claim: lock.claim, ttl: lock.ttl, queuedAt: 0, nonce: random.next(), text: text),
+            mayWait: lock.waitLimit != .none,
+            claims: claims,
+            isBatchable: lock.claim.mode == .exclusive && lock.ttl <= .seconds(1_800)
+        )
+    }
 
-    var owner: OwnerID { request.claim.owner }
-}
+    /// Enters a holder, and makes its grant for the core.
+    private func hold(_ granted: ServerGrant, _ lock: LockRequest, _ keys: LockKeys) throws(LockError) -> Grant {
+        let signals = try claims.hold(lock.claim, keys, .init(ttl: lock.ttl, isUncontended: granted.isUncontended))
+        observers.raise(keys.lock)
+        let deadline = LeaseTerm(ttl: lock.ttl).deadline(confirmedBySending: granted.confirmed)
+        return signals.grant(lock.claim, granted.token, .until(deadline))
+    }
 
-/// How far a request has got.
-private enum ClaimProgress {
-    case decided(WaitOutcome<ServerGrant>)
-    case queued(Contention, at: Int64)
-}
-
-extension RedisStore {
     /// How long a server may refuse a request for the moment before a warning says so.
     private static let quietTime = Duration.seconds(2)
-
-    /// Asks for the lock until the server answers. The request may be repeated: it names its owner, so a second copy
-    /// changes nothing.
-    private func ask(_ attempt: AcquireAttempt, _ slot: WaitSlot<ServerGrant>) async throws -> ClaimProgress {
-        let (effort, owner) = (attempt.effort, attempt.owner)
-        var backoff = Backoff(random: random)
-        var refusal: (any Error)?
-        while true {
-            var wasPending = false
-            do {
-                if !isConnected(for: attempt.keys) {
-                    _ = try await calls.router.connectedTarget(
-                        for: attempt.keys.slot,
-                        effort.connectionWait(at: clock.now)
-                    )
-                }
-                let reply = try await send(attempt, slot) {
-                    wasPending = claims.willSend(owner) || wasPending
-                    return wasPending
-                }
-                switch reply.value {
-                case .granted(let token, let isUncontended):
-                    return .decided(
-                        .granted(ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended))
-                    )
-                case .queued(let blocker, let ahead, let queuedAt):
-                    return .queued(Contention(holders: blocker.holders, ahead: ahead), at: queuedAt)
-                case .busy(let blocker, let ahead):
-                    return .decided(.outOfTime(Contention(holders: blocker.holders, ahead: ahead)))
-                case .withdrawn: throw CancellationError()
-                case .otherLimit(let limit): throw Self.otherLimit(limit, attempt.request.claim)
-                }
-            } catch {
-                if wasPending, Self.isUntouched(after: error) {
-                    claims.keepPending(attempt.request.claim, attempt.keys)
-                }
-                // The last refusal of the server says more than an overdue answer.
-                let isOverdue = error as? RequestFailure == .overdue
-                let reason = isOverdue ? refusal ?? error : error
-                try await recover(from: error, or: reason, attempt, &backoff)
-                refusal = reason
-            }
-        }
-    }
 
     private static func otherLimit(_ limit: Int, _ claim: LockClaim) -> LockError {
         guard case .permit(let wanted) = claim.mode else { return .invalid("\"\(claim.name)\" is a semaphore") }
@@ -124,67 +170,33 @@ extension RedisStore {
         }
     }
 
-    private func send(
-        _ attempt: AcquireAttempt,
-        _ slot: WaitSlot<ServerGrant>,
-        onSend: () -> Bool
-    ) async throws -> ScriptCalls.Reply<AcquireAnswer> {
-        let request = attempt.request
-        let asked = request.holder.waitingSince?.microseconds ?? 0
-        return try await calls.acquire(
-            attempt.keys,
-            attempt.claimant,
-            since: asked > 0 ? asked + attempt.start.duration(to: clock.now).wholeMicroseconds : 0,
-            wait: request.waitLimit != .none,
-            deadline: attempt.effort.replyDeadline(at: clock.now),
-            onSend: onSend
-        ) { [claims] answer, sent in
-            guard case .queued(let blocker, let ahead, let queuedAt) = answer else { return }
-            var claimant = attempt.claimant
-            claimant.queuedAt = queuedAt
-            let waiter = Waiter(
-                claimant: claimant,
-                confirmed: sent,
-                contention: Contention(holders: blocker.holders, ahead: ahead)
-            )
-            claims.admit(waiter, in: slot, attempt.keys, blocker, ahead: ahead)
-        }
-    }
-
-    /// Decides whether to ask again after an error, and when.
+    /// Pauses before a retry.
     ///
-    /// - Parameters:
-    ///   - error: The present error.
-    ///   - reason: The error to throw if this was the last attempt.
-    ///   - attempt: The request.
-    ///   - backoff: The source of the pauses.
-    /// - Throws: The reason, translated for users; or a cancellation.
-    private func recover(
-        from error: any Error,
-        or reason: any Error,
-        _ attempt: AcquireAttempt,
-        _ backoff: inout Backoff
-    ) async throws {
-        let (effort, reason) = (attempt.effort, translate(reason, in: attempt.keys.slot))
+    /// - Throws: The error for users if this was the last attempt; or a cancellation.
+    private func recover(from error: any Error, _ keys: LockKeys, _ retries: inout AcquireRetries) async throws {
+        // The last refusal of the server says more than an overdue answer.
+        let cause = error as? RequestFailure == .overdue ? retries.refusal ?? error : error
+        retries.refusal = cause
+        let (effort, reason) = (retries.effort, translate(cause, in: keys.slot))
         if claims.isClosed { throw LockError.closed(store: label) }
         switch error {
         case RequestFailure.unanswered:
             guard effort.mayRepeat(at: clock.now) else { throw reason }
         case RequestFailure.overdue, RequestFailure.notSent, LockError.unreachable:
             guard effort.isPatient(at: clock.now), calls.router.hasBeenConnected else { throw reason }
-        case is TooFewReplicas: try await pause(or: reason, effort, &backoff)
+        case is TooFewReplicas: try await pause(or: reason, effort, &retries.backoff)
         case let error as RESPError where error.isReadOnly || error.isTransient:
             // A connection that is missing has a warning of its own.
-            if effort.isPatient(at: clock.now), attempt.start.duration(to: clock.now) > Self.quietTime,
-                isConnected(for: attempt.keys) || error.code == "CLUSTERDOWN", claims.isTimeToWarn()
+            if effort.isPatient(at: clock.now), retries.start.duration(to: clock.now) > Self.quietTime,
+                isConnected(for: keys) || error.code == "CLUSTERDOWN", claims.isTimeToWarn()
             {
                 logger.warning("waiting for the store: \(reason)")
             }
-            try await pause(or: reason, effort, &backoff)
+            try await pause(or: reason, effort, &retries.backoff)
         // A replica may come back. But a request without a limit would wait for ever, without a word, for one that was
         // never there.
         case let error as RESPError where error.lacksReplicas && effort.end != nil:
-            try await pause(or: reason, effort, &backoff)
+            try await pause(or: reason, effort, &retries.backoff)
         default: throw reason
         }
     }
@@ -196,23 +208,23 @@ extension RedisStore {
     }
 
     /// Waits in the queue.
-    private func wait(in slot: WaitSlot<ServerGrant>, _ attempt: AcquireAttempt) async throws -> WaitOutcome<
-        ServerGrant
-    > {
-        let ticket = attempt.request.waitLimit.deadline.map {
-            timers.schedule(at: $0) { slot.open(.outOfTime(Contention())) }
-        }
+    private func wait(
+        in slot: WaitSlot<ServerGrant>,
+        _ request: AcquireRequest,
+        until deadline: LeaseClock.Instant?
+    ) async throws -> WaitOutcome<ServerGrant> {
+        let ticket = deadline.map { timers.schedule(at: $0) { slot.open(.outOfTime(Contention())) } }
         defer { timers.cancel(ticket) }
         do {
             switch try await slot.value() {
             // If most of the lease has passed already, the server has to confirm it first.
-            case .granted(let granted) where clock.now >= granted.confirmed.advanced(by: attempt.request.ttl * 4 / 5):
+            case .granted(let granted) where clock.now >= granted.confirmed.advanced(by: request.claimant.ttl * 4 / 5):
                 return .again
-            case .outOfTime: return .outOfTime(try await withdraw(attempt))
+            case .outOfTime: return .outOfTime(try await withdraw(request.owner, request.keys))
             case let outcome: return outcome
             }
         } catch {
-            claims.removeWaiter(attempt.owner)
+            claims.removeWaiter(request.owner)
             throw error
         }
     }
@@ -221,31 +233,15 @@ extension RedisStore {
     /// is given back: the caller's time ended first.
     ///
     /// - Returns: The holders and the waiters ahead, as far as they are known.
-    private func withdraw(_ attempt: AcquireAttempt) async throws -> Contention {
-        let (owner, keys) = (attempt.owner, attempt.keys)
+    private func withdraw(_ owner: OwnerID, _ keys: LockKeys) async throws -> Contention {
         let last = claims.removeWaiter(owner)?.contention ?? Contention()
-        return try await translatingErrors(in: attempt.keys.slot) {
+        return try await translatingErrors(in: keys.slot) {
             // Without a connection the answer would come too late: the claim is withdrawn after the reconnect.
             guard isConnected(for: keys) else { throw RequestFailure.overdue }
             let deadline = clock.now.advanced(by: AcquireEffort.grace)
-            let answer = try await calls.release(owner, keys, deadline: deadline).value
+            let answer = try await calls.run(ReleaseRequest(owner: owner, keys: keys), until: deadline).value
             return if case .queued(let contention) = answer { contention } else { last }
         }
-    }
-
-    /// Makes a grant for the core.
-    ///
-    /// - Returns: `nil` if the server does not have the claim any longer, so that it has to ask again.
-    private func grant(_ granted: ServerGrant, _ attempt: AcquireAttempt) async throws -> Grant? {
-        var confirmed = granted.confirmed
-        if replication != nil {
-            guard let sent = try await confirm(attempt) else { return nil }
-            confirmed = sent
-        }
-        let (claim, ttl) = (attempt.request.claim, attempt.request.ttl)
-        let signals = try claims.hold(claim, attempt.keys, .init(ttl: ttl, isUncontended: granted.isUncontended))
-        observers.raise(attempt.keys.lock)
-        return signals.grant(claim, granted.token, .until(LeaseTerm(ttl: ttl).deadline(confirmedBySending: confirmed)))
     }
 
     /// Waits until enough replicas have the grant: for as long as the caller waits, and at most as for a server that
@@ -253,18 +249,18 @@ extension RedisStore {
     ///
     /// - Returns: When the request that has confirmed the lease anew was sent; `nil` if the server does not have the
     ///   claim any longer.
-    private func confirm(_ attempt: AcquireAttempt) async throws -> LeaseClock.Instant? {
-        let lease = ScriptCalls.ServerLease(owner: attempt.owner, keys: attempt.keys, ttl: attempt.request.ttl)
+    private func confirm(_ request: AcquireRequest, _ retries: inout AcquireRetries) async throws -> LeaseClock.Instant?
+    {
+        let lease = ServerLease(owner: request.owner, keys: request.keys, ttl: request.claimant.ttl)
         let end = clock.now.advanced(by: configuration.connectWait)
-        var backoff = Backoff(random: random)
         while true {
             do {
                 let reply = try await renewed([lease])
                 return reply.value.allSatisfy(\.isHeld) ? reply.sent : nil
             } catch let error as TooFewReplicas where clock.now >= end {
-                throw translate(error, in: attempt.keys.slot)
+                throw translate(error, in: lease.keys.slot)
             } catch {
-                try await recover(from: error, or: error, attempt, &backoff)
+                try await recover(from: error, lease.keys, &retries)
             }
         }
     }

@@ -28,7 +28,7 @@ extension RedisStore {
     private func renew(_ requests: [RenewalRequest], isWatched: Bool) async -> [Renewal] {
         do {
             let leases = try requests.map { request in
-                ScriptCalls.ServerLease(
+                ServerLease(
                     owner: request.claim.owner,
                     keys: try keys(of: request.claim.name),
                     ttl: request.ttl
@@ -58,14 +58,15 @@ extension RedisStore {
 
     /// Extends leases, and makes sure that replicas have them.
     func renewed(
-        _ leases: [ScriptCalls.ServerLease],
+        _ leases: [ServerLease],
         isWatched: Bool = false
     ) async throws -> ScriptCalls.Reply<[RenewAnswer]> {
-        var inspection: PendingRequest.Inspection?
-        if isWatched { inspection = { [claims] _, _ in claims.wereRenewed(leases.map(\.owner)) } }
-        return try await confirmed({ $0.contains(where: \.isHeld) }) {
-            try await $0.renew(leases, watching: inspection)
+        var request = RenewRequest(leases: leases, silenceLimit: calls.silenceLimit(for: leases.map(\.ttl)))
+        if isWatched {
+            request.options = .watching
+            request.onReply = { [claims] in claims.wereRenewed(leases.map(\.owner)) }
         }
+        return try await confirmed({ $0.contains(where: \.isHeld) }) { try await $0.run(request) }
     }
 
     /// Takes up a claim that was left to its time to live; see `LockStore.attach`.
@@ -86,10 +87,11 @@ extension RedisStore {
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         let keys = try keys(of: claim.name)
         guard let ttl = claims.beginModeChange(claim.owner) else { return .notHeld }
-        let lease = ScriptCalls.ServerLease(owner: claim.owner, keys: keys, ttl: ttl)
+        let lease = ServerLease(owner: claim.owner, keys: keys, ttl: ttl)
         return try await translatingErrors(in: slot(of: claim.name)) {
             let isChange = { (change: ModeChange) in if case .changed = change { true } else { false } }
-            let change = try await confirmed(isChange) { try await $0.setMode(mode, lease) }.value
+            let change = try await confirmed(isChange) { try await $0.run(SetModeRequest(mode: mode, lease: lease)) }
+                .value
             switch change {
             case .changed: claims.setMode(mode, of: claim.owner)
             case .refused: break
@@ -101,7 +103,7 @@ extension RedisStore {
 
     /// The note beside `name`, and the time of the server; see `LockStore.note`.
     public func note(of name: LockName) async throws -> LockNote {
-        try await translatingErrors(in: slot(of: name)) { try await calls.note(keys(of: name)) }
+        try await translatingErrors(in: slot(of: name)) { try await calls.run(NoteRequest(keys: keys(of: name))).value }
     }
 
     /// Replaces the note beside the name of a claim that is held; see `LockStore.writeNote`. The server keeps it for
@@ -109,8 +111,13 @@ extension RedisStore {
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
         try LockNote.check(bytes)
         return try await translatingErrors(in: slot(of: claim.name)) {
-            let keys = try keys(of: claim.name)
-            return try await confirmed({ $0 }) { try await $0.writeNote(bytes, claim.owner, keys, keptFor: time) }.value
+            let request = WriteNoteRequest(
+                note: bytes,
+                owner: claim.owner,
+                keys: try keys(of: claim.name),
+                keptFor: time
+            )
+            return try await confirmed({ $0 }) { try await $0.run(request) }.value
         }
     }
 }

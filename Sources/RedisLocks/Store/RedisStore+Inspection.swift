@@ -74,7 +74,7 @@ extension RedisStore {
         var first = 0
         while true {
             let places = first..<first + Self.participantsPerRequest
-            let reply = try await calls.status(keys, places: places, isWatching: isWatching)
+            let reply = try await calls.run(StatusRequest(keys: keys, places: places, isWatching: isWatching))
             let answer = reply.value
             if configuration.topology != .server { status.server = reply.connection.server?.description }
             // A lock of one holder has no second page.

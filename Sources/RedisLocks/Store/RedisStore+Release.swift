@@ -1,4 +1,5 @@
 public import DistributedLocks
+import NetworkSupport
 
 extension RedisStore {
     /// Gives a claim back, or withdraws it; see `LockStore.release`.
@@ -24,13 +25,13 @@ extension RedisStore {
         // Not every server reports changes.
         defer { observers.raise(keys.lock) }
         return try await translatingErrors(in: keys.slot) {
-            let found = try await calls.release(claim.owner, keys, keptFor: kept).value
+            let found = try await calls.run(ReleaseRequest(owner: claim.owner, keys: keys, keptFor: kept)).value
             if found != .nothing { repeater?.released(claim.owner, keys, keptUntil: kept.map(start.advanced(by:))) }
             let rest = (kept ?? .zero) - start.duration(to: clock.now)
             if found == .held, replication != nil, rest > .zero {
                 // Once more, for the replicas.
                 _ = try await confirmed({ $0 == .held }) {
-                    try await $0.release(claim.owner, keys, keptFor: rest)
+                    try await $0.run(ReleaseRequest(owner: claim.owner, keys: keys, keptFor: rest))
                 }
             }
             return found
@@ -49,7 +50,7 @@ extension RedisStore {
         let keys = try keys(of: name)
         defer { observers.raise(keys.lock) }
         return try await translatingErrors(in: keys.slot) {
-            switch try await calls.force(keys, from: condition) {
+            switch try await calls.run(ForceRequest(keys: keys, condition: condition)).value {
             case .taken(let holders):
                 if case .owner(let owner) = condition { repeater?.released(owner, keys) }
                 return holders
@@ -62,13 +63,51 @@ extension RedisStore {
 extension RedisStore: PromptReleasing {
     package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
         guard let keys = claims.removeUncontended(claim.owner) else { return report(.declined) }
-        calls.free(claim.owner, keys) { [observers, repeater] attempt in
-            if case .answered = attempt {
-                repeater?.released(claim.owner, keys)
-                // Not every server reports changes.
-                observers.raise(keys.lock)
-            }
-            report(attempt)
+        send(FreeRequest(owner: claim.owner, keys: keys), isKnown: true, report)
+    }
+
+    /// Sends the request at once, without a task. All that needs routing or a retry is declined, and left to
+    /// ``release(_:)``.
+    private func send(_ request: FreeRequest, isKnown: Bool, _ report: @escaping @Sendable (PromptRelease) -> Void) {
+        guard let connection = calls.router.target(for: request.keys.slot)?.client.current else {
+            return report(.declined)
         }
+        let (now, batch) = (clock.now, calls.batchKey(of: request.keys))
+        let deadline = now.advanced(by: configuration.requestTimeout)
+        connection.send(
+            PendingRequest(call: request, isKnown: isKnown, batch: batch, deadline: deadline, sent: now) { [self] in
+                switch $0 {
+                case .success(let reply) where request.read(reply) == true:
+                    repeater?.released(request.owner, request.keys)
+                    // Not every server reports changes.
+                    observers.raise(request.keys.lock)
+                    report(.answered(.removed))
+                case .success(.error(let error)) where error.code == "NOSCRIPT" && isKnown:
+                    send(request, isKnown: false, report)
+                case .success(.error(let error)) where error.isCrossSlot:
+                    calls.restrictions.noteShards()
+                    report(.declined)
+                case .success, .failure(.notSent): report(.declined)
+                case .failure(let failure): report(.failed(failure.lockError(store: label)))
+                }
+            }
+        )
+    }
+}
+
+/// Gives a lock back that no other claim waits for, and answers whether that was so.
+private struct FreeRequest: ScriptRequest {
+    let owner: OwnerID
+    let keys: LockKeys
+    var script: Script { .free }
+
+    func write(to call: inout ScriptCall) {
+        call.keys.append(keys.lock)
+        call.arguments.append(owner, followedBy: " dlock")
+    }
+
+    /// In a batch, the token of the other requests also means "done".
+    func read(_ reply: RESPValue) -> Bool? {
+        if case .integer(let number) = reply { number == 1 || FencingToken(reply) != nil } else { nil }
     }
 }

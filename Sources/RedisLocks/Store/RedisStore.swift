@@ -90,7 +90,7 @@ public final class RedisStore: LockStore {
         timers = Timers(clock: clock, executor: platform.executor)
         let router = PushRouter()
         routers = RouterFactory(configuration, platform, sentinelDialer: sentinelDialer)
-        calls = routers.calls(for: .locks(channel: texts.channel), events: router.events)
+        calls = routers.calls(for: .scripts(channel: texts.channel), events: router.events)
         replication = Replication(configuration, routers)
         claims = RedisClaims(calls: calls, random: random, timers: timers, tasks: tasks, logger: logger)
         repeater = ReleaseRepeater(calls: calls, random: random, tasks: tasks, timers: timers)
@@ -110,7 +110,8 @@ public final class RedisStore: LockStore {
         await withTaskGroup(of: Void.self) { group in
             for entry in ended where isConnected(for: entry.place) {
                 group.addTask {
-                    _ = try? await self.calls.release(entry.claim.owner, entry.place, deadline: deadline)
+                    let request = ReleaseRequest(owner: entry.claim.owner, keys: entry.place)
+                    _ = try? await self.calls.run(request, until: deadline)
                     self.repeater?.released(entry.claim.owner, entry.place)
                 }
             }

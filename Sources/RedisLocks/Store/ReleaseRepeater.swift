@@ -81,7 +81,8 @@ final class ReleaseRepeater: Sendable {
         while clock.now < release.time.advanced(by: RecentReleases.lifetime) {
             let rest = release.keptUntil.map { clock.now.duration(to: $0) } ?? .zero
             do {
-                _ = try await calls.release(release.owner, release.keys, keptFor: rest > .zero ? rest : nil)
+                let kept = rest > .zero ? rest : nil
+                _ = try await calls.run(ReleaseRequest(owner: release.owner, keys: release.keys, keptFor: kept))
                 return
             } catch let error as RESPError where error.isTransient || error.lacksReplicas {
                 try? await clock.sleep(for: backoff.next())

@@ -20,7 +20,7 @@ extension FuzzTarget {
     static let redisReplies = FuzzTarget(name: "redis-replies") { bytes in
         let values = try RESPRun([bytes[...]], RESPLimits()).values
         for value in values.prefix(8) { try readAll(value) }
-        let handshake = try Handshake(configuration: RedisConfiguration(), purpose: .locks(channel: "dlock:1"))
+        let handshake = try Handshake(configuration: RedisConfiguration(), purpose: .scripts(channel: "dlock:1"))
         _ = try? handshake.evaluate(values)
         _ = try? SentinelReport(Array(values.prefix(4)))
     }

@@ -1,4 +1,5 @@
 import DistributedLocks
+import NIOCore
 
 @testable import RedisLocks
 
@@ -12,7 +13,7 @@ extension FuzzTarget {
             }
             let writer = ClientTextWriter(client: value.client.client, prefix: "")
             let again =
-                "\(value.owner) \(value.state.rawValue) \(value.token) 1 \(writer.text(for: value.client.holder))"
+                "\(value.owner) \(value.state.rawValue) \(value.token) 1 \(writer.encodedText(for: value.client.holder))"
             guard let reread = LockValue(again) else { throw Violation(description: "what was written is read") }
             try require(reread.owner == value.owner && reread.token == value.token, "owner and token stay the same")
             try require(reread.client.client == value.client.client, "the client stays the same")
@@ -23,5 +24,16 @@ extension FuzzTarget {
         try require(LockValue.holders(kind: "string", texts: [text]).count == 1, "a string is a holder")
         guard let identity = ReplicationIdentity(info: text) else { return }
         try require(!identity.isUnrelated(to: identity), "a server is related to itself")
+    }
+}
+
+extension ClientTextWriter {
+    /// The text for a holder, as the server gets it.
+    func encodedText(for holder: Holder) -> String {
+        var (command, bytes) = (RedisCommand(partWithCapacity: 0), ByteBuffer())
+        command.append(text(for: holder))
+        command.write(into: &bytes)
+        let word = bytes.readableBytesView.dropFirst("*1\r\n".utf8.count).drop { $0 != UInt8(ascii: "\n") }
+        return String(decoding: word.dropFirst().dropLast(2), as: UTF8.self)
     }
 }

@@ -108,7 +108,7 @@ final class RedisChecker: SimulationChecker {
     func serving(_ words: [[UInt8]], _ connection: FakeConnection) {
         guard words.count > 3, words[0].wordText.hasPrefix("EVAL") else { return }
         let script = Self.scriptName(words)
-        if script == "acquire" || script == "heartbeat" { noteLateRequest(words, connection) }
+        if ["acquire", "heartbeat", "free"].contains(script) { noteLateRequest(words, connection) }
         guard script == "force" else { return }
         let name = words[3].wordText
         for lock in holders(of: name, on: simulation.redis.instances[connection.server]) {

@@ -55,18 +55,18 @@ enum RedisFlaw: String, CaseIterable {
     /// seed.
     var firstSeed: UInt64 {
         switch self {
-        case .unconditionalAcquire: 20
+        case .unconditionalAcquire: 21
         case .deadHandOver: 47
         case .ignoredWithdrawal, .unfairQueue: 71
         case .ignoredRelease: 41
-        case .unconditionalRenewal: 144
+        case .unconditionalRenewal: 154
         case .deaf: 63
         case .noHandOver: 76
         case .forgottenGrant: 78
         case .forgetfulToken: 213
-        case .falseConfirmation: 535
-        case .revivingRenewal: 32
-        case .mixedAnswers: 43
+        case .falseConfirmation: 543
+        case .revivingRenewal: 48
+        case .mixedAnswers: 225
         default: 0
         }
     }
@@ -84,7 +84,7 @@ enum RedisFlaw: String, CaseIterable {
         switch self {
         case .lateDeadline:
             [
-                ("'NX', 'PX', ttl)", "'NX', 'PX', digits(ttl * 0.7))"),
+                ("'NX', 'PX', ARGV[at])", "'NX', 'PX', digits(ARGV[at] * 0.7))"),
                 (".. text, 'PX', ttl)", ".. text, 'PX', digits(ttl * 0.7))"),
                 ("call('SET', lock, held, 'PX', ttl)", "call('SET', lock, held, 'PX', digits(ttl * 0.7))"),
                 ("call('PEXPIRE', lock, ttl)", "call('PEXPIRE', lock, string.format('%.0f', ttl * 0.7))"),
@@ -95,7 +95,8 @@ enum RedisFlaw: String, CaseIterable {
                     "kind == 'string' and string.sub(value, 1, 32) == owner then\n    if kept",
                     "kind == 'string' then\n    if kept"
                 ),
-                ("redis.pcall('GETRANGE', KEYS[index], '0', '37') == ARGV[index]", "true"),
+                ("call('GETRANGE', KEYS[1], '0', '37') == ARGV[1]", "true"),
+                ("call('GETRANGE', KEYS[at], '0', '37') == ARGV[at]", "true"),
             ]
         case .unconditionalRenewal: [("string.sub(value, 1, 32) ~= owner or is_kept(value)", "value == ''")]
         case .revivingRenewal:
@@ -111,20 +112,11 @@ enum RedisFlaw: String, CaseIterable {
                     """
                 )
             ]
-        case .unconditionalAcquire: [("'EXISTS', lock, KEYS", "'EXISTS', KEYS"), ("held, 'NX', ", "held, ")]
+        case .unconditionalAcquire: [("'EXISTS', lock, KEYS", "'EXISTS', KEYS"), (", 'NX', 'PX', ", ", 'PX', ")]
         case .forgottenGrant: [("local token = renewed(owner, ttl)", "local token")]
         case .earlyToken:
-            [
-                (
-                    "'3600000')\n    end\n    return token",
-                    "'3600000')\n    end\n    return last > 0 and digits(last) or token"
-                ),
-                ("return token\n    end\n    local clients", "return token - 1\n    end\n    local clients"),
-            ]
-        case .forgetfulToken:
-            [
-                ("if last >= now and", "if false and"), ("redis.pcall('INCR', fence)", "1"),
-            ]
+            [("    end\n    return token, time", "    end\n    return last > 0 and digits(last) or token, time")]
+        case .forgetfulToken: [("if last >= now and", "if false and"), ("if last and not (", "if false and not (")]
         case .heartbeatForOther:
             [
                 (
@@ -145,7 +137,8 @@ enum RedisFlaw: String, CaseIterable {
         case .deadHandOver: [("'NUMSUB', channel)[2] ~= 0", "'NUMSUB', channel)[2] >= 0")]
         case .unfairQueue:
             [("queue, digits(queued_at), owner)", "queue, '0', owner)"), ("'NX', queued_at,", "'NX', '0',")]
-        case .mixedAnswers: [("replies[index] = is_done and reply", "table.insert(replies, 1, is_done and reply)")]
+        case .mixedAnswers:
+            [("replies[#replies + 1] = undone[at] or done", "table.insert(replies, 1, undone[at] or done)")]
         case .slowClock, .carriesOn, .keepsForEver, .deaf, .droppedReply, .falseConfirmation: []
         }
     }

@@ -22,7 +22,7 @@ import Testing
             ttl: ttl,
             queuedAt: queuedAt,
             nonce: number,
-            text: "text"
+            text: .init(asked: 0, hasDashLabel: false, rest: "")
         )
         return Waiter(claimant: claimant, confirmed: confirmed, contention: Contention())
     }

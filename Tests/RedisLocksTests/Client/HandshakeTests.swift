@@ -13,7 +13,7 @@ import Testing
     ) throws -> Handshake {
         var configuration = try RedisConfiguration(url: "redis://127.0.0.1:6379")
         change(&configuration)
-        return try Handshake(configuration: configuration, purpose: channel.map { .locks(channel: $0) } ?? .commands)
+        return try Handshake(configuration: configuration, purpose: channel.map { .scripts(channel: $0) } ?? .commands)
     }
 
     private static func hello(version: String = "7.0.15", mode: String = "standalone", role: String = "master")

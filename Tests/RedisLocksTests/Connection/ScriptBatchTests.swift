@@ -9,16 +9,39 @@ import Testing
 @Suite struct ScriptBatchTests {
     private let results = Shared<[Int: Result<RESPValue, RequestFailure>]>([:])
 
-    /// A request with two keys and one argument; without a script it is not fit for a batch.
-    private func request(_ lock: Int, _ script: String? = "a", slot: Int = 0) -> PendingRequest {
+    /// Has two keys and one argument.
+    private struct Request: ScriptRequest {
+        let number: Int
+        var script: Script { .status }
+
+        func write(to call: inout ScriptCall) {
+            call.keys.append("k\(number)")
+            call.arguments.append("\(number) \(call.isBatch)")
+            call.keys.append("l\r\n\(number)")
+        }
+
+        func read(_ reply: RESPValue) -> Int? { nil }
+    }
+
+    /// Without a script for batches it has to travel alone.
+    private func request(_ lock: Int, _ script: Script? = .free, slot: Int = 0, isKnown: Bool = true) -> PendingRequest
+    {
         let now = LeaseClock.continuous.now
         return PendingRequest(
-            [RedisCommand("EVALSHA", "sha", "2", "k\(lock)", "l\r\n\(lock)", String(repeating: "v", count: 10 + lock))],
+            call: Request(number: lock),
+            isKnown: isKnown,
+            batch: script.map { ScriptBatch.Key(script: $0, slot: slot) },
             deadline: now,
             sent: now,
-            fitness: script.map { ScriptBatch.Fitness(script: $0, keys: 2, slot: slot, lock: lock) },
             onEnd: { [results] result in results.withLock { $0[lock] = result } }
         )
+    }
+
+    private func expectSent(_ requests: [PendingRequest], _ command: RedisCommand) {
+        var (sent, expected) = (ByteBuffer(), ByteBuffer())
+        for batch in ScriptBatch.batches(of: requests[...]) { batch.write(into: &sent) }
+        command.write(into: &expected)
+        #expect(sent == expected)
     }
 
     /// The places of the requests in each batch.
@@ -29,42 +52,48 @@ import Testing
     }
 
     @Test func `Requests for one script and one slot go together`() {
-        let requests = [request(0), request(1, "b"), request(2, slot: 7), request(3), request(4, "b")]
+        let requests = [request(0), request(1, .note), request(2, slot: 7), request(3), request(4, .note)]
         #expect(places(requests) == [[0, 3], [1, 4], [2]])
     }
 
-    @Test func `No request overtakes one that stands alone, or one for the same lock`() {
+    @Test func `No request overtakes one that stands alone`() {
         #expect(places([request(0), request(1, nil), request(2), request(3)]) == [[0], [1], [2, 3]])
-        #expect(places([request(0), request(1), request(0), request(2), request(1)]) == [[0, 1], [2, 3, 4]])
     }
 
     @Test func `A batch is bounded`() {
         #expect(places((0..<70).map { request($0) }).map(\.count) == [32, 32, 6])
     }
 
-    @Test func `The command has the keys of all requests, and then their arguments`() throws {
-        let batch = try #require(ScriptBatch.batches(of: [request(0), request(1)]).first)
-        var (sent, expected) = (ByteBuffer(), ByteBuffer())
-        for command in batch.commands { command.write(into: &sent) }
-        RedisCommand("EVALSHA", "sha", "4", "k0", "l\r\n0", "k1", "l\r\n1", "vvvvvvvvvv", "vvvvvvvvvvv").write(
-            into: &expected
+    @Test func `The command has the keys of all requests, and then their arguments`() {
+        expectSent(
+            [request(0), request(1)],
+            RedisCommand("EVALSHA", Script.free.sha1, "4", "k0", "l\r\n0", "k1", "l\r\n1", "0 true", "1 true")
         )
-        #expect(sent == expected)
     }
 
-    @Test func `Each request gets its own answer, and one that was cancelled or has met an error spoils no other`()
-        throws
-    {
-        let batch = try #require(ScriptBatch.batches(of: (0..<4).map { request($0) }[...]).first)
-        batch.requests[0].fail(.cancelled)
-        batch.deliver(.array([.integer(5), .integer(6), .null, .integer(8)]))
-        let results = results.withLock { $0 }
-        #expect(
-            [results[0], results[1], results[3]] == [
-                .failure(.cancelled), .success(.integer(6)), .success(.integer(8)),
-            ]
+    @Test func `A request that travels alone calls its own script`() {
+        expectSent([request(0)], RedisCommand("EVALSHA", Script.status.sha1, "2", "k0", "l\r\n0", "0 false"))
+    }
+
+    @Test func `A batch has the text of its script if one request has met NOSCRIPT`() {
+        expectSent(
+            [request(0), request(1, isKnown: false)],
+            RedisCommand("EVAL", Script.free.source, "4", "k0", "l\r\n0", "k1", "l\r\n1", "0 true", "1 true")
         )
-        #expect(isUnanswered(results[2]))
+    }
+
+    @Test func `Each request gets its own answer, and one that was cancelled spoils no other`() throws {
+        let batch = try #require(ScriptBatch.batches(of: (0..<3).map { request($0) }[...]).first)
+        batch.requests[0].fail(.cancelled)
+        batch.deliver(.array([.integer(5), .integer(6), .integer(8)]))
+        #expect(
+            results.withLock { $0 } == [0: .failure(.cancelled), 1: .success(.integer(6)), 2: .success(.integer(8))]
+        )
+    }
+
+    @Test func `One number answers all requests`() throws {
+        try #require(ScriptBatch.batches(of: [request(0), request(1)]).first).deliver(.integer(7))
+        #expect(results.withLock { $0 } == [0: .success(.integer(7)), 1: .success(.integer(7))])
     }
 
     @Test(arguments: [

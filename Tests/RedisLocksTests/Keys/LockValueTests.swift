@@ -29,7 +29,7 @@ import Testing
 
     @Test func `The label of one dash differs from no label only by a zero before the time`() {
         let writer = ClientTextWriter(client: Self.client, prefix: "")
-        let text = writer.text(for: Holder(label: "-"))
+        let text = writer.encodedText(for: Holder(label: "-"))
         #expect(text == "00 \(Self.client) - - -")
         #expect(ClientText(text[...])?.holder == Holder(label: "-"))
         #expect(ClientText(text.dropFirst())?.holder == Holder())
@@ -38,7 +38,7 @@ import Testing
     @Test func `A client with a key prefix says how long that is, and listens below it`() {
         let writer = ClientTextWriter(client: Self.client, prefix: "äpp:")
         #expect(writer.channel == "äpp:dlock:\(Self.client)")
-        #expect(writer.text(for: Holder(host: "h")) == "0 \(Self.client)+5 - h -")
+        #expect(writer.encodedText(for: Holder(host: "h")) == "0 \(Self.client)+5 - h -")
         #expect(ClientText("0 \(Self.client)+5 - h -") == ClientText(client: Self.client, holder: Holder(host: "h")))
     }
 
@@ -85,7 +85,9 @@ import Testing
             let owner = OwnerID(high: random.next(), low: random.next())
             let value = LockValue.held(by: owner, holder, token: random.next())
             #expect(LockValue(value.text) == value, "\(value.text.debugDescription)")
-            let waiter = WaiterText("\(owner) p4 9 a \(ClientTextWriter(client: owner, prefix: "x").text(for: holder))")
+            let waiter = WaiterText(
+                "\(owner) p4 9 a \(ClientTextWriter(client: owner, prefix: "x").encodedText(for: holder))"
+            )
             #expect(waiter?.holder == holder && waiter?.mode == .permit(of: 4) && waiter?.owner == owner)
         }
     }

@@ -117,6 +117,7 @@ struct ComparedRun {
     /// A number without the time in it: microseconds since 1970 by the order in which they were first seen, remaining
     /// times by what they began with.
     private mutating func relative(_ word: String) -> String {
+        if word.hasPrefix("-"), word.count == 17 { return "-" + relative(String(word.dropFirst())) }
         guard let number = Int(word), number > 10_000 else { return word }
         if number < 10_000_000 { return "\((number + 9_999) / 10_000 * 10_000)" }
         if 1_600_000_000_000..<2_200_000_000_000 ~= number { return "a time in ms" }

@@ -68,18 +68,16 @@ struct ComparedStepWriter {
         let (lock, queue, clients) = (Self.keys[0], Self.keys[2], Self.keys[3])
         let (script, keys, words): (Script, [String], [String]) =
             switch number(22) {
-            case 0...7:
-                (
-                    .acquire, Self.keys,
-                    claim(owner) + [
-                        "1700000000000000", one(["1", "1", "1", "0"]),
-                        one(["1000000000000000", "1000000000000000", "8000000000000000"]),
-                    ]
-                )
+            case 0...7: (.acquire, Self.keys, claim(owner) + [one(["1", "1", "1", "0"])])
             case 8...12: (.release, Self.keys, [Self.owner(owner)] + (chance(6) ? [ttl()] : []))
             case 13...14: (.heartbeat, Self.keys, (0...number(3)).flatMap { claim((owner + $0) % 5) })
             case 15: (.renew, Self.keys, [Self.owner(owner), chance(4) ? "0" : ttl()])
-            case 16...17: (.free, [lock], ["\(Self.owner(owner)) dlock"])
+            case 16: (.free, [lock], ["\(Self.owner(owner)) dlock"])
+            case 17:
+                (
+                    .free, [lock] + Self.keys.prefix(3),
+                    ["\(Self.owner(number(5))) dlock", ttl(), Self.owner(owner), claim(owner)[5]]
+                )
             case 18...19:
                 (.status, [lock, queue, clients], ["0", one(["-1", "0", "1"]), "0", one(["-1", "0", "1"])])
             default: (.force, Self.keys, chance(3) ? ["owner", Self.owner(owner)] : ["any"])

@@ -19,20 +19,18 @@ import Testing
             let isMade = Latch<Void>()
             scene.proxy.stall(.requests)
             let first = Task {
-                try await client.send(until: deadline) { _ in
-                    isMade.open(())
-                    return [command]
-                }
+                isMade.open(())
+                return try await client.reply(to: command, until: deadline)
             }
             try await isMade.value()
             try await Task.sleep(for: .milliseconds(100))
             let later = (0..<20).map { _ in
-                Task { try await client.send(until: deadline) { _ in [RedisCommand("STRLEN", "large")] } }
+                Task { try await client.reply(to: RedisCommand("STRLEN", "large"), until: deadline) }
             }
             try await Task.sleep(for: .milliseconds(50))
             scene.proxy.flow()
-            #expect(try await first.value.value.text == "OK")
-            for task in later { #expect(try await task.value.value.number == Int64(size)) }
+            #expect(try await first.value.text == "OK")
+            for task in later { #expect(try await task.value.number == Int64(size)) }
         }
     }
 
@@ -45,8 +43,8 @@ import Testing
                         for number in 0..<300 {
                             let text = "\(task) \(number)"
                             let deadline = scene.store.clock.now.advanced(by: .seconds(30))
-                            let reply = try await client.send(until: deadline) { _ in [RedisCommand("ECHO", text)] }
-                            #expect(reply.value.text == text)
+                            let reply = try await client.reply(to: RedisCommand("ECHO", text), until: deadline)
+                            #expect(reply.text == text)
                         }
                     }
                 }

@@ -78,7 +78,9 @@ import Testing
                 "+scan", "+client|info", "+client|kill", "+client|tracking", "+client|caching", "+pubsub|numsub",
             ]
             let others = ["+hello", "+select", "+client|setname", "+subscribe", "+publish", "+info", "+wait"]
-            for rule in rules where rule.hasPrefix("+") && !others.contains(rule) {
+            // Only earlier versions need it.
+            #expect(try await findings(without: "+incr").problems == [])
+            for rule in rules where rule.hasPrefix("+") && !others.contains(rule) && rule != "+incr" {
                 try await findings(without: rule).expect(
                     optional.contains(rule) ? .warning : .unfit,
                     "rights",

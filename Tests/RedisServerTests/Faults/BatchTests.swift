@@ -16,7 +16,7 @@ import Testing
     }
 
     @Test(arguments: ServerKind.allCases)
-    func `One script grants, queues and refuses, and an error concerns only its own lock`(_ kind: ServerKind)
+    func `One script takes the free locks, and leaves all other requests to calls of their own`(_ kind: ServerKind)
         async throws
     {
         try await FaultScene.with(kind, requestTimeout: .seconds(60)) { scene in
@@ -27,8 +27,8 @@ import Testing
             let requests = [
                 try BatchedRequests.request("a"), try BatchedRequests.request("held"),
                 try BatchedRequests.request("broken"),
-                try BatchedRequests.request("busy", .exclusive, .none), try BatchedRequests.request("b", .shared),
-                try BatchedRequests.request("c", .permit(of: 2)), try BatchedRequests.request("d"),
+                try BatchedRequests.request("busy", .exclusive, .none), try BatchedRequests.request("d"),
+                try BatchedRequests.request("b", .shared), try BatchedRequests.request("c", .permit(of: 2)),
             ]
             let attempts = await BatchedRequests.send(requests, to: scene.store)
             for index in [0, 4, 5, 6] {
@@ -38,7 +38,9 @@ import Testing
             }
             #expect(try await !BatchedRequests.isGranted(attempts[3]))
             await expectError("storeFailed", saying: "WRONGTYPE") { try await attempts[2].value }
-            #expect(Self.keyCounts(.acquire, in: scene) == ["28", "4"])
+            try await scene.waitFor(.acquire, times: 5)
+            #expect(Self.keyCounts(.free, in: scene) == ["15"])
+            #expect(Self.keyCounts(.acquire, in: scene) == ["4", "4", "4", "4", "4"])
             await obstacle.release()
             #expect(try await BatchedRequests.isGranted(attempts[1]))
         }
@@ -67,7 +69,7 @@ import Testing
 
     @Test func `A request that is cancelled, and one that is late, do not hold up their neighbours`() async throws {
         try await FaultScene.with(requestTimeout: .seconds(60)) { scene in
-            let rule = scene.proxy.when(.holdReply) { $0.runs(.acquire) }
+            let rule = scene.proxy.when(.holdReply) { $0.runs(.free) }
             let soon = WaitLimit.until(scene.store.clock.now.advanced(by: .seconds(2)))
             let requests = [
                 try BatchedRequests.request("a"), try BatchedRequests.request("b", .exclusive, soon),
@@ -88,13 +90,14 @@ import Testing
     @Test func `The requests of a batch whose reply is lost get the locks that it has taken`() async throws {
         try await FaultScene.with(requestTimeout: .seconds(60)) { scene in
             scene.proxy.forget()
-            scene.proxy.when(.cutBeforeReply) { $0.runs(.acquire) }
+            scene.proxy.when(.cutBeforeReply) { $0.runs(.free) }
             let attempts = await BatchedRequests.send(
                 try ["a", "b", "c"].map { try BatchedRequests.request($0) },
                 to: scene.store
             )
             for attempt in attempts { #expect(try await BatchedRequests.isGranted(attempt)) }
-            #expect(Self.keyCounts(.acquire, in: scene) == ["12", "4", "4", "4"])
+            #expect(Self.keyCounts(.free, in: scene) == ["9"])
+            #expect(Self.keyCounts(.acquire, in: scene) == ["4", "4", "4"])
         }
     }
 
@@ -111,15 +114,78 @@ import Testing
         }
     }
 
-    @Test func `A lock that is named twice in one script is granted once`() async throws {
-        try await TestRedisServer.with { server in
-            let keys = ["a", "{a}:dlock:fence", "{a}:dlock:queue", "{a}:dlock:clients"]
-            let arguments = (1...2).flatMap { number -> [String] in
-                let owner = "\(OwnerID(high: 0, low: UInt64(number)))"
-                return [owner, "x", "60000", "0", "f", "1 \(owner) 7 host -", "1", "0", "1"]
+    @Test(arguments: ServerKind.allCases)
+    func `Requests that find their lock busy keep their places, ahead of one that joins in between`(_ kind: ServerKind)
+        async throws
+    {
+        try await FaultScene.with(kind, requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
+            let rule = scene.proxy.when(.holdReply) { $0.runs(.free) }
+            let requests = try (0..<4).map { _ in try BatchedRequests.request(FaultScene.name) }
+            let attempts = await BatchedRequests.send(requests, to: scene.store)
+            try await rule.happened()
+            try await waitUntil("the grant") {
+                try await scene.server.command(["EXISTS", FaultScene.name]).number == 1
             }
-            let answers = try await server.command(["EVAL", Script.acquire.source, "8"] + keys + keys + arguments).items
-            #expect(answers.count == 2 && answers.first?.number != nil && answers.last?.items.first?.text == "busy")
+            let later = try await scene.other.lock(FaultScene.name).queue(timeout: .seconds(60))
+            rule.letGo()
+            try await scene.waitUntilQueued(4)
+            let status = try await scene.store.status(of: requests[0].claim.name)
+            #expect((status.holders + status.waiters).prefix(4).map(\.owner) == requests.map(\.claim.owner))
+            for (request, attempt) in zip(requests, attempts) {
+                #expect(try await BatchedRequests.isGranted(attempt))
+                _ = try await scene.store.release(request.claim)
+            }
+            await (try later.value).release()
+        }
+    }
+
+    @Test func `A batch does not pass a waiter whose place is ahead of the server's clock`() async throws {
+        try await FaultScene.with(requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
+            let lock = try scene.other.lock(FaultScene.name)
+            let (obstacle, first) = (try await lock.acquire(), try await lock.queue(timeout: .seconds(60)))
+            let queue = "{\(FaultScene.name)}:dlock:queue"
+            let owner = try #require(try await scene.server.command(["ZRANGE", queue, "0", "0"]).items.first?.text)
+            try await scene.server.must("ZADD", queue, "8000000000000000", owner)
+            let requests = try (0..<2).map { _ in try BatchedRequests.request(FaultScene.name) }
+            let attempts = await BatchedRequests.send(requests, to: scene.store)
+            try await scene.waitUntilQueued(3)
+            #expect(try await scene.server.command(["ZRANK", queue, owner]).number == 0)
+            for attempt in attempts { attempt.cancel() }
+            await obstacle.release()
+            await (try first.value).release()
+        }
+    }
+
+    @Test(arguments: ServerKind.allCases)
+    func `Tokens of a batch grow, whatever is in the fence key`(_ kind: ServerKind) async throws {
+        try await FaultScene.with(kind, requestTimeout: .seconds(60)) { scene in
+            try await scene.server.must("SET", "{ahead}:dlock:fence", "8000000000000000")
+            try await scene.server.must("SET", "{nonsense}:dlock:fence", "x")
+            try await scene.server.must("HSET", "{hash}:dlock:fence", "a", "b")
+            let names = ["new", "ahead", "nonsense", "hash"]
+            let attempts = await BatchedRequests.send(
+                try names.map { try BatchedRequests.request($0) },
+                to: scene.store
+            )
+            for (name, attempt) in zip(names, attempts) {
+                guard case .granted(let grant) = try await attempt.value else { throw TestFailure("no grant") }
+                #expect(
+                    try await scene.server.command(["GET", "{\(name)}:dlock:fence"]).text == "\(grant.token.rawValue)"
+                )
+                #expect((grant.token.rawValue == 8_000_000_000_000_001) == (name == "ahead"))
+            }
+        }
+    }
+
+    @Test func `A batch loads its script where the server does not know it`() async throws {
+        try await FaultScene.with(requestTimeout: .seconds(60)) { scene in
+            try await scene.server.must("SCRIPT", "FLUSH")
+            let attempts = await BatchedRequests.send(
+                try ["a", "b", "c"].map { try BatchedRequests.request($0) },
+                to: scene.store
+            )
+            for attempt in attempts { #expect(try await BatchedRequests.isGranted(attempt)) }
+            #expect(try await scene.server.command(["SCRIPT", "EXISTS", Script.free.sha1]).items.first?.number == 1)
         }
     }
 }

@@ -17,8 +17,9 @@ extension ScaleTests {
             try await TestRedisServer.withClients(11) { server, clients in
                 let holder = try await clients[10].acquire("job", ttl: Self.ttl)
                 let line = ServingLine("job")
-                let before = try await Counts(server)
                 try await line.rush(Array(clients.dropLast()), each: 100, ttl: Self.ttl)
+                try await line.numberByQueue(clients[10])
+                let before = try await Counts(server)
                 let start = MachineTime.now
                 await holder.release()
                 let turns = try await line.finish()
@@ -26,12 +27,11 @@ extension ScaleTests {
                 #expect(turns.map(\.number) == Array(0..<1_000))
                 let counts = try await Counts(server) - before
                 print("1,000 hand-overs in \(time / 1_000) ms: \(counts)")
-                // Each client says hello to itself once, when it connects.
-                #expect(counts.messages <= 1_000 + 10)
-                #expect(counts.messages >= 1_000)
-                // Each waiter asks once and releases once; some confirm their places, a hundred in one command.
-                #expect(counts.scripts >= 2_000)
-                #expect(counts.scripts <= 2_300)
+                #expect(1_000...1_010 ~= counts.messages)
+                // Each waiter releases once; some confirm their places, a hundred in one command.
+                #expect(1_000...1_300 ~= counts.scripts)
+                // Each has asked once, and perhaps before in a batch of at least two.
+                #expect(before.scripts <= 1_500 + 300)
             }
         }
 
@@ -78,6 +78,7 @@ extension ScaleTests {
                 let holder = try await clients[outage.clients].acquire("job", ttl: .seconds(90))
                 let line = ServingLine("job", timeout: .seconds(180))
                 try await line.rush(Array(clients.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
+                try await line.numberByQueue(clients[outage.clients])
                 let count = outage.clients * outage.waitersEach
                 await holder.release()
                 try await waitUntil("a third of the turns") { line.count > count / 3 }
@@ -116,6 +117,7 @@ extension ScaleTests {
                 probe.send("crowd 200 job 2000")
                 try await waitUntil("the crowd") { try await server.waiterCount("job") == 600 }
                 try await line.rush(Array(clients[4..<8]), each: 100, ttl: ttl)
+                try await line.numberByQueue(clients[8])
                 if fate == .killed { try await probe.kill() } else { try await probe.pause() }
                 await holder.release()
                 let turns = try await line.finish()

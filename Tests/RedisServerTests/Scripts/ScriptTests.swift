@@ -26,11 +26,4 @@ import Testing
         #expect(Set(Script.all.map(\.name)).count == Script.all.count)
         #expect(Set(Script.all.map(\.sha1)).count == Script.all.count)
     }
-
-    @Test func `A script that the server does not know is sent whole`() {
-        let known = Script.release.command(keys: 2, isKnown: true)
-        #expect("\(known)" == "EVALSHA" && known.count == 3)
-        let unknown = Script.release.command(keys: 2, isKnown: false)
-        #expect("\(unknown)" == "EVAL" && unknown.count == 3)
-    }
 }

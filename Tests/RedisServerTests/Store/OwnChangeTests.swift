@@ -26,11 +26,8 @@ import Testing
     ) async throws {
         try await StoreScene.with(kind, stores: 1) { scene in
             let losses = try await watchedLosses(of: try StoreScene.request(ttl: .seconds(3_600)), scene)
-            let calls = scene.stores[0].calls
-            let reply = try await scene.stores[0].client.send(until: calls.standardDeadline) { _ in
-                [RedisCommand("DEL", FaultScene.name)]
-            }
-            #expect(reply.value == .integer(1))
+            let (store, command) = (scene.stores[0], RedisCommand("DEL", FaultScene.name))
+            #expect(try await store.client.reply(to: command, until: store.calls.standardDeadline) == .integer(1))
             try await waitUntil("the loss") { losses.all == [.removed] }
         }
     }

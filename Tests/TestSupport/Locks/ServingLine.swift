@@ -15,6 +15,7 @@ package final class ServingLine: Sendable {
     private struct State {
         var turns: [Turn] = []
         var tasks: [Task<Void, any Error>] = []
+        var places: [OwnerID: Int] = [:]
         var inside = 0
         var collisions = 0
     }
@@ -51,6 +52,13 @@ package final class ServingLine: Sendable {
         try await waitUntil("all in the queue", within: .seconds(60)) { all.allSatisfy { $0.withLock { $0 != nil } } }
     }
 
+    /// Numbers all waiters by their present places. On Redis a claim in a batch joins the queue later, ahead of others
+    /// that have got their places meanwhile.
+    package func numberByQueue(_ client: LockService) async throws {
+        let owners = try await client.status(of: name).waiters.compactMap(\.owner)
+        state.withLock { $0.places = Dictionary(uniqueKeysWithValues: zip(owners, 0...)) }
+    }
+
     private func start(_ client: LockService, ttl: Duration?, _ number: @escaping @Sendable (Contention) -> Int)
         -> Shared<Int?>
     {
@@ -61,7 +69,10 @@ package final class ServingLine: Sendable {
                 let number = number(contention)
                 queued.withLock { $0 = number }
             }
-            let turn = entered(queued.withLock { $0 } ?? -1, lease.fencingToken)
+            let turn = entered(
+                state.withLock { $0.places[lease.owner] } ?? queued.withLock { $0 } ?? -1,
+                lease.fencingToken
+            )
             try await pause?(turn)
             state.withLock { $0.inside -= 1 }
             await lease.release()

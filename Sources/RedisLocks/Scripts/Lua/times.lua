@@ -29,18 +29,20 @@ local function end_with_last(lock)
 end
 
 -- A token larger than all before: the time, or by the last one if that is larger. Nonsense in its place is replaced.
+-- Also returns the time as text.
 local function next_token(fence, now)
-    local token = digits(now)
+    local time = digits(now)
+    local token = time
     local last = redis.pcall('SET', fence, token, 'PX', '3600000', 'GET')
     if type(last) == 'table' then
         -- A key of another type; any other error comes again.
         redis.call('SET', fence, token, 'PX', '3600000')
-        return token
+        return token, time
     end
     last = tonumber(last or '') or 0
     if last >= now and last < 9000000000000000 then
         token = digits(last + 1)
         redis.call('SET', fence, token, 'PX', '3600000')
     end
-    return token
+    return token, time
 end

@@ -1,5 +1,23 @@
 import DistributedLocks
 
+/// Gives a claim back, or withdraws it.
+struct ReleaseRequest: RoutedRequest {
+    let owner: OwnerID
+    let keys: LockKeys
+    /// For how long the server keeps a held claim locked.
+    var keptFor: Duration?
+    var script: Script { .release }
+    var options: RequestOptions { .handsOver }
+
+    func write(to call: inout ScriptCall) {
+        call.keys.append(forHandOver: keys)
+        call.arguments.append(owner)
+        if let keptFor { call.arguments.append(keptFor.expiryMilliseconds) }
+    }
+
+    func read(_ reply: RESPValue) -> ReleaseAnswer? { ReleaseAnswer(reply) }
+}
+
 /// What the script `release` answers: what the server had of a claim.
 enum ReleaseAnswer: Hashable, Sendable {
     /// The lock, which is given back.

@@ -1,5 +1,26 @@
 import DistributedLocks
 
+/// Reads the holders and the waiters of a lock that are at some places.
+struct StatusRequest: RoutedRequest {
+    let keys: LockKeys
+    let places: Range<Int>
+    let isWatching: Bool
+    var script: Script { .status }
+    var options: RequestOptions { isWatching ? [.repeatable, .watching] : .repeatable }
+
+    func write(to call: inout ScriptCall) {
+        call.keys.append(keys.lock)
+        call.keys.append(.queue, of: keys)
+        call.keys.append(.clients, of: keys)
+        for _ in 0..<2 {
+            call.arguments.append(Int64(places.lowerBound))
+            call.arguments.append(Int64(places.upperBound - 1))
+        }
+    }
+
+    func read(_ reply: RESPValue) -> StatusAnswer? { StatusAnswer(reply) }
+}
+
 /// What the script `status` answers.
 struct StatusAnswer: Sendable {
     /// The holders that were asked for.

@@ -1,5 +1,30 @@
 import DistributedLocks
 
+/// Confirms that waiters of one lock still wait.
+struct HeartbeatRequest: ScriptRequest {
+    let keys: LockKeys
+    let claimants: [Claimant]
+    /// See ``RouteTarget/salt``.
+    let salt: UInt64
+    /// Sees the answer, and when the request was sent, before any message that came after it.
+    let onAnswer: @Sendable (HeartbeatAnswer, LeaseClock.Instant) -> Void
+    var script: Script { .heartbeat }
+
+    func write(to call: inout ScriptCall) {
+        call.keys.append(forHandOver: keys)
+        for claimant in claimants { call.arguments.append(claimant, salt: salt) }
+    }
+
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> HeartbeatAnswer? {
+        if let answer = read(HandOverReply(reply).answer) { onAnswer(answer, sent) }
+        return nil
+    }
+
+    func read(_ reply: RESPValue) -> HeartbeatAnswer? {
+        HeartbeatAnswer(reply).flatMap { $0.places.count == claimants.count ? $0 : nil }
+    }
+}
+
 /// What the script `heartbeat` answers.
 struct HeartbeatAnswer: Sendable {
     /// What has become of one waiter.

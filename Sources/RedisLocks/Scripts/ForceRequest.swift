@@ -1,5 +1,26 @@
 import DistributedLocks
 
+/// Takes a lock away from all of its holders, or from the one that matches a condition.
+struct ForceRequest: RoutedRequest {
+    let keys: LockKeys
+    let condition: HolderCondition
+    var script: Script { .force }
+    var options: RequestOptions { .handsOver }
+
+    func write(to call: inout ScriptCall) {
+        call.keys.append(forHandOver: keys)
+        let words =
+            switch condition {
+            case .any: ["any"]
+            case .owner(let owner): ["owner", owner.description]
+            case .token(let token): ["token", String(token.rawValue)]
+            }
+        for word in words { call.arguments.append(word) }
+    }
+
+    func read(_ reply: RESPValue) -> ForceAnswer? { ForceAnswer(reply) }
+}
+
 /// What the script `force` answers.
 enum ForceAnswer: Sendable {
     /// The lock is taken away from these holders; from none if it was free.

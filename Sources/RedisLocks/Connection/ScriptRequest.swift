@@ -1,0 +1,47 @@
+import DistributedLocks
+import NIOCore
+
+/// A request for a script, as a value. It is encoded when it is flushed.
+protocol ScriptRequest: Sendable {
+    associatedtype Answer: Sendable
+
+    /// The script that serves the request if it travels alone.
+    var script: Script { get }
+
+    /// Adds the keys and arguments of the request.
+    func write(to call: inout ScriptCall)
+
+    /// Reads a reply; `nil` if it makes no sense.
+    func read(_ reply: RESPValue) -> Answer?
+
+    /// Sees the reply on the event loop, before the waiting task and before any later message. It must not block.
+    ///
+    /// - Returns: The answer, or `nil` to leave that to ``read(_:)``.
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Answer?
+}
+
+extension ScriptRequest {
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Answer? { nil }
+}
+
+/// The keys and arguments of one call of a script.
+struct ScriptCall {
+    /// Whether it serves several requests, and so is a call of the script of their ``ScriptBatch/Key``.
+    let isBatch: Bool
+    var keys: RedisCommand
+    var arguments: RedisCommand
+
+    init(requests: Int) {
+        isBatch = requests > 1
+        keys = RedisCommand(partWithCapacity: 128 + 96 * requests)
+        arguments = RedisCommand(partWithCapacity: 128 + 96 * requests)
+    }
+
+    /// Encodes `EVALSHA`, or `EVAL` for a server that does not know the script.
+    func write(into buffer: inout ByteBuffer, _ script: Script, isKnown: Bool) {
+        var command = RedisCommand(isKnown ? "EVALSHA" : "EVAL", capacity: 128)
+        command.append(isKnown ? script.sha1 : script.source)
+        command.append(Int64(keys.count))
+        command.write(into: &buffer, followedBy: [keys, arguments])
+    }
+}

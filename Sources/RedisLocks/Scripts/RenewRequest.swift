@@ -1,0 +1,59 @@
+import DistributedLocks
+
+/// The lease of a claim, as the server knows it.
+struct ServerLease: Sendable {
+    let owner: OwnerID
+    let keys: LockKeys
+    let ttl: Duration
+}
+
+/// Extends one or more leases of one slot, each to its length; or only checks whether they are held.
+struct RenewRequest: RoutedRequest {
+    let leases: [ServerLease]
+    var isExtending = true
+    var options: RequestOptions = []
+    let silenceLimit: Duration?
+    /// Called before any message that came after the answer.
+    var onReply: (@Sendable () -> Void)?
+    var script: Script { .renew }
+    var keys: LockKeys { leases[0].keys }
+
+    func write(to call: inout ScriptCall) {
+        for lease in leases {
+            call.keys.append(lease.keys)
+            call.arguments.append(lease.owner)
+            call.arguments.append(isExtending ? lease.ttl.milliseconds : 0)
+        }
+    }
+
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> [RenewAnswer]? {
+        onReply?()
+        return nil
+    }
+
+    func read(_ reply: RESPValue) -> [RenewAnswer]? {
+        reply.elements.flatMap { $0.count == leases.count ? $0.map { RenewAnswer($0) } : nil }
+    }
+}
+
+/// The state of a lease that a script was to extend, or to check.
+enum RenewAnswer: Hashable, Sendable {
+    /// The claim does not hold the lock.
+    case notHeld
+    /// The claim holds the lock.
+    case held
+    /// The same, and other claims wait for the lock. Only a check makes sure that they are alive.
+    case heldAndAwaited
+
+    /// Whether the claim holds the lock.
+    var isHeld: Bool { self != .notHeld }
+
+    /// Reads one element of a reply.
+    init(_ value: RESPValue) {
+        switch value.number {
+        case 1: self = .held
+        case 2: self = .heldAndAwaited
+        default: self = .notHeld
+        }
+    }
+}

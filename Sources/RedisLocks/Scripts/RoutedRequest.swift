@@ -1,0 +1,36 @@
+import DistributedLocks
+
+/// A request for a script, with what ``ScriptCalls/run(_:until:)`` needs to route and retry it.
+protocol RoutedRequest: ScriptRequest {
+    /// The keys of the lock, or of the first of several in one hash slot.
+    var keys: LockKeys { get }
+    var options: RequestOptions { get }
+    /// How long the server may be silent; see ``ScriptCalls/silenceLimit(for:)``.
+    var silenceLimit: Duration? { get }
+
+    /// Called before each attempt, with its server.
+    mutating func prepare(for target: RouteTarget)
+
+    /// Whether an answer means that waiters are in the way. All of them may have been dead, so the script then runs
+    /// once more after an unfinished hand-over.
+    func isObstructed(_ answer: Answer) -> Bool
+}
+
+extension RoutedRequest {
+    var silenceLimit: Duration? { nil }
+    func prepare(for target: RouteTarget) {}
+    func isObstructed(_ answer: Answer) -> Bool { false }
+}
+
+/// How a request is sent.
+struct RequestOptions: OptionSet, Sendable {
+    let rawValue: UInt8
+    /// It is retried if the connection ends before the reply: it changes nothing, or the same as before.
+    static let repeatable = Self(rawValue: 1)
+    /// The server reports the next change of the keys that it reads.
+    static let watching = Self(rawValue: 2)
+    /// Its reply is a ``HandOverReply``.
+    static let handsOver = Self(rawValue: 4)
+    /// It can share a call of ``Script/free`` with others.
+    static let batchable = Self(rawValue: 8)
+}
