@@ -27,10 +27,12 @@ DEPTHS = (8, 64, 256)
 # Scenarios like "parallel", but all tasks have one name together; and how many tasks.
 MODES = ("readers", "permits")
 SHARERS = 100
+# Other ways to use many names, which stand in the table of "parallel".
+VARIANTS = {"scoped": ", withLock", "fresh": ", new names"}
 # What our client sends: keys and arguments of acquire.lua, and of free.lua (nobody waits) or release.lua.
 KEYS = ["{key}", *("{{key}}:dlock:" + name for name in ("fence", "queue", "clients"))]
 HOLDER = "1700000000000000 {client} 12345 hostname -"
-ACQUIRE = [*KEYS, "{token}", "x", "30000", "0", "1234567890abcdef", HOLDER, "1700000000000000", "1", "1000000000000000"]
+ACQUIRE = [*KEYS, "{token}", "x", "30000", "0", "1234567890abcdef", HOLDER, "1"]
 FREE = ["{key}", "{token} dlock"]
 RELEASE = [*KEYS, "{token}"]
 CHANNEL = "dlock:{client}"
@@ -146,7 +148,7 @@ class Bench:
         if done.returncode != 0 or done.stderr:
             note(f"{name} ended with {done.returncode}: {done.stderr.strip()[-500:]}")
         line = {"client": name, **json.loads(done.stdout.splitlines()[-1])}
-        if line["scenario"] in MODES:
+        if line["scenario"] in (*MODES, *VARIANTS):
             line["scenario"] = "parallel"
         line["pinned"] = pinned
         line["server_cpu_seconds"] = round(self.server.cpu_seconds() - cpu, 3)
@@ -164,8 +166,9 @@ class Bench:
         store = f"redis://127.0.0.1:{self.server.port}"
         options = ["--scenario", scenario, "--clients", str(number), "--duration", f"{self.seconds}s"]
         command = [self.dlock, "bench", "--json", "--store", store, *options]
-        self.run("dlock", command, pinned)
-        self.run("dlock, beside the connection", [*command, "--beside-connection"], pinned)
+        name = "dlock" + VARIANTS.get(scenario, "")
+        self.run(name, command, pinned)
+        self.run(f"{name}, beside the connection", [*command, "--beside-connection"], pinned)
 
     def modes(self) -> None:
         """As many names as tasks, beside one name that all of them share."""
@@ -196,6 +199,8 @@ class Bench:
             self.ours("parallel", depth, False)
             if depth == 64:
                 self.peers("parallel", depth, False)
+                for scenario in VARIANTS:
+                    self.ours(scenario, depth, False)
         self.modes()
         for waiters in HANDOFFS:
             self.limits("handoff", waiters, False)

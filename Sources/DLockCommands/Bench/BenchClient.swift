@@ -30,22 +30,29 @@ struct BenchClient: Sendable {
         case .handoff: try await contend()
         case .leaders: try await campaign()
         case .pair: try await cyclePair()
-        case .cycle, .parallel, .readers, .permits: try await cycle(scenario, among: clients)
+        case .cycle, .parallel, .scoped, .fresh, .readers, .permits: try await cycle(scenario, among: clients)
         }
     }
 
     private func cycle(_ scenario: BenchScenario, among clients: Int) async throws -> Tally {
-        let lock = try scenario.lock(name, of: service, clients: clients)
+        var lock = try scenario.lock(name, of: service, clients: clients)
         let clock = service.clock
         var tally = Tally()
         var lastToken: FencingToken?
         var now = clock.now
         while now < end {
             let start = now
-            let lease = try await lock.acquire()
-            if let lastToken, lease.fencingToken <= lastToken { tally.violations += 1 }
-            lastToken = lease.fencingToken
-            if await lease.release() != .released { tally.violations += 1 }
+            if scenario == .fresh { (lock, lastToken) = (try service.lock("\(name)/\(tally.operations)"), nil) }
+            let token: FencingToken
+            if scenario == .scoped {
+                token = try await lock.withLock { $0.fencingToken }
+            } else {
+                let lease = try await lock.acquire()
+                token = lease.fencingToken
+                if await lease.release() != .released { tally.violations += 1 }
+            }
+            if let lastToken, token <= lastToken { tally.violations += 1 }
+            lastToken = token
             now = clock.now
             tally.latencies.record(start.duration(to: now))
             tally.operations += 1

@@ -18,12 +18,16 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     /// Independent clients campaign for one leadership: from the start of a resignation to the start of the next
     /// leader's body.
     case leaders
+    /// As ``parallel``, with `withLock`.
+    case scoped
+    /// As ``parallel``, with a new name for each lock.
+    case fresh
 
     /// The scenarios that every store knows.
     static let standard: [BenchScenario] = [.cycle, .parallel, .handoff]
 
     /// Whether the tasks have one name together.
-    var sharesName: Bool { self != .parallel }
+    var sharesName: Bool { self != .parallel && self != .scoped && self != .fresh }
 
     /// Whether independent clients wait for each other.
     var isContended: Bool { self == .handoff || self == .leaders }
@@ -32,14 +36,14 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var isParallel: Bool {
         switch self {
         case .cycle, .pair, .handoff, .leaders: false
-        case .parallel, .readers, .permits: true
+        case .parallel, .scoped, .fresh, .readers, .permits: true
         }
     }
 
     /// The lock of one client.
     func lock(_ name: String, of service: LockService, clients: Int) throws -> DistributedLock {
         switch self {
-        case .cycle, .pair, .parallel, .handoff, .leaders: try service.lock(name)
+        case .cycle, .pair, .parallel, .scoped, .fresh, .handoff, .leaders: try service.lock(name)
         case .readers: try service.readWriteLock(name).read
         case .permits: try service.semaphore(name, permits: clients).permit
         }
@@ -49,7 +53,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var standardClients: Int {
         switch self {
         case .cycle, .pair: 1
-        case .parallel, .readers, .permits: 64
+        case .parallel, .scoped, .fresh, .readers, .permits: 64
         case .handoff, .leaders: 10
         }
     }
@@ -58,7 +62,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var possibleClients: ClosedRange<Int> {
         switch self {
         case .cycle, .pair: 1...1
-        case .parallel, .readers, .permits: 1...10_000
+        case .parallel, .scoped, .fresh, .readers, .permits: 1...10_000
         case .handoff, .leaders: 2...10_000
         }
     }
@@ -71,7 +75,8 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     /// The operation whose latency is measured.
     var measured: String {
         switch self {
-        case .cycle, .pair, .parallel, .readers, .permits: "acquire + release"
+        case .cycle, .pair, .parallel, .fresh, .readers, .permits: "acquire + release"
+        case .scoped: "withLock"
         case .handoff: "start of a release to the start of the next body"
         case .leaders: "start of a resignation to the start of the next leader's body"
         }

@@ -30,8 +30,13 @@ struct Benchmark: Sendable {
             for (number, name) in names.enumerated() {
                 let service = services[number % services.count]
                 let client = BenchClient(number: number, service: service, name: name, referee: referee, end: end)
-                group.addTask(executorPreference: isBesideConnection ? stores[number % stores.count].executor : nil) {
-                    try await client.play(scenario, among: clients)
+                // Even a preference of `nil` makes each suspension of a task slower.
+                if isBesideConnection {
+                    group.addTask(executorPreference: stores[number % stores.count].executor) {
+                        try await client.play(scenario, among: clients)
+                    }
+                } else {
+                    group.addTask { try await client.play(scenario, among: clients) }
                 }
             }
             return try await group.reduce(into: BenchClient.Tally()) { $0.add($1) }
