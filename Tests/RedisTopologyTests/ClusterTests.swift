@@ -208,7 +208,7 @@ import Testing
                     try await client.lock("job").waitForTurn()
                     let proxy = try proxies.before(source)
                     proxy.forget()
-                    let batch = proxy.when(.holdRequest) { $0.runs(.acquire) }
+                    let batch = proxy.when(.holdRequest) { $0.runs(.free) }
                     let names = ["{job}:a", neighbor, "{job}:b", "{job}:c"]
                     let attempts = await BatchedRequests.send(
                         try names.map { try BatchedRequests.request($0) },
@@ -218,7 +218,9 @@ import Testing
                     try await cluster.migrate("job", to: target)
                     batch.letGo()
                     for attempt in attempts { #expect(try await BatchedRequests.isGranted(attempt)) }
-                    #expect(proxy.commands.filter { $0.runs(.acquire) }.map { $0.text(2) } == ["12", "4"])
+                    #expect(
+                        proxy.commands.filter { $0.runs(.free) || $0.runs(.acquire) }.map { $0.text(2) } == ["9", "4"]
+                    )
                     #expect(try await target.command(["EXISTS", "{job}:a", "{job}:b", "{job}:c"]).number == 3)
                     #expect(try await source.command(["EXISTS", neighbor]).number == 1)
                 }

@@ -104,16 +104,16 @@ final class LeaseKeeper: Sendable {
             youngUntil: isYoung ? youngUntil : nil,
             span: span
         )
-        let isFirst = leases.withLock { leases in
+        leases.withLock { leases in
             guard isYoung else {
                 leases.mature[record.owner] = record
-                return false
+                return
             }
             leases.young[record.owner] = record
-            defer { leases.isSweepPlanned = true }
-            return !leases.isSweepPlanned
+            // Under the lock: other leases rely on this timer from now on.
+            if !leases.isSweepPlanned { timers.schedule(.sweep, at: now.advanced(by: Self.youth)) }
+            leases.isSweepPlanned = true
         }
-        if isFirst { timers.schedule(.sweep, at: now.advanced(by: Self.youth)) }
         if !isYoung, wake != nil { record.reschedule(in: timers) }
         grant.lossSignal?.listen { [reference] reason in
             reference.target.withLock { $0.keeper }?.handle(record) { machine, _ in machine.lossReported(reason) }

@@ -77,14 +77,14 @@ private struct AcquireRetries {
 
 extension RedisStore {
     /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
-    public func acquire(_ lock: LockRequest) async throws -> Acquisition {
+    public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
-        let (claim, keys, start) = (lock.claim, try keys(of: lock.claim.name), clock.now)
+        let (claim, keys, start) = (request.claim, try keys(of: request.claim.name), clock.now)
         guard !claims.isClosed else { throw LockError.closed(store: label) }
-        var request = makeRequest(lock, keys)
-        let effort = AcquireEffort(lock.waitLimit, now: start, requestTimeout: configuration.requestTimeout)
+        var attempt = makeRequest(request, keys)
+        let effort = AcquireEffort(request.waitLimit, now: start, requestTimeout: configuration.requestTimeout)
         var retries = AcquireRetries(effort: effort, start: start, backoff: Backoff(random: random))
-        var (onQueued, hasFailed) = (lock.onQueued, true)
+        var (onQueued, hasFailed) = (request.onQueued, true)
         defer { if hasFailed { claims.acquireFailed(claim, keys, isUntouched: retries.isUntouched) } }
         while true {
             let reply: ScriptCalls.Reply<AcquireRequest.Answer>
@@ -94,23 +94,23 @@ extension RedisStore {
                     _ = try await calls.router.connectedTarget(for: keys.slot, effort.connectionWait(at: clock.now))
                 }
                 retries.isUntouched = false
-                reply = try await calls.run(request, until: effort.replyDeadline(at: clock.now))
+                reply = try await calls.run(attempt, until: effort.replyDeadline(at: clock.now))
             } catch {
                 if wasUntouched, Self.isUntouched(after: error) { retries.isUntouched = true }
-                if !retries.isUntouched { request.isBatchable = false }
+                if !retries.isUntouched { attempt.isBatchable = false }
                 try await recover(from: error, keys, &retries)
                 continue
             }
-            (request.isBatchable, retries.refusal) = (false, nil)
+            (attempt.isBatchable, retries.refusal) = (false, nil)
             retries.backoff.reset()
             let outcome: WaitOutcome<ServerGrant>
             switch reply.value {
             case .notFree(let place):
-                (request.claimant.queuedAt, retries.isUntouched, outcome) = (place, wasUntouched, .again)
+                (attempt.claimant.queuedAt, retries.isUntouched, outcome) = (place, wasUntouched, .again)
             case .queued(let slot, let contention, let queuedAt):
                 onQueued.take()?(contention)
-                request.claimant.queuedAt = queuedAt
-                outcome = try await wait(in: slot, request, until: lock.waitLimit.deadline)
+                attempt.claimant.queuedAt = queuedAt
+                outcome = try await wait(in: slot, attempt, until: request.waitLimit.deadline)
             case .decided(.granted(let token, let isUncontended)):
                 outcome = .granted(ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended))
             case .decided(.busy(let blocker, let ahead)), .decided(.queued(let blocker, let ahead, _)):
@@ -121,10 +121,10 @@ extension RedisStore {
             switch outcome {
             case .granted(var granted):
                 if replication != nil {
-                    guard let sent = try await confirm(request, &retries) else { continue }
+                    guard let sent = try await confirm(attempt, &retries) else { continue }
                     granted = ServerGrant(token: granted.token, confirmed: sent, isUncontended: granted.isUncontended)
                 }
-                let grant = try hold(granted, lock, keys)
+                let grant = try hold(granted, request, keys)
                 hasFailed = false
                 return .granted(grant)
             case .again: continue
