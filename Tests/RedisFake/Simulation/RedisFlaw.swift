@@ -59,13 +59,13 @@ enum RedisFlaw: String, CaseIterable {
         case .deadHandOver: 47
         case .ignoredWithdrawal, .unfairQueue: 71
         case .ignoredRelease: 41
-        case .unconditionalRenewal: 154
+        case .unconditionalRenewal: 190
         case .deaf: 63
         case .noHandOver: 76
         case .forgottenGrant: 78
         case .forgetfulToken: 213
         case .falseConfirmation: 543
-        case .revivingRenewal: 48
+        case .revivingRenewal: 55
         case .mixedAnswers: 225
         default: 0
         }

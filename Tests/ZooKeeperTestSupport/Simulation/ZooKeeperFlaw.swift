@@ -67,7 +67,7 @@ enum ZooKeeperFlaw: String, CaseIterable {
         case .lateDeadline: 31
         case .repeatsLostCreation: 122
         case .deadlineFromArrival: 174
-        case .answersAlone: 207
+        case .answersAlone: 223
         case .ignoresMoves: 1_582
         default: 0
         }
