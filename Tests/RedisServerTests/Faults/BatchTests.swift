@@ -130,7 +130,7 @@ import Testing
             rule.letGo()
             try await scene.waitUntilQueued(4)
             let status = try await scene.store.status(of: requests[0].claim.name)
-            #expect((status.holders + status.waiters).prefix(4).map(\.owner) == requests.map(\.claim.owner))
+            try #require((status.holders + status.waiters).prefix(4).map(\.owner) == requests.map(\.claim.owner))
             for (request, attempt) in zip(requests, attempts) {
                 #expect(try await BatchedRequests.isGranted(attempt))
                 _ = try await scene.store.release(request.claim)
