@@ -31,7 +31,7 @@ extension ScaleTests {
                 // Each waiter releases once; some confirm their places, a hundred in one command.
                 #expect(1_000...1_300 ~= counts.scripts)
                 // Each has asked once, and perhaps before in a batch of at least two.
-                #expect(before.scripts <= 1_500 + 300)
+                #expect(before.scripts + counts.scripts <= 2_800)
             }
         }
 
