@@ -1,5 +1,4 @@
 import Synchronization
-import Tracing
 
 /// Keeps all leases of one service: renews them in batches, ends them on time, and gives claims back.
 ///
@@ -22,10 +21,12 @@ final class LeaseKeeper: Sendable {
         var lastReturnEnd: LeaseClock.Instant
     }
 
-    /// One weak reference for the listeners of all leases: each `[weak self]` would be an allocation.
-    private final class Reference: Sendable {
-        struct Target { weak var keeper: LeaseKeeper? }
-        let target = Mutex(Target())
+    /// One weak reference for all leases: each `[weak self]` would be an allocation.
+    final class Reference: Sendable {
+        fileprivate struct Target { weak var keeper: LeaseKeeper? }
+        fileprivate let target = Mutex(Target())
+
+        var keeper: LeaseKeeper? { target.withLock { $0.keeper } }
     }
 
     /// How long a lease is young at most.
@@ -40,6 +41,7 @@ final class LeaseKeeper: Sendable {
     let outages: OutagePolicy
     private let claimReturn: ClaimReturn
     private let promptStore: (any PromptReleasing)?
+    private let servers: (any ServerNaming)?
     /// Releases and clean-ups, which closing and draining wait for.
     let releases: BackgroundTasks
     let renewals: BackgroundTasks
@@ -62,6 +64,7 @@ final class LeaseKeeper: Sendable {
         outages = OutagePolicy(store: store, random: configuration.random)
         claimReturn = ClaimReturn(store: store, outages: outages, random: configuration.random, log: log)
         promptStore = store as? any PromptReleasing
+        servers = store as? any ServerNaming
         metrics = LockMetrics(store: store.label, factory: configuration.metricsFactory)
         leases = Mutex(Leases(lastReturnEnd: store.clock.now))
         timers = TimerQueue(clock: store.clock, executor: store.executor)
@@ -80,7 +83,7 @@ final class LeaseKeeper: Sendable {
         _ grant: Grant,
         request: LockRequest,
         options: LockOptions,
-        span: (any Span)?,
+        span: LockSpan?,
         at now: LeaseClock.Instant
     ) -> Lease {
         let ttl = capabilities.lifetime.renewed(request.ttl)
@@ -102,7 +105,8 @@ final class LeaseKeeper: Sendable {
             machine,
             start: now,
             youngUntil: isYoung ? youngUntil : nil,
-            span: span
+            span: span,
+            keeper: reference
         )
         leases.withLock { leases in
             guard isYoung else {
@@ -115,8 +119,8 @@ final class LeaseKeeper: Sendable {
             leases.isSweepPlanned = true
         }
         if !isYoung, wake != nil { record.reschedule(in: timers) }
-        grant.lossSignal?.listen { [reference] reason in
-            reference.target.withLock { $0.keeper }?.handle(record) { machine, _ in machine.lossReported(reason) }
+        grant.lossSignal?.listen { reason in
+            record.reference.keeper?.handle(record) { machine, _ in machine.lossReported(reason) }
         }
         if isClosed { handle(record) { machine, now in machine.close(at: now) } }
         return Lease(record: record, keeper: self)
@@ -151,8 +155,12 @@ final class LeaseKeeper: Sendable {
         let change = beginRelease(record)
         if let result = record.result(after: change) { return result }
         let end = change.now.advanced(by: configuration.releaseTimeout)
-        let result = await record.result(until: end, timers)
-        if result == .pending { log.releaseUnconfirmed(record) }
+        var result = await record.result(until: end, timers)
+        if result == nil { result = await value(of: record.released, until: end) }
+        guard let result, result != .pending else {
+            log.releaseUnconfirmed(record)
+            return .pending
+        }
         return result
     }
 
@@ -249,7 +257,6 @@ extension LeaseKeeper {
                 if change.effects.contains(.renew) { renewals.append(record) }
             }
         }
-        let servers = store as? any ServerNaming
         for batch in renewals.groups(by: { servers?.server(of: $0.name) ?? "" }) { renew(batch) }
     }
 
@@ -334,6 +341,6 @@ extension LeaseKeeper {
         guard !change.state.isValid else { return }
         let reason = change.isHandedOut ? change.state.lossReason : nil
         if change.isHandedOut { metrics?.ended(lost: reason, heldFor: record.start.duration(to: change.now)) }
-        if let span = record.span { LockSpans.end(span, lost: reason) }
+        record.span?.end(lost: reason)
     }
 }

@@ -93,7 +93,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// The state for the user at `now`.
-    func state(at now: LeaseClock.Instant) -> LeaseState {
+    @inline(always) func state(at now: LeaseClock.Instant) -> LeaseState {
         switch phase {
         case .ended(let state): return state
         case .lingering: return .released
@@ -124,7 +124,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// When ``clockReached(_:)`` wants to be called next; `nil` if never.
-    var nextWake: LeaseClock.Instant? {
+    @inline(always) var nextWake: LeaseClock.Instant? {
         var wake: LeaseClock.Instant?
         func consider(_ instant: LeaseClock.Instant?) {
             if let instant { wake = wake.map { min($0, instant) } ?? instant }

@@ -1,5 +1,4 @@
 import Synchronization
-import Tracing
 
 /// The shared state of one lease: its machine, and its observers.
 ///
@@ -23,15 +22,15 @@ final class LeaseRecord: Sendable {
         var result: Lease.ReleaseResult?
         /// Made only if a task asks for it.
         var released: Latch<Lease.ReleaseResult>?
-        /// The tasks that wait for ``result``, each until an instant.
-        var releasers: [(task: UnsafeContinuation<Lease.ReleaseResult, Never>, end: LeaseClock.Instant)] = []
+        /// The first task that waits for ``result``, until an instant. Others wait for ``released``.
+        var releaser: (task: UnsafeContinuation<Lease.ReleaseResult?, Never>, end: LeaseClock.Instant)?
         /// The keeper's sweep comes before this instant, and sets the timer for anything later; `nil` after the sweep.
         var youngUntil: LeaseClock.Instant?
 
         /// When the timer has to fire; `nil` if none is needed now.
-        var wanted: LeaseClock.Instant? {
+        @inline(always) var wanted: LeaseClock.Instant? {
             var wanted = machine.nextWake
-            for releaser in releasers { wanted = min(wanted ?? releaser.end, releaser.end) }
+            if let releaser { wanted = min(wanted ?? releaser.end, releaser.end) }
             guard let wanted, let youngUntil else { return wanted }
             return wanted <= youngUntil ? wanted : nil
         }
@@ -43,7 +42,8 @@ final class LeaseRecord: Sendable {
     let ttl: Duration
     let start: LeaseClock.Instant
     let contentionSignal: ContentionSignal?
-    let span: (any Span)?
+    let span: LockSpan?
+    let reference: LeaseKeeper.Reference
     private let inner: Mutex<Inner>
 
     init(
@@ -52,7 +52,8 @@ final class LeaseRecord: Sendable {
         _ machine: consuming LeaseMachine,
         start: LeaseClock.Instant,
         youngUntil: LeaseClock.Instant?,
-        span: (any Span)?
+        span: LockSpan?,
+        keeper: LeaseKeeper.Reference
     ) {
         name = grant.claim.name
         owner = grant.claim.owner
@@ -61,6 +62,7 @@ final class LeaseRecord: Sendable {
         contentionSignal = grant.contentionSignal
         self.start = start
         self.span = span
+        reference = keeper
         inner = Mutex(Inner(machine: machine, mode: grant.claim.mode, token: grant.token, youngUntil: youngUntil))
     }
 
@@ -111,28 +113,28 @@ final class LeaseRecord: Sendable {
 
     /// The store no longer holds the claim; only the first call counts.
     func ended(_ result: Lease.ReleaseResult, _ timers: TimerQueue<LeaseKeeper.Timer>) {
-        let (result, released, releasers, hasTimer) = inner.withLock { inner in
+        let (result, released, releaser, hasTimer) = inner.withLock { inner in
             let result = inner.result ?? result
             (inner.result, inner.keeper) = (result, nil)
-            defer { inner.releasers = [] }
-            return (result, inner.released.take(), inner.releasers, inner.wake != nil)
+            return (result, inner.released.take(), inner.releaser.take(), inner.wake != nil)
         }
         if hasTimer { reschedule(in: timers) }
+        releaser?.task.resume(returning: result)
         released?.open(result)
-        for releaser in releasers { releaser.task.resume(returning: result) }
     }
 
     /// Waits until the store no longer holds the claim, but not beyond `end`. Cancellation does not end the wait.
-    func result(until end: LeaseClock.Instant, _ timers: TimerQueue<LeaseKeeper.Timer>) async -> Lease.ReleaseResult {
+    ///
+    /// - Returns: `nil` at once if another task waits here already.
+    func result(until end: LeaseClock.Instant, _ timers: TimerQueue<LeaseKeeper.Timer>) async -> Lease.ReleaseResult? {
         await withUnsafeContinuation { task in
-            let result = inner.withLock { inner in
-                if inner.result == nil {
-                    inner.releasers.append((task, end))
-                    reschedule(&inner, in: timers)
-                }
-                return inner.result
+            let (waits, result) = inner.withLock { inner -> (Bool, Lease.ReleaseResult?) in
+                guard inner.result == nil, inner.releaser == nil else { return (false, inner.result) }
+                inner.releaser = (task, end)
+                reschedule(&inner, in: timers)
+                return (true, nil)
             }
-            if let result { task.resume(returning: result) }
+            if !waits { task.resume(returning: result) }
         }
     }
 
@@ -211,7 +213,7 @@ final class LeaseRecord: Sendable {
         guard let wanted else { return }
         let number = inner.nextWake
         inner.nextWake += 1
-        let slack = inner.releasers.isEmpty ? inner.machine.wakeSlack : .zero
+        let slack = inner.releaser == nil ? inner.machine.wakeSlack : .zero
         inner.wake = (wanted, number, timers.schedule(.lease(self, wake: number), at: wanted, slack: slack))
     }
 
@@ -228,14 +230,13 @@ final class LeaseRecord: Sendable {
         inner.withLock { if $0.result == nil { $0.keeper = keeper } }
     }
 
-    /// A timer has fired. None is set then, unless a newer one has replaced it. Overdue waits for the release end.
+    /// A timer has fired. None is set then, unless a newer one has replaced it. An overdue wait for the release ends.
     func timerFired(_ wake: Int, at now: LeaseClock.Instant) {
         let overdue = inner.withLock { inner in
             if inner.wake?.number == wake { inner.wake = nil }
-            defer { inner.releasers.removeAll { $0.end <= now } }
-            return inner.releasers.filter { $0.end <= now }
+            return inner.releaser?.end ?? now <= now ? inner.releaser.take() : nil
         }
-        for releaser in overdue { releaser.task.resume(returning: .pending) }
+        overdue?.task.resume(returning: .pending)
     }
 }
 
@@ -269,6 +270,6 @@ extension LeaseRecord {
             inner.mode = mode
             inner.token = token
         }
-        LockSpans.changed(span, to: mode, token: token)
+        span?.changed(to: mode, token: token)
     }
 }

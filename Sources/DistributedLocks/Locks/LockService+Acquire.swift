@@ -1,5 +1,4 @@
 import Logging
-import Tracing
 
 extension LockService {
     /// Acquires, on behalf of all lock types.
@@ -41,17 +40,18 @@ extension LockService {
             let now = lease.record.start
             turns.acquired(after: start.duration(to: now), at: now)
             keeper.metrics?.acquireEnded(.acquired, after: start.duration(to: now))
-            if let span { LockSpans.end(span, .acquired) }
+            span?.end(.acquired)
             return lease
         } catch {
             let outcome = AcquireOutcome(error)
             keeper.metrics?.acquireEnded(outcome, after: start.duration(to: store.clock.now))
-            if let span { LockSpans.end(span, outcome, error: error) }
+            span?.end(outcome, error: error)
             throw error
         }
     }
 
     /// Sends the request to the store; a request that fails is withdrawn.
+    @inline(always)
     private func obtain(
         _ request: LockRequest,
         lock: DistributedLock,
@@ -147,5 +147,4 @@ extension LockService {
             onQueued?(contention)
         }
     }
-
 }

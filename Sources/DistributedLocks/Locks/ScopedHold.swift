@@ -1,5 +1,4 @@
 import ServiceContextModule
-import Tracing
 
 /// Runs one body under leases. The body is cancelled when a lease is lost; the leases are released in every case.
 struct ScopedHold<Argument: Sendable> {
@@ -31,26 +30,38 @@ struct ScopedHold<Argument: Sendable> {
         for lease in leases {
             lease.record.observe(at: lease.keeper.clock.now) { if case .lost = $0 { task.cancel() } }
         }
-        let result = await task.resultPassingCancellation
-        guard let loss = await release() else { return try result.get() }
-        throw Self.error(after: loss, result)
+        return try await releasing {
+            try await withTaskCancellationHandler {
+                try await task.value
+            } onCancel: {
+                task.cancel()
+            }
+        }
     }
 
     /// Runs `body` in the caller's task, which a loss does not cancel.
     func runInCurrentTask<Result>(_ body: (Argument) async throws -> Result) async throws -> Result {
-        let held = HeldLeases.current.adding(leases)
-        let result: Swift.Result<Result, any Error>
-        do {
-            let value = try await HeldLeases.$current.withValue(held) {
+        try await releasing {
+            try await HeldLeases.$current.withValue(HeldLeases.current.adding(leases)) {
                 guard let context else { return try await body(argument) }
                 return try await ServiceContext.$current.withValue(context) { try await body(argument) }
             }
-            result = .success(value)
-        } catch {
-            result = .failure(error)
         }
-        guard let loss = await release() else { return try result.get() }
-        throw Self.error(after: loss, result)
+    }
+
+    /// Runs `work`, and releases the leases. The body's own error is never hidden. A cancellation that a loss has caused
+    /// is reported as the loss.
+    @inline(always)
+    private func releasing<Result>(_ work: () async throws -> Result) async throws -> Result {
+        let value: Result
+        do {
+            value = try await work()
+        } catch {
+            guard let loss = await release(), error is CancellationError, !Task.isCancelled else { throw error }
+            throw loss
+        }
+        if let loss = await release() { throw loss }
+        return value
     }
 
     /// The context of the innermost lock's span; `nil` without tracing.
@@ -59,11 +70,16 @@ struct ScopedHold<Argument: Sendable> {
     /// Releases the leases.
     ///
     /// - Returns: The loss of a lease on which the body relied.
+    @inline(always)
     private func release() async -> LockError? {
         if leases.count == 1 {
             let (lease, state) = (leases[0], leases[0].state)
             return Self.loss(of: lease, in: state, await lease.release())
         }
+        return await releaseGroup()
+    }
+
+    private func releaseGroup() async -> LockError? {
         let states = leases.map { $0.state }
         let results = await LeaseGroup(leases: leases).release()
         return leases.indices.lazy.compactMap { Self.loss(of: leases[$0], in: states[$0], results[$0]) }.first
@@ -75,12 +91,6 @@ struct ScopedHold<Argument: Sendable> {
         // Releasing the lease inside the body is the body's own decision.
         if case .alreadyLost(let reason) = result, state != .released { return .lost(lease.name, reason) }
         return nil
-    }
-
-    /// The body's own error is never hidden. A cancellation that the loss has caused is reported as the loss.
-    private static func error<Result>(after loss: LockError, _ result: Swift.Result<Result, any Error>) -> any Error {
-        guard case .failure(let error) = result else { return loss }
-        return error is CancellationError && !Task.isCancelled ? loss : error
     }
 }
 

@@ -12,38 +12,12 @@ final class LockSpans: Sendable {
         (self.store, self.tracer) = (store, tracer)
     }
 
-    func startAcquire(_ claim: LockClaim) -> any Span { start("lock.acquire", claim, kind: .client) }
+    func startAcquire(_ claim: LockClaim) -> LockSpan { LockSpan(start("lock.acquire", claim, kind: .client)) }
 
-    func startHold(_ claim: LockClaim, token: FencingToken) -> any Span {
+    func startHold(_ claim: LockClaim, token: FencingToken) -> LockSpan {
         let span = start("lock.hold", claim, kind: .internal)
         if span.isRecording { span.attributes[LockMetadata.token] = "\(token)" }
-        return span
-    }
-
-    /// Records the new mode of a lease.
-    static func changed(_ span: (any Span)?, to mode: LockMode, token: FencingToken) {
-        guard let span, span.isRecording else { return }
-        span.attributes[LockMetadata.mode] = mode.kind.rawValue
-        span.attributes[LockMetadata.token] = "\(token)"
-    }
-
-    /// Ends the span of an acquire.
-    static func end(_ span: any Span, _ outcome: AcquireOutcome, error: (any Error)? = nil) {
-        if span.isRecording { span.attributes[LockMetadata.outcome] = outcome.rawValue }
-        if let error { span.recordError(error) }
-        if outcome == .unreachable || outcome == .denied || outcome == .failed {
-            span.setStatus(SpanStatus(code: .error))
-        }
-        span.end()
-    }
-
-    /// Ends the span of a hold.
-    static func end(_ span: any Span, lost reason: LossReason?) {
-        if let reason {
-            span.attributes[LockMetadata.reason] = "\(reason)"
-            span.setStatus(SpanStatus(code: .error, message: printable(reason.description)))
-        }
-        span.end()
+        return LockSpan(span)
     }
 
     private func start(_ operation: String, _ claim: LockClaim, kind: SpanKind) -> any Span {
@@ -53,5 +27,40 @@ final class LockSpans: Sendable {
         span.attributes[LockMetadata.mode] = claim.mode.kind.rawValue
         span.attributes[LockMetadata.store] = store
         return span
+    }
+}
+
+/// One span. A class, since even an `(any Span)?` that is `nil` is slow to copy.
+final class LockSpan: Sendable {
+    private let span: any Span
+
+    fileprivate init(_ span: any Span) { self.span = span }
+
+    var context: ServiceContext { span.context }
+
+    /// Records the new mode of a lease.
+    func changed(to mode: LockMode, token: FencingToken) {
+        guard span.isRecording else { return }
+        span.attributes[LockMetadata.mode] = mode.kind.rawValue
+        span.attributes[LockMetadata.token] = "\(token)"
+    }
+
+    /// Ends the span of an acquire.
+    func end(_ outcome: AcquireOutcome, error: (any Error)? = nil) {
+        if span.isRecording { span.attributes[LockMetadata.outcome] = outcome.rawValue }
+        if let error { span.recordError(error) }
+        if outcome == .unreachable || outcome == .denied || outcome == .failed {
+            span.setStatus(SpanStatus(code: .error))
+        }
+        span.end()
+    }
+
+    /// Ends the span of a hold.
+    func end(lost reason: LossReason?) {
+        if let reason {
+            span.attributes[LockMetadata.reason] = "\(reason)"
+            span.setStatus(SpanStatus(code: .error, message: printable(reason.description)))
+        }
+        span.end()
     }
 }

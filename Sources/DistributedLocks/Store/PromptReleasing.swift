@@ -1,5 +1,5 @@
 /// The facet of a store that can give a held claim back without a task. No cancellation can stop such a release.
-package protocol PromptReleasing: LockStore {
+package protocol PromptReleasing: AnyObject, LockStore {
     /// Makes one attempt at ``LockStore/release(_:)``, without blocking.
     ///
     /// - Parameters:
