@@ -25,96 +25,59 @@ extension RedisClaims {
         }
         guard let (number, keys) = queue else { return }
         tasks.start {
-            var attempt = HeartbeatAttempt(route: Route(slot: keys.slot))
-            while let sent = self.sendHeartbeat(for: name, number, &attempt) {
-                do {
-                    attempt = try await self.nextAttempt(after: sent, attempt, keys)
-                } catch {
-                    self.logger.debug(
-                        "Cannot confirm waiters",
-                        metadata: ["lock.name": "\(name)", "error": "\(error)"]
-                    )
-                    return self.heartbeatFailed(for: name, number, error)
+            do {
+                while let batch = self.nextBatch(for: name, number) {
+                    try await self.confirm(batch, name, number, keys)
                 }
+            } catch {
+                self.logger.debug("Cannot confirm waiters", metadata: ["lock.name": "\(name)", "error": "\(error)"])
+                self.heartbeatFailed(for: name, number, error)
             }
         }
     }
 
-    /// How the next heartbeat of a queue is sent.
-    private struct HeartbeatAttempt {
-        var route: Route
-        /// Whether it names the same waiters as the last one.
-        var isRepeated = false
-    }
-
-    /// A heartbeat that is under way.
-    private typealias SentHeartbeat = (request: PendingRequest, connection: RedisConnection, client: RedisClient)
-
-    /// Waits for the answer, which ``answered(_:owners:sent:for:_:)`` has noted before.
-    ///
-    /// - Throws: ``RequestFailure`` or ``RESPError``, unless the heartbeat can be repeated now.
-    private func nextAttempt(
-        after sent: SentHeartbeat,
-        _ attempt: HeartbeatAttempt,
-        _ keys: LockKeys
-    ) async throws -> HeartbeatAttempt {
-        var again = HeartbeatAttempt(route: attempt.route, isRepeated: true)
-        again.route.isKnown = true
-        do {
-            let reply = try await sent.request.reply()
-            try calls.check(reply, to: .heartbeat, on: sent.connection, of: sent.client)
-            await calls.finishHandOver(of: keys, after: HandOverReply(reply))
-            return HeartbeatAttempt(route: Route(slot: keys.slot))
-        } catch let error as RESPError where error.code == "NOSCRIPT" {
-            again.route.isKnown = false
-        } catch is RequestFailure where calls.router.target(for: keys.slot)?.client !== sent.client {
-            // The slot has got another server meanwhile.
-            again.route.detour = nil
-        } catch {
-            try await calls.router.reroute(&again.route, after: error, until: calls.standardDeadline)
-        }
-        return again
-    }
-
-    /// Sends one heartbeat, if one is due and there is a connection.
-    ///
-    /// The waiters are named and the request is sent in one step. So a waiter that leaves is withdrawn by a later
-    /// request, and no heartbeat lets it join again.
-    private func sendHeartbeat(
-        for name: LockName,
-        _ number: UInt64,
-        _ attempt: inout HeartbeatAttempt
-    ) -> SentHeartbeat? {
+    /// The waiters whose heartbeat is due. Without any, the heartbeats stop until the timer starts them again.
+    private func nextBatch(for name: LockName, _ number: UInt64) -> [OwnerID]? {
         state.withLock { state in
             guard state.queues[name]?.number == number else { return nil }
-            let request = change(name, &state) { queue -> SentHeartbeat? in
-                if attempt.isRepeated { queue.repeatBatch() }
-                let batch = queue.nextBatch(at: calls.clock.now)
-                guard !batch.isEmpty else { return nil }
-                let target = attempt.route.detour ?? calls.router.target(for: queue.keys.slot)
-                attempt.route.last = target?.node ?? attempt.route.last
-                guard let target, let connection = target.client.current else {
-                    target?.client.start()
-                    queue.heartbeatFailed(at: calls.clock.now)
-                    return nil
-                }
-                let owners = batch.map(\.claim.owner)
-                let request = PendingRequest(
-                    attempt.route.preface(isWatching: queue.wantsInvalidation),
-                    call: HeartbeatRequest(keys: queue.keys, claimants: batch.map(\.claimant), salt: target.salt) {
-                        [weak self] in self?.answered($0, owners: owners, sent: $1, for: name, number)
-                    },
-                    isKnown: attempt.route.isKnown,
-                    deadline: calls.standardDeadline,
-                    sent: calls.clock.now,
-                    silenceLimit: calls.silenceLimit(for: batch.map(\.claimant.ttl))
-                )
-                target.client.send(request, on: connection, isLocked: true)
-                return (request, connection, target.client)
-            }
-            if let request = request ?? nil { return request }
+            if let batch = change(name, &state, { $0.nextBatch(at: calls.clock.now) }), !batch.isEmpty { return batch }
             stopHeartbeats(for: name, number, &state)
             return nil
+        }
+    }
+
+    /// Sends one heartbeat, and waits for the answer, which ``answered(_:owners:sent:for:_:)`` notes first.
+    private func confirm(_ batch: [OwnerID], _ name: LockName, _ number: UInt64, _ keys: LockKeys) async throws {
+        let reply = try await calls.route(to: keys.slot, [.repeatable, .immediate], until: calls.standardDeadline) {
+            let reply = try await send(batch, name, number, $0)?.reply()
+            if let reply { try $0.check(reply, to: .heartbeat) }
+            return reply
+        }
+        if let reply { await calls.finishHandOver(of: keys, after: HandOverReply(reply)) }
+    }
+
+    /// Names those that still wait, and sends the request, in one step. So a waiter that leaves is withdrawn by a later
+    /// request, and no heartbeat lets it join again.
+    private func send(_ batch: [OwnerID], _ name: LockName, _ number: UInt64, _ attempt: RouteAttempt)
+        -> PendingRequest?
+    {
+        state.withLock { state in
+            guard state.queues[name]?.number == number, let claimants = state.queues[name]?.waiters.sending(batch),
+                let queue = state.queues[name]?.waiters, !claimants.isEmpty
+            else { return nil }
+            let owners = claimants.map(\.claim.owner)
+            let request = PendingRequest(
+                attempt.route.preface(isWatching: queue.wantsInvalidation),
+                call: HeartbeatRequest(keys: queue.keys, claimants: claimants, salt: attempt.target.salt) {
+                    [weak self] in self?.answered($0, owners: owners, sent: $1, for: name, number)
+                },
+                isKnown: attempt.route.isKnown,
+                deadline: calls.standardDeadline,
+                sent: calls.clock.now,
+                silenceLimit: calls.silenceLimit(for: claimants.map(\.ttl))
+            )
+            attempt.target.client.send(request, on: attempt.connection, isLocked: true)
+            return request
         }
     }
 

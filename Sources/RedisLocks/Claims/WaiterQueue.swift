@@ -97,6 +97,8 @@ struct WaiterQueue {
     mutating func everythingChanged(at now: LeaseClock.Instant) {
         entries = entries.mapValues { Entry(waiter: $0.waiter, due: now) }
         nextDue = now
+        // The failure of a heartbeat that is under way must not postpone them.
+        lastBatch = []
     }
 
     /// When the server has to hear of waiters again.
@@ -108,24 +110,22 @@ struct WaiterQueue {
     }
 
     /// The waiters that the next heartbeat has to name, if it is sent now; none if no heartbeat is due.
-    mutating func nextBatch(at now: LeaseClock.Instant) -> [Waiter] {
+    mutating func nextBatch(at now: LeaseClock.Instant) -> [OwnerID] {
         if round.isEmpty { beginRound(at: now) }
-        var batch: [Waiter] = []
-        while batch.count < Self.batch, let owner = round.popFirst() {
+        lastBatch = []
+        while lastBatch.count < Self.batch, let owner = round.popFirst() {
             guard let waiter = entries[owner]?.waiter else { continue }
-            batch.append(waiter)
-            let due = now.advanced(by: interval(waiter.claimant.ttl))
-            entries[owner] = Entry(waiter: waiter, due: due)
+            lastBatch.append(owner)
+            entries[owner] = Entry(waiter: waiter, due: now.advanced(by: interval(waiter.claimant.ttl)))
         }
         if round.isEmpty { nextDue = entries.values.map(\.due).min() }
-        lastBatch = batch.map(\.claim.owner)
-        isWatched = wantsInvalidation
-        return batch
+        return lastBatch
     }
 
-    /// The server has not carried out the last heartbeat: the next one names the same waiters.
-    mutating func repeatBatch() {
-        round = (lastBatch + round)[...]
+    /// A heartbeat is being sent. Returns those of its waiters that still wait.
+    mutating func sending(_ batch: [OwnerID]) -> [Claimant] {
+        isWatched = wantsInvalidation
+        return batch.compactMap { entries[$0]?.waiter.claimant }
     }
 
     /// The last heartbeat was not answered: it is repeated soon.

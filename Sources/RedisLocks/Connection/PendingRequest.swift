@@ -14,7 +14,7 @@ final class PendingRequest: Sendable {
         /// Set before the reply is inspected. No task sees the reply until ``result`` is set.
         var isDone = false
         var result: Result<RESPValue, RequestFailure>?
-        var inspected: (any Sendable)?
+        var inspected: Inspected?
     }
 
     let commands: [RedisCommand]
@@ -72,7 +72,7 @@ final class PendingRequest: Sendable {
     var isDone: Bool { state.withLock { $0.isDone } }
 
     /// What ``ScriptRequest/inspect(_:sent:)`` has returned.
-    var inspected: (any Sendable)? { state.withLock { $0.inspected } }
+    var inspected: Inspected? { state.withLock { $0.inspected } }
 
     /// Waits for the reply. Only one task may wait.
     ///
@@ -110,7 +110,7 @@ final class PendingRequest: Sendable {
         }
     }
 
-    private func finish(_ result: Result<RESPValue, RequestFailure>, inspected: (any Sendable)?) {
+    private func finish(_ result: Result<RESPValue, RequestFailure>, inspected: Inspected?) {
         if let onEnd { return onEnd(result) }
         state.withLock { state in
             (state.result, state.inspected) = (result, inspected)

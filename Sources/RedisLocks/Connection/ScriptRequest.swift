@@ -17,11 +17,19 @@ protocol ScriptRequest: Sendable {
     /// Sees the reply on the event loop, before the waiting task and before any later message. It must not block.
     ///
     /// - Returns: The answer, or `nil` to leave that to ``read(_:)``.
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Answer?
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected?
 }
 
 extension ScriptRequest {
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Answer? { nil }
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? { nil }
+}
+
+/// The answer that a request has made of its reply on the event loop. A class, since even an `(any Sendable)?` that is
+/// `nil` is slow to copy.
+final class Inspected: Sendable {
+    let answer: any Sendable
+
+    init<Request: ScriptRequest>(_ answer: Request.Answer, of request: Request) { self.answer = answer }
 }
 
 /// The keys and arguments of one call of a script.

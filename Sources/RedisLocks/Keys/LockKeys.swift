@@ -39,16 +39,10 @@ struct LockKeys: Hashable, Sendable {
     ///   two nodes.
     init(_ name: LockName, prefix: String, isClustered: Bool = false) throws(LockError) {
         var (prefix, text) = (prefix, name.text)
-        let bytes = prefix.withUTF8 { prefix in
-            guard name.isText else { return Array(prefix) + name.bytes }
-            return text.withUTF8 { text in
-                [UInt8](unsafeUninitializedCapacity: prefix.count + text.count) { bytes, count in
-                    UnsafeMutableRawBufferPointer(bytes).copy(.init(prefix), to: 0)
-                    UnsafeMutableRawBufferPointer(bytes).copy(.init(text), to: prefix.count)
-                    count = prefix.count + text.count
-                }
-            }
-        }
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(prefix.utf8.count + text.utf8.count)
+        if !prefix.isEmpty { prefix.withUTF8 { bytes += $0 } }
+        if name.isText { text.withUTF8 { bytes += $0 } } else { bytes += name.bytes }
         lock = KeyBytes(bytes: bytes)
         isTagged = Self.hasHashTag(bytes)
         self.isClustered = isClustered

@@ -49,6 +49,10 @@ struct Route: Sendable {
     var wasInterrupted = false
     /// Whether the server is believed to know the script.
     var isKnown = true
+    /// Whether a server has refused it in a batch.
+    var isAlone = false
+
+    var mayBatch: Bool { !isAlone && detour == nil }
 
     /// The commands that go before a request. `isWatching` has the server report the next change of the keys that the
     /// request reads. `ASKING` and `CLIENT CACHING` each count only for the next command, so a detour watches no keys.

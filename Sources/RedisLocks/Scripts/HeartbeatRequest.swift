@@ -15,7 +15,7 @@ struct HeartbeatRequest: ScriptRequest {
         for claimant in claimants { call.arguments.append(claimant, salt: salt) }
     }
 
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> HeartbeatAnswer? {
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
         if let answer = read(HandOverReply(reply).answer) { onAnswer(answer, sent) }
         return nil
     }

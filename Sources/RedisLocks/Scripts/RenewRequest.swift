@@ -26,7 +26,7 @@ struct RenewRequest: RoutedRequest {
         }
     }
 
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> [RenewAnswer]? {
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
         onReply?()
         return nil
     }

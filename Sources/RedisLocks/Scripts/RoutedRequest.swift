@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 
 /// A request for a script, with what ``ScriptCalls/run(_:until:)`` needs to route and retry it.
 protocol RoutedRequest: ScriptRequest {
@@ -8,8 +9,8 @@ protocol RoutedRequest: ScriptRequest {
     /// How long the server may be silent; see ``ScriptCalls/silenceLimit(for:)``.
     var silenceLimit: Duration? { get }
 
-    /// Called before each attempt, with its server.
-    mutating func prepare(for target: RouteTarget)
+    /// The request for one attempt at a server.
+    func addressed(to target: RouteTarget) -> Self
 
     /// Whether an answer means that waiters are in the way. All of them may have been dead, so the script then runs
     /// once more after an unfinished hand-over.
@@ -18,7 +19,7 @@ protocol RoutedRequest: ScriptRequest {
 
 extension RoutedRequest {
     var silenceLimit: Duration? { nil }
-    func prepare(for target: RouteTarget) {}
+    func addressed(to target: RouteTarget) -> Self { self }
     func isObstructed(_ answer: Answer) -> Bool { false }
 }
 
@@ -33,4 +34,10 @@ struct RequestOptions: OptionSet, Sendable {
     static let handsOver = Self(rawValue: 4)
     /// It can share a call of ``Script/free`` with others.
     static let batchable = Self(rawValue: 8)
+    /// It does not wait for a connection.
+    static let immediate = Self(rawValue: 16)
+
+    func allowRetry(after failure: RequestFailure) -> Bool {
+        failure.wasNotCarriedOut || contains(.repeatable) && failure.wasCutOff
+    }
 }

@@ -10,16 +10,8 @@ extension ScriptCalls {
         var replies: [RESPValue] = []
         for batch in commands.batches(of: min(1_000, max(1, configuration.limits.outstandingRequests / 2))) {
             let deadline = standardDeadline
-            var route = Route(slot: slot)
-            while true {
-                do {
-                    replies += try await send(batch, beside: slot, until: deadline)
-                    break
-                } catch let failure as RequestFailure where failure.wasCutOff || failure.wasNotCarriedOut {
-                    guard clock.now < deadline else { throw failure }
-                } catch {
-                    try await router.reroute(&route, after: error, until: deadline)
-                }
+            replies += try await route(to: slot, .repeatable, until: deadline) {
+                try await send(batch, $0, until: deadline)
             }
         }
         return replies
@@ -46,21 +38,14 @@ extension ScriptCalls {
 
     private func send(
         _ commands: [RedisCommand],
-        beside slot: Int,
+        _ attempt: RouteAttempt,
         until deadline: LeaseClock.Instant
     ) async throws -> [RESPValue] {
-        let client = try await router.connectedTarget(for: slot, .usual(until: deadline)).client
-        let connection = try await client.connection(.usual(until: deadline))
         let requests = commands.map { PendingRequest([$0], deadline: deadline, sent: clock.now) }
-        for request in requests { connection.send(request) }
+        for request in requests { attempt.connection.send(request) }
         var replies: [RESPValue] = []
         for request in requests {
-            do {
-                replies.append(try await request.reply())
-            } catch {
-                if error.wasCutOff || error.wasNotCarriedOut { client.abandon(connection) }
-                throw error
-            }
+            replies.append(try await request.reply())
             if case .error(let error)? = replies.last, error.isTransient { throw error }
         }
         return replies

@@ -25,7 +25,11 @@ private struct AcquireRequest: RoutedRequest {
     var script: Script { .acquire }
     var options: RequestOptions { isBatchable ? [.handsOver, .batchable] : .handsOver }
 
-    mutating func prepare(for target: RouteTarget) { salt = target.salt }
+    func addressed(to target: RouteTarget) -> Self {
+        var request = self
+        request.salt = target.salt
+        return request
+    }
 
     func write(to call: inout ScriptCall) {
         guard call.isBatch else {
@@ -43,15 +47,17 @@ private struct AcquireRequest: RoutedRequest {
     }
 
     /// Admits a waiter before a message can grant it the lock.
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Answer? {
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
         guard case .array = reply, let answer = AcquireAnswer(HandOverReply(reply).answer) else { return nil }
-        guard case .queued(let blocker, let ahead, let queuedAt) = answer else { return .decided(answer) }
+        guard case .queued(let blocker, let ahead, let queuedAt) = answer else {
+            return Inspected(.decided(answer), of: self)
+        }
         let (slot, contention) = (WaitSlot<ServerGrant>(), Contention(holders: blocker.holders, ahead: ahead))
         var claimant = claimant
         claimant.queuedAt = queuedAt
         let waiter = Waiter(claimant: claimant, confirmed: sent, contention: contention)
         claims.admit(waiter, in: slot, keys, blocker, ahead: ahead)
-        return .queued(slot, contention, at: queuedAt)
+        return Inspected(.queued(slot, contention, at: queuedAt), of: self)
     }
 
     func read(_ reply: RESPValue) -> Answer? {

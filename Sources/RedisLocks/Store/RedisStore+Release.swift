@@ -63,43 +63,54 @@ extension RedisStore {
 extension RedisStore: PromptReleasing {
     package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
         guard let keys = claims.removeUncontended(claim.owner) else { return report(.declined) }
-        send(FreeRequest(owner: claim.owner, keys: keys), isKnown: true, report)
-    }
-
-    /// Sends the request at once, without a task. All that needs routing or a retry is declined, and left to
-    /// ``release(_:)``.
-    private func send(_ request: FreeRequest, isKnown: Bool, _ report: @escaping @Sendable (PromptRelease) -> Void) {
-        guard let connection = calls.router.target(for: request.keys.slot)?.client.current else {
-            return report(.declined)
-        }
-        let (now, batch) = (clock.now, calls.batchKey(of: request.keys))
-        let deadline = now.advanced(by: configuration.requestTimeout)
-        connection.send(
-            PendingRequest(call: request, isKnown: isKnown, batch: batch, deadline: deadline, sent: now) { [self] in
-                switch $0 {
-                case .success(let reply) where request.read(reply) == true:
-                    repeater?.released(request.owner, request.keys)
-                    // Not every server reports changes.
-                    observers.raise(request.keys.lock)
-                    report(.answered(.removed))
-                case .success(.error(let error)) where error.code == "NOSCRIPT" && isKnown:
-                    send(request, isKnown: false, report)
-                case .success(.error(let error)) where error.isCrossSlot:
-                    calls.restrictions.noteShards()
-                    report(.declined)
-                case .success, .failure(.notSent): report(.declined)
-                case .failure(let failure): report(.failed(failure.lockError(store: label)))
-                }
-            }
-        )
+        FreeRequest(claim.owner, keys, of: self, isKnown: true, report).send()
     }
 }
 
-/// Gives a lock back that no other claim waits for, and answers whether that was so.
-private struct FreeRequest: ScriptRequest {
-    let owner: OwnerID
-    let keys: LockKeys
+/// Gives a lock back that no other claim waits for. It is sent at once, without a task. All that needs routing or a
+/// retry is declined, and left to ``RedisStore/release(_:)``.
+private final class FreeRequest: ScriptRequest {
+    typealias Report = @Sendable (PromptRelease) -> Void
+
+    private let owner: OwnerID
+    private let keys: LockKeys
+    private let store: RedisStore
+    private let report: Report
+    /// Whether the server is believed to know the script.
+    private let isKnown: Bool
     var script: Script { .free }
+
+    init(_ owner: OwnerID, _ keys: LockKeys, of store: RedisStore, isKnown: Bool, _ report: @escaping Report) {
+        (self.owner, self.keys, self.store, self.isKnown, self.report) = (owner, keys, store, isKnown, report)
+    }
+
+    func send() {
+        guard let connection = store.calls.router.target(for: keys.slot)?.client.current else {
+            return report(.declined)
+        }
+        let (now, batch) = (store.clock.now, store.calls.batchKey(of: keys))
+        let deadline = now.advanced(by: store.configuration.requestTimeout)
+        connection.send(
+            PendingRequest(call: self, isKnown: isKnown, batch: batch, deadline: deadline, sent: now) { self.ended($0) }
+        )
+    }
+
+    private func ended(_ result: Result<RESPValue, RequestFailure>) {
+        switch result {
+        case .success(let reply) where read(reply) == true:
+            store.repeater?.released(owner, keys)
+            // Not every server reports changes.
+            store.observers.raise(keys.lock)
+            report(.answered(.removed))
+        case .success(.error(let error)) where error.code == "NOSCRIPT" && isKnown:
+            FreeRequest(owner, keys, of: store, isKnown: false, report).send()
+        case .success(.error(let error)) where error.isCrossSlot:
+            store.calls.restrictions.noteShards()
+            report(.declined)
+        case .success, .failure(.notSent): report(.declined)
+        case .failure(let failure): report(.failed(failure.lockError(store: store.label)))
+        }
+    }
 
     func write(to call: inout ScriptCall) {
         call.keys.append(keys.lock)

@@ -69,7 +69,7 @@ import Testing
         queue.admit(try Self.waiter(2), try Self.blocker(), ahead: 2, at: .at(0))
         #expect(queue.nextHeartbeat == .at(300))
         #expect(queue.nextBatch(at: .at(299)).isEmpty)
-        #expect(queue.nextBatch(at: .at(300)).map(\.claim.owner) == [Self.owner(2)])
+        #expect(queue.nextBatch(at: .at(300)) == [Self.owner(2)])
         _ = queue.heartbeatAnswered(
             try Self.answer([.integer(2)]),
             owners: [Self.owner(2)],
@@ -97,7 +97,7 @@ import Testing
             queue.admit(waiter, try Self.blocker(), ahead: 1, at: confirmed)
         }
         #expect(queue.nextHeartbeat == .at(350))
-        #expect(queue.nextBatch(at: .at(350)).map(\.claim.owner.low) == [2, 1], "in the order of the queue")
+        #expect(queue.nextBatch(at: .at(350)).map(\.low) == [2, 1], "in the order of the queue")
     }
 
     @Test func `Heartbeats of clients spread out, and are never late`() throws {
@@ -165,7 +165,7 @@ import Testing
         _ = queue.heartbeatAnswered(foreign, owners: owners, sent: .at(1), at: .at(2))
         // The heartbeat did not have the server report the next change.
         #expect(queue.wantsInvalidation && queue.nextHeartbeat == .at(2))
-        #expect(queue.nextBatch(at: .at(2)).count == 1)
+        #expect(queue.nextBatch(at: .at(2)) == owners && queue.sending(owners).count == 1)
         _ = queue.heartbeatAnswered(foreign, owners: owners, sent: .at(2), at: .at(3))
         #expect(queue.wantsInvalidation && queue.nextHeartbeat == .at(302))
         queue.lockChanged(at: .at(9))
@@ -195,15 +195,24 @@ import Testing
         #expect(queue.nextHeartbeat == .at(550))
     }
 
-    @Test func `A heartbeat that the server did not understand names the same waiters again`() throws {
+    @Test func `The failure of a heartbeat does not postpone one that a new server needs`() throws {
+        var queue = try Self.queue()
+        queue.admit(try Self.waiter(1), try Self.blocker(), ahead: 1, at: .at(0))
+        #expect(queue.nextBatch(at: .at(300)).count == 1)
+        queue.everythingChanged(at: .at(390))
+        queue.heartbeatFailed(at: .at(400))
+        #expect(queue.nextBatch(at: .at(400)).count == 1)
+    }
+
+    @Test func `A heartbeat names a limited number of waiters, and its retry those that still wait`() throws {
         var queue = try Self.queue()
         for number in 0..<250 as Range<UInt64> {
             queue.admit(try Self.waiter(number, at: Int64(number)), try Self.blocker(), ahead: 1, at: .at(0))
         }
-        let first = queue.nextBatch(at: .at(300)).map(\.claim.owner)
-        #expect(first.count == WaiterQueue.batch)
-        queue.repeatBatch()
-        #expect(queue.nextBatch(at: .at(301)).map(\.claim.owner) == first)
+        let first = queue.nextBatch(at: .at(300))
+        #expect(first.count == WaiterQueue.batch && queue.sending(first).map(\.claim.owner) == first)
+        _ = queue.remove(first[0])
+        #expect(queue.sending(first).map(\.claim.owner) == Array(first.dropFirst()))
         #expect(queue.nextHeartbeat == .at(300), "others are due")
         #expect(queue.nextBatch(at: .at(302)).count == 100 && queue.nextBatch(at: .at(303)).count == 50)
         #expect(queue.nextBatch(at: .at(304)).isEmpty)
@@ -253,7 +262,7 @@ import Testing
                 // Time passes until the next heartbeat, which may be answered.
                 guard let next = queue.nextHeartbeat else { continue }
                 now = max(now, next)
-                let batch = queue.nextBatch(at: now).map(\.claim.owner)
+                let batch = queue.nextBatch(at: now)
                 for owner in batch { waiting[owner]?.named = now }
                 guard Bool.random(using: &random) else { continue }
                 let replies = batch.map { _ in Bool.random(using: &random) ? RESPValue.integer(2) : Self.token }

@@ -13,7 +13,7 @@ import Testing
         func write(to call: inout ScriptCall) {}
         func read(_ reply: RESPValue) -> Int? { nil }
 
-        func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Int? {
+        func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
             action()
             return nil
         }
