@@ -84,6 +84,16 @@ import Testing
         }
     }
 
+    @Test(arguments: ["scoped", "fresh"])
+    func `The benchmark measures withLock, and a new name for each lock`(_ scenario: String) async throws {
+        let finished = try await tool.run("bench", "--json", "--scenario", scenario, "--duration", "300ms")
+        let results = try finished.jsonLines()
+        let result = try #require(results.first)
+        #expect(finished.exitCode == 0 && results.count == 1)
+        #expect(result["scenario"] as? String == scenario && result["clients"] as? Int == 64)
+        #expect(result["operations"] as? Int ?? 0 > 0 && result["violations"] as? Int == 0)
+    }
+
     @Test(arguments: [SIGINT, SIGTERM])
     func `Every command ends with a signal`(_ signal: Int32) async throws {
         let bench = try tool.start("bench", "--scenario", "cycle", "--duration", "60s")

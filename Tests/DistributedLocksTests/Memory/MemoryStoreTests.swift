@@ -32,7 +32,7 @@ import Testing
 
     /// Everything that the store remembers.
     private var memory: Int {
-        store.state.withLock { $0.records.count + $0.claims.all.count }
+        store.state.withLock { $0.records.count + $0.soleHolders.count + $0.claims.all.count }
     }
 
     @Test func `An expired holder's lock goes to the next waiter at that moment, by a timer`() async throws {

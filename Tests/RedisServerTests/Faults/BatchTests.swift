@@ -139,6 +139,53 @@ import Testing
         }
     }
 
+    @Test(arguments: [ProxyRule<ProxiedRedis>.Action.swallow, .cutBeforeReply])
+    func `A request that a batch found busy keeps its place, also if its request to join is cut`(
+        _ action: ProxyRule<ProxiedRedis>.Action
+    ) async throws {
+        try await FaultScene.with(requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
+            let lock = try scene.other.lock(FaultScene.name)
+            let obstacle = try await lock.acquire()
+            let batch = scene.proxy.when(.holdReply) { $0.runs(.free) }
+            let cut = scene.proxy.when(action) { $0.runs(.acquire) }
+            let requests = try [FaultScene.name, "free"].map { try BatchedRequests.request($0) }
+            let attempts = await BatchedRequests.send(requests, to: scene.store)
+            try await batch.happened()
+            let later = try await lock.queue(timeout: .seconds(60))
+            batch.letGo()
+            try await cut.happened()
+            try await scene.waitUntilQueued(2)
+            let waiters = try await scene.store.status(of: requests[0].claim.name).waiters
+            try #require(waiters.count == 2 && waiters[0].owner == requests[0].claim.owner)
+            await obstacle.release()
+            for (request, attempt) in zip(requests, attempts) {
+                #expect(try await BatchedRequests.isGranted(attempt))
+                #expect(try await scene.store.release(request.claim) == .removed)
+            }
+            await (try later.value).release()
+            #expect(try await scene.server.remainsOfLocks().isEmpty)
+        }
+    }
+
+    @Test func `A request that a batch found busy leaves nothing, if it is cancelled while it joins`() async throws {
+        try await FaultScene.with(requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
+            let obstacle = try await scene.other.lock(FaultScene.name).acquire()
+            scene.proxy.forget()
+            let join = scene.proxy.when(.holdReply) { $0.runs(.acquire) }
+            let requests = try [FaultScene.name, "free"].map { try BatchedRequests.request($0) }
+            let attempts = await BatchedRequests.send(requests, to: scene.store)
+            try await join.happened()
+            #expect(Self.keyCounts(.free, in: scene) == ["6"])
+            attempts[0].cancel()
+            await #expect(throws: CancellationError.self) { try await attempts[0].value }
+            join.letGo()
+            #expect(try await BatchedRequests.isGranted(attempts[1]))
+            for request in requests { #expect(try await scene.store.release(request.claim) == .removed) }
+            await obstacle.release()
+            #expect(try await scene.server.remainsOfLocks().isEmpty)
+        }
+    }
+
     @Test func `A batch does not pass a waiter whose place is ahead of the server's clock`() async throws {
         try await FaultScene.with(requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
             let lock = try scene.other.lock(FaultScene.name)
