@@ -5,9 +5,12 @@ extension FakeInstance {
     /// - Throws: ``FakeRefusal`` if it is no Lua.
     func load(_ source: [UInt8]) throws -> String {
         let sha = redis.sha1(of: source)
-        if functions[sha] == nil {
-            functions[sha] = try lua.compile(redis.options.replacements[sha].map { .init(word: $0) } ?? source)
+        if redis.functions[sha] == nil {
+            redis.functions[sha] = try redis.lua.compile(
+                redis.options.replacements[sha].map { .init(word: $0) } ?? source
+            )
         }
+        functions[sha] = redis.functions[sha]
         return sha
     }
 
@@ -24,6 +27,8 @@ extension FakeInstance {
             throw FakeRefusal("NOSCRIPT No matching script. Please use EVAL.")
         }
         (running.hasWritten, running.steps) = (false, 0)
+        let lua = redis.lua
+        lua.command = { [unowned self] words in carryOutInScript(words) }
         defer { redis.work.add(scriptOf: running.steps, reading: lua.takeReadBytes()) }
         return lua.run(function, name: sha, keys: keys, arguments: arguments)
     }

@@ -54,12 +54,15 @@ extension FakeInstance {
         let confirmed = redis.confirmations(of: connection.writeOffset, self)
         if confirmed >= count { return .integer(confirmed) }
         let end = timeout == 0 ? nil : redis.now + timeout * 1_000_000
+        hasWaits = true
         connection.wait = (count, connection.writeOffset, end)
         return .nothing
     }
 
     /// Ends the waits whose replicas have confirmed, or whose time has expired.
     func endWaits() {
+        guard hasWaits else { return }
+        defer { hasWaits = connections.values.contains { $0.wait != nil } }
         guard isRunning, !isStalled else { return }
         for (_, connection) in connections.sorted(by: { $0.key < $1.key }) {
             guard let wait = connection.wait else { continue }

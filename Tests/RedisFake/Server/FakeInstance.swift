@@ -25,7 +25,8 @@ final class FakeInstance {
     var history = FakeReplicationHistory()
     /// The compiled scripts by their SHA-1.
     var functions: [String: Int32] = [:]
-    let lua: FakeLua
+    /// Whether a client may be blocked in `WAIT`.
+    var hasWaits = false
     /// How often keys have changed.
     var changes = 0
     /// What runs now.
@@ -51,9 +52,7 @@ final class FakeInstance {
         self.redis = redis
         self.index = index
         commands = redis.commands
-        lua = FakeLua(redis.options.lua)
         keyspace.onChange = { [unowned self] change in changed(change) }
-        lua.command = { [unowned self] words in carryOutInScript(words) }
     }
 
     /// The server's wall clock in microseconds since 1970.

@@ -11,6 +11,9 @@ final class FakeRedis {
 
     let options: FakeOptions
     let commands: [String: FakeCommand]
+    /// One Lua for all servers, and what it has compiled: compiling takes a simulation longer than running.
+    let lua: FakeLua
+    var functions: [String: Int32] = [:]
     /// The present, in nanoseconds.
     private(set) var now: Int64 = 0
     private(set) var instances: [FakeInstance] = []
@@ -40,6 +43,7 @@ final class FakeRedis {
     init(_ options: FakeOptions = FakeOptions()) {
         self.options = options
         commands = FakeCommand.all()
+        lua = FakeLua(options.lua)
         replication = Array(repeating: FakeReplication(), count: options.servers)
         heads = options.topology == .cluster ? [0, 1] : [0]
         for index in 0..<options.servers {
@@ -68,13 +72,16 @@ final class FakeRedis {
     /// The server of a replication group that takes writes. Of several, it is the one that the topology names; without
     /// a topology it is the first one.
     func leader(of group: Int) -> FakeInstance? {
-        let candidates = options.topology == .group ? instances : [instances[heads[group]]]
+        let candidates = options.topology == .group ? instances[...] : instances[heads[group]...heads[group]]
         return candidates.first { $0.isRunning && $0.primary == nil }
     }
 
     /// The server that takes writes for the key of a lock.
-    func leader(for name: String) -> FakeInstance? {
-        leader(of: options.topology == .cluster ? cluster.owners[FakeCluster.quarter(of: .init(word: name))] : 0)
+    func leader(for name: String) -> FakeInstance? { leader(ofQuarter: FakeCluster.quarter(of: .init(word: name))) }
+
+    /// The server that takes writes for a quarter of the hash slots.
+    func leader(ofQuarter quarter: Int) -> FakeInstance? {
+        leader(of: options.topology == .cluster ? cluster.owners[quarter] : 0)
     }
 
     /// The servers that take writes.
@@ -142,6 +149,7 @@ final class FakeRedis {
         var next = Int64.max
         for instance in instances where instance.isRunning && !instance.isStalled {
             next = min(next, nextExpiry(instance) ?? .max, nextBatch(of: instance) ?? .max)
+            guard instance.hasWaits else { continue }
             for connection in instance.connections.values { next = min(next, connection.wait?.until ?? .max) }
         }
         return next < .max ? max(next, now) : nil

@@ -13,19 +13,24 @@ final class RedisChecker: SimulationChecker {
     struct Seen: Equatable {
         /// The value of the key.
         let value: String
+        let owner: String
 
-        var owner: String { String(value.prefix(32)) }
+        init(value: String) { (self.value, owner) = (value, String(decoding: value.utf8.prefix(32), as: UTF8.self)) }
+
         /// The token of the grant; `nil` for another program's lock.
         var token: FencingToken? { LockValue(value)?.token }
     }
 
     private unowned let simulation: RedisSimulation
+    private let conditions: RedisConditions
+    /// The names of the locks, and the quarters of their hash slots.
+    private let locks: [(name: String, quarter: Int)]
     /// The holders of each lock that were seen last, and since when, by their owners.
     private var seen: [String: [String: (lock: Seen, since: Int64)]] = [:]
     /// Since when locks are free.
     private var freeSince: [String: Int64] = [:]
     /// For each lock at the last look: its primary, how often keys had changed there, and when the next key expires.
-    private var seenStates: [String: (leader: Int, changes: Int, expiry: Int64)] = [:]
+    private var seenStates: [(leader: Int, changes: Int, expiry: Int64)?]
     /// The tokens that no longer promise anything, by the names of the locks.
     private var forgiven: [String: Set<FencingToken>] = [:]
     /// Since when the locks of users belong to other owners or are free in the server, by the users' numbers.
@@ -38,10 +43,11 @@ final class RedisChecker: SimulationChecker {
 
     init(_ simulation: RedisSimulation) {
         self.simulation = simulation
-        super.init(simulation, isFIFO: simulation.conditions.troubles.isEmpty)
+        conditions = simulation.conditions
+        locks = conditions.names.map { ($0, FakeCluster.quarter(of: .init(word: $0))) }
+        seenStates = locks.map { _ in nil }
+        super.init(simulation, isFIFO: conditions.troubles.isEmpty)
     }
-
-    private var conditions: RedisConditions { simulation.conditions }
 
     // MARK: The server
 
@@ -101,7 +107,11 @@ final class RedisChecker: SimulationChecker {
     /// The name of a script that a command runs.
     static func scriptName(_ words: [[UInt8]]) -> String {
         let text = words[1].wordText
-        return Script.all.first { $0.sha1 == text || $0.source == text }?.name ?? String(text.prefix(40))
+        return scriptNames[text] ?? String(text.prefix(40))
+    }
+
+    private static let scriptNames = Dictionary(Script.all.flatMap { [($0.sha1, $0.name), ($0.source, $0.name)] }) {
+        $1
     }
 
     /// A server is about to carry out a command.
@@ -114,7 +124,7 @@ final class RedisChecker: SimulationChecker {
         for lock in holders(of: name, on: simulation.redis.instances[connection.server]) {
             if let token = lock.token { revoke(name, token) }
             // A reader that is about to hear that it is the writer still knows its former token.
-            let user = self.holders.first { $0.owner?.description == lock.owner }
+            let user = self.holders.first { $0.ownerText == lock.owner }
             if let token = user?.token { revoke(name, token) }
         }
     }
@@ -191,16 +201,17 @@ final class RedisChecker: SimulationChecker {
     override func look() {
         super.look()
         checkMissing()
-        for name in conditions.names {
-            guard let server = simulation.redis.leader(for: name), !server.isStalled else { continue }
-            let last = seenStates[name] ?? (server.index, -1, .max)
+        let redis = simulation.redis
+        for (index, (name, quarter)) in locks.enumerated() {
+            guard let server = redis.leader(ofQuarter: quarter), !server.isStalled else { continue }
+            let last = seenStates[index] ?? (server.index, -1, .max)
             let isOld =
                 server.index == last.leader && server.changes == last.changes
-                && simulation.redis.cluster.migration == nil
+                && redis.cluster.migration == nil
                 && server.wallMicroseconds / 1_000 < last.expiry && !conditions.troubles.isEmpty
             guard !isOld else { continue }
             server.setClock()
-            seenStates[name] = (server.index, server.changes, server.keyspace.nextExpiry ?? .max)
+            seenStates[index] = (server.index, server.changes, server.keyspace.nextExpiry ?? .max)
             look(at: name, on: server, isSameServer: server.index == last.leader)
         }
     }
@@ -227,8 +238,8 @@ final class RedisChecker: SimulationChecker {
     /// A holder whose lock the server has lost, for whatever reason, finds out within a lease.
     private func checkMissing() {
         for user in holders where user.isLive {
-            guard let owner = user.owner, seen[user.name]?[owner.description] == nil else {
-                missing[user.number] = nil
+            guard let owner = user.ownerText, seen[user.name]?[owner] == nil else {
+                if !missing.isEmpty { missing[user.number] = nil }
                 continue
             }
             let since = missing[user.number] ?? simulation.now
@@ -242,7 +253,7 @@ final class RedisChecker: SimulationChecker {
     /// Where the server keeps its data, a lock that has ended is not brought back.
     private func checkReturn(of lock: Seen, _ name: String) {
         guard !conditions.isForgetful, gone.contains(lock.owner) else { return }
-        if simulation.users.contains(where: { $0.owner?.description == lock.owner }) {
+        if simulation.users.contains(where: { $0.ownerText == lock.owner }) {
             simulation.violate("\(name) is brought back for \(lock.owner)")
         }
     }
@@ -277,7 +288,7 @@ final class RedisChecker: SimulationChecker {
         for (owner, (lock, since)) in (seen[name] ?? [:]).sorted(by: { $0.key < $1.key }) where since < limit {
             guard let value = LockValue(lock.value), value.state != .kept else { continue }
             let isUsed = simulation.users.contains { user in
-                user.owner?.description == owner && (user.stage == .held || user.stage == .returning)
+                user.ownerText == owner && (user.stage == .held || user.stage == .returning)
             }
             if !isUsed { simulation.violate("\(name) is held by \(owner), for no user") }
         }

@@ -18,6 +18,8 @@ struct RedisConditions: SimulationConditions {
     var troubles: Set<String>
     /// Whether locks are also shared, and semaphores.
     var isMixed = false
+    /// The requests of a burst travel in batches.
+    var hasBursts = false
     /// Without troubles: how long at most a lock is without a user who relies on it, while claims wait for
     /// it.
     let handOverLimit: Duration
@@ -40,8 +42,8 @@ struct RedisConditions: SimulationConditions {
         """
         \(servers.servers) servers (\(servers.topology)), lease \(leaseTime), requests \(configuration.requestTimeout), connecting \
         \(configuration.connectTimeout), \(configuration.requiredReplicas) required replicas, \(processes) processes, latency \
-        \(latency), clocks ±\(clockError) ppm, storm \(storm), replies first: \(servers.isReplyFirst), all modes: \(isMixed), troubles: \
-        \(troubles.sorted().joined(separator: " "))
+        \(latency), clocks ±\(clockError) ppm, storm \(storm), replies first: \(servers.isReplyFirst), all modes: \(isMixed), \
+        bursts: \(hasBursts), troubles: \(troubles.sorted().joined(separator: " "))
         """
     }
 }
@@ -67,6 +69,7 @@ extension RedisConditions {
             &random
         )
         processes = Int.random(in: 2...4, using: &random)
+        hasBursts = processes == 3
         // A connection is made in several round trips: some have to fit into the shortest limit.
         let limit = min(configuration.requestTimeout, configuration.connectTimeout)
         latency = Self.one(of: [.microseconds(400), .milliseconds(5), min(ttl / 30, limit / 10)], &random)

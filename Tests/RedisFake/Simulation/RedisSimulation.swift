@@ -66,9 +66,8 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     override var cutsMessages: Bool { true }
 
     private func reply(to words: [[UInt8]], _ reply: FakeReply) -> FakeReply {
-        let name = words[0].wordText
-        note("s: \(name) \(words.count > 1 ? RedisChecker.scriptName(words) : "") → \(reply.summary)")
-        guard flaw == .droppedReply, name.hasPrefix("EVAL"), chance(5) else { return reply }
+        note("s: \(words[0].wordText) \(words.count > 1 ? RedisChecker.scriptName(words) : "") → \(reply.summary)")
+        guard flaw == .droppedReply, words[0].wordText.hasPrefix("EVAL"), chance(5) else { return reply }
         return .nothing
     }
 }

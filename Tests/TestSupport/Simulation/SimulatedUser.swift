@@ -30,6 +30,8 @@ public final class SimulatedUser: CustomStringConvertible {
     public private(set) var token: FencingToken?
     /// The owner of the lease, once it was granted.
     public private(set) var owner: OwnerID?
+    /// The same as text, for checks at each step.
+    package private(set) var ownerText: String?
     private var lease: Lease?
     /// Whether a lease that came with a leadership was held; `nil` before the first.
     private var hasLed: Bool?
@@ -157,7 +159,7 @@ public final class SimulatedUser: CustomStringConvertible {
         let (simulation, checker) = (simulation, simulation.checker)
         self.lease = lease
         token = lease.fencingToken
-        owner = lease.owner
+        (owner, ownerText) = (lease.owner, lease.owner.description)
         stage = .held
         note("is granted, token \(lease.fencingToken), owner \(lease.owner)")
         // It may have been lost already.

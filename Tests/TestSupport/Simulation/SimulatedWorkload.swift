@@ -21,7 +21,11 @@ struct SimulatedWorkload {
 
     private func act() {
         guard let process = simulation.choice(simulation.living) else { return }
-        if simulation.chance(80) { acquire(process) }
+        if simulation.settings.hasBursts, simulation.chance(25) {
+            burst(process)
+        } else if simulation.chance(80) {
+            process.schedule(.zero, request(of: process))
+        }
         if simulation.chance(8) { inspect(process) }
         if simulation.hasElections, simulation.chance(30) {
             let length = simulation.time(.zero...leaseTime)
@@ -39,18 +43,28 @@ struct SimulatedWorkload {
         process.schedule(.zero) { process.inspect(name, isForced: isForced) }
     }
 
-    private func acquire(_ process: StoreProcess) {
+    /// Several users of a process ask in the same moment, some for locks that are free. Those who hold them for the
+    /// same time also release them together.
+    private func burst(_ process: StoreProcess) {
+        let wanted = simulation.time(.zero...leaseTime / 5)
+        let requests = (0..<simulation.number(2...4)).map { _ in
+            request(of: process, for: simulation.choice(simulation.settings.names), wanted)
+        }
+        process.schedule(.zero) { for request in requests { request() } }
+    }
+
+    private func request(of process: StoreProcess, for name: String? = nil, _ wanted: Duration? = nil) -> () -> Void {
         let waitLimit: Duration?
         switch simulation.number(0...9) {
         case 0...5: waitLimit = nil
         case 6...7: waitLimit = simulation.time(.milliseconds(1)...leaseTime)
         default: waitLimit = .zero
         }
-        let wanted = simulation.time(.zero...simulation.longestHold())
+        let wanted = wanted ?? simulation.time(.zero...simulation.longestHold())
         let names = simulation.settings.names
-        let name = simulation.chance(80) ? names[0] : names[1]
+        let name = name ?? (simulation.chance(80) ? names[0] : names[1])
         let isKept = simulation.keepsNext()
         let mode = simulation.nextMode(of: name)
-        process.schedule(.zero) { process.want(name, mode, waitLimit: waitLimit, for: wanted, isKept: isKept) }
+        return { process.want(name, mode, waitLimit: waitLimit, for: wanted, isKept: isKept) }
     }
 }

@@ -22,6 +22,8 @@ public protocol SimulationConditions: CustomStringConvertible {
     var storm: Duration { get }
     /// What goes wrong: kinds of ``Trouble`` and ``ProcessTrouble``.
     var troubles: Set<String> { get set }
+    /// Whether several users of a process sometimes ask in the same moment.
+    var hasBursts: Bool { get }
     /// Whether users take locks from their holders.
     var forcesReleases: Bool { get }
     /// How long at most waiters wait for their locks, once faults have ended.
@@ -31,8 +33,11 @@ public protocol SimulationConditions: CustomStringConvertible {
 }
 
 extension SimulationConditions {
-    /// The names of locks; most requests are for the first.
-    package var names: [String] { ["a", "b"] }
+    /// No bursts.
+    public var hasBursts: Bool { false }
+
+    /// The names of locks; most requests are for the first. Only bursts ask for the third, which is often free.
+    package var names: [String] { hasBursts ? ["a", "b", "c"] : ["a", "b"] }
 
     /// Whether something goes wrong.
     package func has(_ trouble: Trouble) -> Bool { troubles.contains(trouble.rawValue) }
