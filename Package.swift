@@ -301,15 +301,23 @@ if isCheck, Context.environment["DLOCK_SOAK"] != nil {
     ]
 }
 
-// Only for long searches of seeds: in debug builds, the modules in which simulations spend their time are optimized, with their
-// assertions kept. The check does without, since the longer build costs as much as it saves there.
-if Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"] != nil {
-    let names = [
-        "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", "RedisLocks", "TestSupport",
-        "ZooKeeperLocks",
-    ]
-    for target in package.targets where names.contains(target.name) {
-        target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)))
+// Only scripts/seeds: one simulation alone, for a release build that it can import with `@testable`. The value is its target.
+if let simulation = Context.environment["DISTRIBUTED_LOCKS_SEEDS"] {
+    var (needed, index) = ([simulation], 0)
+    while index < needed.count {
+        let dependencies = package.targets.first { $0.name == needed[index] }?.dependencies ?? []
+        for case .byNameItem(let name, _) in dependencies where !needed.contains(name) { needed.append(name) }
+        index += 1
+    }
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products = []
+    for target in package.targets {
+        target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
+        // A simulation runs on one thread, so it needs no atomic reference counts. What starts that thread does.
+        guard target.type != .test || target.name == "RedisFake" else { continue }
+        target.swiftSettings?.append(
+            .unsafeFlags(["-enforce-exclusivity=unchecked", "-Xfrontend", "-assume-single-threaded"])
+        )
     }
 }
 
