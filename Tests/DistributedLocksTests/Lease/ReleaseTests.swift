@@ -61,6 +61,26 @@ import Testing
         #expect(store.released.count == 1)
     }
 
+    @Test(arguments: [Lease.ReleaseResult.released, .pending])
+    func `A second call of release waits beside the first, until its own timeout`(_ result: Lease.ReleaseResult)
+        async throws
+    {
+        let gate = store.stallReleases()
+        let lease = try await scene.lock().acquire()
+        let first = Task { await lease.release() }
+        #expect(await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) })
+        clock.jump(to: .at(2))
+        let second = Task { await lease.release() }
+        #expect(await clock.settle { !lease.record.released.isDeserted })
+        clock.jump(to: .at(5))
+        #expect(await first.value == .pending)
+        #expect(await clock.settle { clock.nextDeadline == .at(7) })
+        if result == .released { gate.open() } else { clock.jump(to: .at(7)) }
+        #expect(await second.value == result)
+        gate.open()
+        #expect(store.released.count == 1)
+    }
+
     @Test func `A release is repeated until the claim must have expired, and no longer`() async throws {
         let error = store.unreachable
         store.onRelease { _ in throw error }

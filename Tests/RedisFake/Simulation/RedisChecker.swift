@@ -107,11 +107,7 @@ final class RedisChecker: SimulationChecker {
     /// The name of a script that a command runs.
     static func scriptName(_ words: [[UInt8]]) -> String {
         let text = words[1].wordText
-        return scriptNames[text] ?? String(text.prefix(40))
-    }
-
-    private static let scriptNames = Dictionary(Script.all.flatMap { [($0.sha1, $0.name), ($0.source, $0.name)] }) {
-        $1
+        return Script.all.first { $0.sha1 == text || $0.source == text }?.name ?? String(text.prefix(40))
     }
 
     /// A server is about to carry out a command.

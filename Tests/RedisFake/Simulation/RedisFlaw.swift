@@ -64,9 +64,8 @@ enum RedisFlaw: String, CaseIterable {
         case .noHandOver: 76
         case .forgottenGrant: 78
         case .forgetfulToken: 213
-        case .falseConfirmation: 543
+        case .falseConfirmation: 785
         case .revivingRenewal: 55
-        case .mixedAnswers: 225
         default: 0
         }
     }
