@@ -13,9 +13,10 @@ import Testing
     @Test func `A request that the system does not take at once arrives whole, and later ones after it`() async throws {
         try await FaultScene.with { scene in
             let client = try scene.store.client
-            let deadline = scene.store.clock.now.advanced(by: .seconds(30))
             let size = 20_000_000
             let command = RedisCommand("SET", "large", String(repeating: "7", count: size))
+            // Only now: a debug build takes seconds to make the command.
+            let deadline = scene.store.clock.now.advanced(by: .seconds(60))
             let isMade = Latch<Void>()
             scene.proxy.stall(.requests)
             let first = Task {
