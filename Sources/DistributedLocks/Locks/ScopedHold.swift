@@ -49,8 +49,8 @@ struct ScopedHold<Argument: Sendable> {
         }
     }
 
-    /// Runs `work`, and releases the leases. The body's own error is never hidden. A cancellation that a loss has caused
-    /// is reported as the loss.
+    /// Runs `work`, and releases the leases. The body's own error is never hidden. A cancellation that a loss has
+    /// caused is reported as the loss.
     @inline(always)
     private func releasing<Result>(_ work: () async throws -> Result) async throws -> Result {
         let value: Result
