@@ -99,7 +99,7 @@ import Testing
         }
         let lease = try await lock.acquire()
         let release = Task { await lease.release() }
-        await scene.clock.settle { scene.store.kept.count == 2 && scene.clock.nextDeadline == .at(5) }
+        await scene.expectTimer(at: 5) { scene.store.kept.count == 2 }
         await scene.advance(to: 5)
         #expect(await release.value == .pending)
         gate.open()

@@ -44,7 +44,7 @@ import Testing
         let gate = store.stallReleases()
         let lease = try await scene.lock().acquire()
         let release = Task { await lease.release() }
-        await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) }
+        await scene.expectTimer(at: 5) { store.released.count == 1 }
         clock.jump(to: .at(4.9))
         let drained = Recorder<Bool>()
         let drain = Task {
@@ -68,7 +68,7 @@ import Testing
         let gate = store.stallReleases()
         let lease = try await scene.lock().acquire()
         let first = Task { await lease.release() }
-        #expect(await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) })
+        await scene.expectTimer(at: 5) { store.released.count == 1 }
         clock.jump(to: .at(2))
         let second = Task { await lease.release() }
         #expect(await clock.settle { !lease.record.released.isDeserted })

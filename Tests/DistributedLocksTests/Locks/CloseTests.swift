@@ -72,7 +72,7 @@ import Testing
         let lease = try await scene.lock("a").acquire()
         let other = try await scene.lock("b").acquire()
         let close = Task { await scene.service.close() }
-        await clock.settle { store.released.count == 2 && clock.nextDeadline == .at(1) }
+        await scene.expectTimer(at: 1) { store.released.count == 2 }
         await scene.advance(until: close)
         #expect(clock.now == .at(1))
         let again = Task { await scene.service.close() }
@@ -88,7 +88,7 @@ import Testing
         let gate = store.stallReleases()
         let lease = try await scene.lock().acquire()
         let release = Task { await lease.release() }
-        await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) }
+        await scene.expectTimer(at: 5) { store.released.count == 1 }
         clock.jump(to: .at(4.5))
         let close = Task { await scene.service.close() }
         #expect(await clock.settle { scene.service.keeper.isClosed })

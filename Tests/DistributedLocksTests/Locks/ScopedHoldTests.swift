@@ -133,7 +133,7 @@ import Testing
         let gate = store.stallReleases()
         let lock = try scene.lock()
         let work = Task { try await lock.withLock { _ in 7 } }
-        await clock.settle { store.released.count == 1 && clock.nextDeadline == .at(5) }
+        await scene.expectTimer(at: 5) { store.released.count == 1 }
         clock.jump(to: .at(5))
         #expect(try await work.value == 7)
         gate.open()

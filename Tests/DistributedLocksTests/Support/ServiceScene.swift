@@ -1,6 +1,7 @@
 import DistributedLocksTesting
 import InMemoryLogging
 import Logging
+import Testing
 
 @testable import DistributedLocks
 
@@ -36,6 +37,17 @@ struct ServiceScene {
 
     func lock(_ name: String = "a", options: LockOptions = LockOptions()) throws -> DistributedLock {
         try service.lock(name, options: options)
+    }
+
+    /// Waits for a condition, lets the sweep of the leases from time 0 pass, and expects the next timer at `seconds`.
+    func expectTimer(
+        at seconds: Double,
+        sourceLocation: SourceLocation = #_sourceLocation,
+        once isReady: @Sendable () -> Bool
+    ) async {
+        #expect(await clock.settle { isReady() }, sourceLocation: sourceLocation)
+        clock.jump(to: .at(0.1))
+        #expect(await clock.settle { clock.nextDeadline == .at(seconds) }, sourceLocation: sourceLocation)
     }
 
     /// Moves the time to `seconds`, timer by timer, so that everything happens when it should.
