@@ -19,6 +19,14 @@ import Testing
         await RedisSimulation.expectPromises(in: seed..<seed + 1)
     }
 
+    @Test func `The requests of bursts travel in batches`() {
+        let runs = (0..<24 as Range<UInt64>).map { RedisSimulation(seed: $0) }.filter(\.conditions.hasBursts)
+        for simulation in runs { simulation.run() }
+        let counts = runs.map(\.checker.batches)
+        print("batches in runs with bursts: \(counts)")
+        #expect(runs.count > 4 && counts.reduce(0, +) > 5 * runs.count)
+    }
+
     @Test(arguments: SimulationProperty.allCases)
     func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
         try await RedisSimulation.expect(property)

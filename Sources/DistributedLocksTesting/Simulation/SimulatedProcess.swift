@@ -18,6 +18,8 @@ open class SimulatedProcess {
     public private(set) var pausedUntil: Int64 = 0
     /// For each server, until when no message gets through, in the servers' time.
     public var blockedUntil: [Int64]
+    /// Whether the event loop runs after the other threads of the same moment, and so finds all their requests at once.
+    package var isLoopLast = false
     private unowned let simulation: Simulation
     private let loop: (any SimulatedLoop)?
     /// The clock of the timers: ``clock``, as of the last look at it.
@@ -132,7 +134,7 @@ open class SimulatedProcess {
 
     /// Like real threads: at once, or after other tasks. Sometimes this takes very long, for one task or for all.
     private func later(isLoop: Bool = false, _ body: @escaping () -> Void) {
-        let rank = isLoop ? 0 : 1
+        let rank = !isLoop ? 1 : isLoopLast ? 2 : 0
         guard simulation.chance(4) else { return schedule(.zero, rank: rank, body) }
         let isLong = simulation.chance(25) && simulation.stallsTasks && !simulation.isCalm
         guard isLong else { return schedule(simulation.time(.zero...leaseTime / 100), rank: rank, body) }

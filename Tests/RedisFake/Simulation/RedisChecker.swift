@@ -40,6 +40,8 @@ final class RedisChecker: SimulationChecker {
     /// The owners whose locks may come back: readers and permits that had expired, and were still written down, when a
     /// clock was set back; and those of ``noteLateRequest(_:_:)``.
     private var revived: Set<String> = []
+    /// How many calls of a script have served several requests.
+    private(set) var batches = 0
 
     init(_ simulation: RedisSimulation) {
         self.simulation = simulation
@@ -115,6 +117,7 @@ final class RedisChecker: SimulationChecker {
         guard words.count > 3, words[0].wordText.hasPrefix("EVAL") else { return }
         let script = Self.scriptName(words)
         if ["acquire", "heartbeat", "free"].contains(script) { noteLateRequest(words, connection) }
+        if script == "free", words[2].wordNumber != 1 { batches += 1 }
         guard script == "force" else { return }
         let name = words[3].wordText
         for lock in holders(of: name, on: simulation.redis.instances[connection.server]) {

@@ -72,6 +72,7 @@ open class StoreProcess: NetworkProcess {
             dialer: parts.dialer,
             threads: parts.threads
         )
+        isLoopLast = simulation.settings.hasBursts
     }
 
     // MARK: For subclasses
