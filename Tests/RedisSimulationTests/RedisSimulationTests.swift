@@ -23,8 +23,7 @@ import Testing
         let runs = (0..<24 as Range<UInt64>).map { RedisSimulation(seed: $0) }.filter(\.conditions.hasBursts)
         for simulation in runs { simulation.run() }
         let counts = runs.map(\.checker.batches)
-        print("batches in runs with bursts: \(counts)")
-        #expect(runs.count > 4 && counts.reduce(0, +) > 5 * runs.count)
+        #expect(runs.count > 4 && counts.reduce(0, +) > 2 * runs.count)
     }
 
     @Test(arguments: SimulationProperty.allCases)

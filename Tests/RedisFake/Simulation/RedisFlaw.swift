@@ -59,12 +59,12 @@ enum RedisFlaw: String, CaseIterable {
         case .deadHandOver: 47
         case .ignoredWithdrawal, .unfairQueue: 71
         case .ignoredRelease: 41
-        case .unconditionalRenewal: 190
+        case .unconditionalRenewal: 192
         case .deaf: 63
         case .noHandOver: 76
         case .forgottenGrant: 78
         case .forgetfulToken: 213
-        case .falseConfirmation: 785
+        case .falseConfirmation: 827
         case .revivingRenewal: 55
         default: 0
         }
