@@ -112,7 +112,10 @@ final class TestRedisServer: TestServer {
 
     /// A field of `INFO`; `nil` if it is not there.
     func info(_ field: String) async throws -> String? {
-        let lines = try await command(["INFO", "everything"]).text?.split(whereSeparator: \.isNewline) ?? []
+        // Retried once: a sentinel ends the connections of a server when it changes its role.
+        let words = ["INFO", "everything"]
+        let reply = if let first = try? await command(words) { first } else { try await command(words) }
+        let lines = reply.text?.split(whereSeparator: \.isNewline) ?? []
         return lines.first { $0.hasPrefix("\(field):") }.map { String($0.dropFirst(field.count + 1)) }
     }
 
