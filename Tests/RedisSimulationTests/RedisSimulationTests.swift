@@ -19,6 +19,11 @@ import Testing
         await RedisSimulation.expectPromises(in: seed..<seed + 1)
     }
 
+    /// The first confirmation needs a new connection, and the server knows neither that script nor the release's.
+    @Test func `A claim that is cancelled while replicas confirm its grant leaves no lock`() async {
+        await RedisSimulation.expectPromises(in: 59_446..<59_447)
+    }
+
     @Test func `The requests of bursts travel in batches`() {
         let runs = (0..<24 as Range<UInt64>).map { RedisSimulation(seed: $0) }.filter(\.conditions.hasBursts)
         for simulation in runs { simulation.run() }

@@ -284,7 +284,8 @@ final class RedisChecker: SimulationChecker {
         if let freeSince = freeSince[name], freeSince < limit, let first = queue(name, on: server).first {
             simulation.violate("\(name) is free, and \(first) waits for it")
         }
-        for (owner, (lock, since)) in (seen[name] ?? [:]).sorted(by: { $0.key < $1.key }) where since < limit {
+        let grantLimit = limit - conditions.confirmationLimit.nanoseconds
+        for (owner, (lock, since)) in (seen[name] ?? [:]).sorted(by: { $0.key < $1.key }) where since < grantLimit {
             guard let value = LockValue(lock.value), value.state != .kept else { continue }
             let isUsed = simulation.users.contains { user in
                 user.ownerText == owner && (user.stage == .held || user.stage == .returning)

@@ -37,6 +37,10 @@ struct RedisConditions: SimulationConditions {
     /// Whether a failover loses nothing that users rely on.
     var isReplicated: Bool { configuration.requiredReplicas > 0 }
 
+    /// How much later a user gets a grant because replicas confirm it. The first one takes five round trips: a second
+    /// connection, `HELLO`, `EVALSHA`, `EVAL` and `WAIT`.
+    var confirmationLimit: Duration { isReplicated ? latency * 10 : .zero }
+
     /// For people.
     var description: String {
         """
