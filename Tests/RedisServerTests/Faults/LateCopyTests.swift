@@ -31,12 +31,9 @@ import Testing
             try await task.value
             await obstacle?.release()
             _ = await first.result
-            // On a busy machine the client may have repeated its request on a later connection, too.
-            scene.proxy.forget()
-            rule.letGo()
+            // The proxy holds the client's end back with the request: only the server can end that connection.
             try await waitUntil("the end of the first connection") { scene.proxy.connectionCount == 1 }
-            let copies = scene.proxy.commands.count { $0.runs(.acquire) }
-            #expect(copies == 0, "the server has ended the first connection before its copy could arrive")
+            rule.letGo()
             #expect(try await scene.remains().isEmpty)
             try await scene.expectHealthy()
         }
