@@ -234,7 +234,8 @@ final class LeaseRecord: Sendable {
     func timerFired(_ wake: Int, at now: LeaseClock.Instant) {
         let overdue = inner.withLock { inner in
             if inner.wake?.number == wake { inner.wake = nil }
-            return inner.releaser?.end ?? now <= now ? inner.releaser.take() : nil
+            let isOverdue = (inner.releaser?.end).map { $0 <= now } ?? true
+            return isOverdue ? inner.releaser.take() : nil
         }
         overdue?.task.resume(returning: .pending)
     }
