@@ -1,5 +1,4 @@
 import DistributedLocks
-import NetworkSupport
 
 /// What the script `acquire` answers.
 enum AcquireAnswer: Sendable {

@@ -1,5 +1,4 @@
 import DistributedLocks
-import NetworkSupport
 
 /// Gives a claim back, or withdraws it.
 struct ReleaseRequest: RoutedRequest {

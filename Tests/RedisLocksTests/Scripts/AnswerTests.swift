@@ -1,6 +1,5 @@
 import DistributedLocks
 import NIOCore
-import NetworkSupport
 import Testing
 
 @testable import RedisLocks

@@ -3,7 +3,8 @@ import DistributedLocks
 /// The last releases that a server has confirmed, bounded in number and age: a value without I/O.
 struct RecentReleases: Sendable {
     struct Release: Sendable {
-        let claim: LockClaim
+        let owner: OwnerID
+        let keys: LockKeys
         let time: LeaseClock.Instant
         /// Until when the server is to keep the lock; `nil` if it is free at once.
         var keptUntil: LeaseClock.Instant?
