@@ -2,13 +2,17 @@ import DistributedLocks
 import Synchronization
 import Testing
 
+@testable import NetworkSupport
 @testable import RedisLocks
 
 extension RedisStore {
     /// The claims that the store remembers, in all states.
-    var allClaims: [RedisClaims.Table.Entry] { claims.state.withLock { Array($0.table.all) } }
+    var allClaims: [LockClaim] { waiters + claims.state.withLock { $0.table.all.map(\.claim) } }
 
-    var waiters: [RedisClaims.Table.Entry] { allClaims.filter { $0.wait != nil } }
+    var waiters: [LockClaim] { claims.waiters.state.withLock { $0.table.all.map(\.claim) } }
+
+    /// For how many locks the store has a queue of waiters.
+    var queueCount: Int { claims.waiters.state.withLock { $0.queues.count } }
 
     /// The client of the only server.
     var client: RedisClient { get throws { try #require(calls.router.target(for: 0)).client } }

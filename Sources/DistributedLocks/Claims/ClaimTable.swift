@@ -77,6 +77,15 @@
         return true
     }
 
+    /// An acquire has failed. If the store certainly has nothing of the claim, it is pending, and needs no withdrawal.
+    package mutating func acquireFailed(_ claim: LockClaim, at place: Place, isUntouched: Bool) {
+        switch entries[claim.owner]?.state {
+        case nil: if isUntouched { enter(claim, at: place, .pending) }
+        case .pending: if !isUntouched { entries[claim.owner] = nil }
+        case .waiting, .held: break
+        }
+    }
+
     /// Takes a claim out.
     @inlinable package mutating func remove(_ owner: OwnerID) -> Entry? { entries.removeValue(forKey: owner) }
 

@@ -56,6 +56,13 @@ extension ServerConfiguration {
     /// Whether the password was written down in the URL or in code, rather than read from a file or a variable.
     package var hasWrittenPassword: Bool { credentials?.secret.source == .given }
 
+    /// How long a server may be silent before another connection has to be made, so that these leases are still renewed
+    /// in time, and waiters miss less than three heartbeats.
+    package func silenceLimit(for leases: [Duration]) -> Duration {
+        let shortest = min(leases.min() ?? .seconds(20), .seconds(20))
+        return min(max(shortest / 4, .milliseconds(500)), requestTimeout * 2)
+    }
+
     /// The user as it stands before the hosts.
     package var userPart: String { credentials?.user.map { PercentCoding.encode($0) + "@" } ?? "" }
 

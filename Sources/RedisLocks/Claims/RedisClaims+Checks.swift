@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 import Synchronization
 
 /// How a client learns that another client has ended one of its claims.
@@ -132,7 +133,7 @@ extension RedisClaims {
             leases: leases,
             isExtending: false,
             options: isWatching ? .watching : [],
-            silenceLimit: calls.silenceLimit(for: leases.map(\.ttl))
+            silenceLimit: calls.configuration.silenceLimit(for: leases.map(\.ttl))
         )
         guard let answers = try? await calls.run(request).value else {
             // The server may not report their changes.

@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 import Synchronization
 
 extension RedisClaims {
@@ -21,16 +22,15 @@ extension RedisClaims {
     /// - Throws: `LockError.closed`.
     func hold(_ claim: LockClaim, _ keys: LockKeys, _ holding: Holding) throws(LockError) -> HolderSignals {
         let signals = HolderSignals(noticingWaiters: true)
-        // A repeated request may be granted while its first copy still waits.
-        let slot = try state.withLock { state throws(LockError) in
-            let slot = state.table.contains(claim.owner) ? remove(claim.owner, &state)?.wait : nil
+        try state.withLock { state throws(LockError) in
+            if state.table.contains(claim.owner) { _ = remove(claim.owner, &state) }
             guard state.table.enter(claim, at: keys, .held(holding, signals)) else {
                 throw .closed(store: calls.configuration.label)
             }
             if claim.mode == .exclusive { watchLater(claim.owner, &state) }
-            return slot
         }
-        slot?.open(.again)
+        // A repeated request may be granted while its first copy still waits.
+        waiters.endWait(of: claim.owner, with: .again)
         return signals
     }
 

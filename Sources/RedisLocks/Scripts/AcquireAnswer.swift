@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 
 /// What the script `acquire` answers.
 enum AcquireAnswer: Sendable {

@@ -1,9 +1,11 @@
 import DistributedLocks
+import NetworkSupport
 
 /// Confirms that waiters of one lock still wait.
 struct HeartbeatRequest: ScriptRequest {
     let keys: LockKeys
     let claimants: [Claimant]
+    let texts: ClientTextWriter
     /// See ``RouteTarget/salt``.
     let salt: UInt64
     /// Sees the answer, and when the request was sent, before any message that came after it.
@@ -12,7 +14,7 @@ struct HeartbeatRequest: ScriptRequest {
 
     func write(to call: inout ScriptCall) {
         call.keys.append(forHandOver: keys)
-        for claimant in claimants { call.arguments.append(claimant, salt: salt) }
+        for claimant in claimants { call.arguments.append(claimant, texts, salt: salt) }
     }
 
     func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
@@ -25,25 +27,10 @@ struct HeartbeatRequest: ScriptRequest {
     }
 }
 
-/// What the script `heartbeat` answers.
-struct HeartbeatAnswer: Sendable {
-    /// What has become of one waiter.
-    enum Place: Hashable, Sendable {
-        /// It waits, with so many ahead.
-        case queued(ahead: Int)
-        /// It has been granted.
-        case granted(FencingToken)
-    }
-
-    /// What is in the way, without the names of the holders.
-    let blocker: Blocker
-    /// The places, in the order of the request.
-    let places: [Place]
-
+extension HeartbeatAnswer {
     /// Reads a reply; `nil` if it makes no sense.
     init?(_ reply: RESPValue) {
         guard let fields = reply.elements, let blocker = Blocker(fields.prefix(2)) else { return nil }
-        self.blocker = blocker
         var places: [Place] = []
         for field in fields.dropFirst(2) {
             if case .integer(let ahead) = field, ahead >= 0 {
@@ -54,6 +41,6 @@ struct HeartbeatAnswer: Sendable {
                 return nil
             }
         }
-        self.places = places
+        self.init(blocker: blocker, places: places)
     }
 }

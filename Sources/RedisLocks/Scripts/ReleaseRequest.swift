@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 
 /// Gives a claim back, or withdraws it.
 struct ReleaseRequest: RoutedRequest {

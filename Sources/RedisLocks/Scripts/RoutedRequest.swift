@@ -6,7 +6,7 @@ protocol RoutedRequest: ScriptRequest {
     /// The keys of the lock, or of the first of several in one hash slot.
     var keys: LockKeys { get }
     var options: RequestOptions { get }
-    /// How long the server may be silent; see ``ScriptCalls/silenceLimit(for:)``.
+    /// How long the server may be silent; see `ServerConfiguration.silenceLimit(for:)`.
     var silenceLimit: Duration? { get }
 
     /// The request for one attempt at a server.

@@ -32,6 +32,15 @@ final class ScriptCalls: Sendable {
     /// The request timeout from now.
     var standardDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.requestTimeout) }
 
+    func keys(of name: LockName) throws(LockError) -> LockKeys {
+        try LockKeys(name, prefix: configuration.keyPrefix, isClustered: configuration.topology == .cluster)
+    }
+
+    /// The slot of ``keys(of:)``.
+    func slot(of name: LockName) -> Int {
+        configuration.topology == .cluster ? HashSlot.of(configuration.keyPrefix.utf8 + name.bytes) : 0
+    }
+
     /// Runs a request until it has an answer, or the deadline has passed; by default that is the request timeout.
     func run<Request: RoutedRequest>(
         _ request: Request,
@@ -109,13 +118,6 @@ final class ScriptCalls: Sendable {
     /// Uncontended requests with the same key can share a call.
     func batchKey(of keys: LockKeys) -> ScriptBatch.Key {
         ScriptBatch.Key(script: .free, slot: restrictions.group(of: keys))
-    }
-
-    /// How long a server may be silent before another connection has to be made, so that leases are still renewed in
-    /// time, and waiters miss less than three heartbeats.
-    func silenceLimit(for leases: [Duration]) -> Duration {
-        let shortest = min(leases.min() ?? .seconds(20), .seconds(20))
-        return min(max(shortest / 4, .milliseconds(500)), configuration.requestTimeout * 2)
     }
 
     func malformedReply(to request: String) -> LockError {

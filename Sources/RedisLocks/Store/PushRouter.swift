@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 import Synchronization
 
 /// Passes the server's messages on to the claims and to the readers of a status.
@@ -33,9 +34,12 @@ final class PushRouter: Sendable {
             },
             onChange: { slots in
                 self.received(.emptied, slots)
-                self.repeater?.serverChanged(in: slots)
+                if let calls = self.claims?.calls { self.repeater?.serverChanged { slots(calls.slot(of: $0)) } }
             },
-            onDenied: { self.claims?.failWaiters($0, in: $1) }
+            onDenied: { error, slots in
+                guard let claims = self.claims else { return }
+                claims.waiters.failWaiters(error) { slots(claims.calls.slot(of: $0)) }
+            }
         )
     }
 
@@ -43,7 +47,7 @@ final class PushRouter: Sendable {
         guard let claims, let message else { return }
         switch message {
         case .granted(let owner, let token, let nonce): claims.granted(owner, token, nonce: nonce, by: slots)
-        case .first(let owner): claims.becameFirst(owner)
+        case .first(let owner): claims.waiters.becameFirst(owner)
         case .revoked(let owner): claims.wasRevoked(owner)
         case .changed(let keys):
             claims.heldKeysChanged(keys)

@@ -1,4 +1,5 @@
 public import DistributedLocks
+import NetworkSupport
 
 extension RedisStore {
     /// Extends leases, a hundred of one hash slot in one request; see `LockStore.renew`.
@@ -61,7 +62,10 @@ extension RedisStore {
         _ leases: [ServerLease],
         isWatched: Bool = false
     ) async throws -> ScriptCalls.Reply<[RenewAnswer]> {
-        var request = RenewRequest(leases: leases, silenceLimit: calls.silenceLimit(for: leases.map(\.ttl)))
+        var request = RenewRequest(
+            leases: leases,
+            silenceLimit: calls.configuration.silenceLimit(for: leases.map(\.ttl))
+        )
         if isWatched {
             request.options = .watching
             request.onReply = { [claims] in claims.wereRenewed(leases.map(\.owner)) }

@@ -20,13 +20,13 @@ extension RedisStore {
 
     private func release(_ claim: LockClaim, keptFor kept: Duration?) async throws -> ReleaseAnswer {
         let keys = try keys(of: claim.name)
-        if case .pending = claims.remove(claim.owner) { return .nothing }
+        guard claims.remove(claim.owner) else { return .nothing }
         let start = clock.now
         // Not every server reports changes.
         defer { observers.raise(keys.lock) }
         return try await translatingErrors(in: keys.slot) {
             let found = try await calls.run(ReleaseRequest(owner: claim.owner, keys: keys, keptFor: kept)).value
-            if found != .nothing { repeater?.released(claim.owner, keys, keptUntil: kept.map(start.advanced(by:))) }
+            if found != .nothing { repeater?.released(claim, keptUntil: kept.map(start.advanced(by:))) }
             let rest = (kept ?? .zero) - start.duration(to: clock.now)
             if found == .held, replication != nil, rest > .zero {
                 // Once more, for the replicas.
@@ -52,7 +52,9 @@ extension RedisStore {
         return try await translatingErrors(in: keys.slot) {
             switch try await calls.run(ForceRequest(keys: keys, condition: condition)).value {
             case .taken(let holders):
-                if case .owner(let owner) = condition { repeater?.released(owner, keys) }
+                if case .owner(let owner) = condition {
+                    repeater?.released(LockClaim(name: name, mode: .exclusive, owner: owner))
+                }
                 return holders
             case .spared(let holders): throw LockError.busy(name, Contention(holders: holders))
             }
@@ -60,10 +62,22 @@ extension RedisStore {
     }
 }
 
+extension ScriptCalls {
+    /// See `ReleaseRepeater.Send`.
+    func repeatRelease(of claim: LockClaim, keptFor kept: Duration?) async -> Bool {
+        do {
+            _ = try await run(ReleaseRequest(owner: claim.owner, keys: keys(of: claim.name), keptFor: kept))
+            return false
+        } catch {
+            return (error as? RESPError).map { $0.isTransient || $0.lacksReplicas } ?? false
+        }
+    }
+}
+
 extension RedisStore: PromptReleasing {
     package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
         guard let keys = claims.removeUncontended(claim.owner) else { return report(.declined) }
-        FreeRequest(claim.owner, keys, of: self, isKnown: true, report).send()
+        FreeRequest(claim, keys, of: self, isKnown: true, report).send()
     }
 }
 
@@ -72,7 +86,7 @@ extension RedisStore: PromptReleasing {
 private final class FreeRequest: ScriptRequest {
     typealias Report = @Sendable (PromptRelease) -> Void
 
-    private let owner: OwnerID
+    private let claim: LockClaim
     private let keys: LockKeys
     private let store: RedisStore
     private let report: Report
@@ -80,8 +94,8 @@ private final class FreeRequest: ScriptRequest {
     private let isKnown: Bool
     var script: Script { .free }
 
-    init(_ owner: OwnerID, _ keys: LockKeys, of store: RedisStore, isKnown: Bool, _ report: @escaping Report) {
-        (self.owner, self.keys, self.store, self.isKnown, self.report) = (owner, keys, store, isKnown, report)
+    init(_ claim: LockClaim, _ keys: LockKeys, of store: RedisStore, isKnown: Bool, _ report: @escaping Report) {
+        (self.claim, self.keys, self.store, self.isKnown, self.report) = (claim, keys, store, isKnown, report)
     }
 
     func send() {
@@ -98,12 +112,12 @@ private final class FreeRequest: ScriptRequest {
     private func ended(_ result: Result<RESPValue, RequestFailure>) {
         switch result {
         case .success(let reply) where read(reply) == true:
-            store.repeater?.released(owner, keys)
+            store.repeater?.released(claim)
             // Not every server reports changes.
             store.observers.raise(keys.lock)
             report(.answered(.removed))
         case .success(.error(let error)) where error.code == "NOSCRIPT" && isKnown:
-            FreeRequest(owner, keys, of: store, isKnown: false, report).send()
+            FreeRequest(claim, keys, of: store, isKnown: false, report).send()
         case .success(.error(let error)) where error.isCrossSlot:
             store.calls.restrictions.noteShards()
             report(.declined)
@@ -114,7 +128,7 @@ private final class FreeRequest: ScriptRequest {
 
     func write(to call: inout ScriptCall) {
         call.keys.append(keys.lock)
-        call.arguments.append(owner, followedBy: " dlock")
+        call.arguments.append(claim.owner, followedBy: " dlock")
     }
 
     /// In a batch, the token of the other requests also means "done".

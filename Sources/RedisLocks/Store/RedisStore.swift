@@ -92,8 +92,12 @@ public final class RedisStore: LockStore {
         routers = RouterFactory(configuration, platform, sentinelDialer: sentinelDialer)
         calls = routers.calls(for: .scripts(channel: texts.channel), events: router.events)
         replication = Replication(configuration, routers)
-        claims = RedisClaims(calls: calls, random: random, timers: timers, tasks: tasks, logger: logger)
-        repeater = ReleaseRepeater(calls: calls, random: random, tasks: tasks, timers: timers)
+        let heartbeats = RedisHeartbeats(calls: calls, texts: texts)
+        let waiters = QueueClient(configuration, server: heartbeats, on: platform, timers: timers, tasks: tasks)
+        claims = RedisClaims(calls: calls, waiters: waiters, timers: timers, tasks: tasks)
+        let mayFailOver = configuration.topology != .server || configuration.namesGroup
+        repeater =
+            mayFailOver ? ReleaseRepeater(on: platform, timers: timers, tasks: tasks, send: calls.repeatRelease) : nil
         observers = router.observers
         router.claims = claims
         router.repeater = repeater
@@ -108,11 +112,11 @@ public final class RedisStore: LockStore {
         guard let ended = claims.close() else { return }
         let deadline = clock.now.advanced(by: Self.closingTime)
         await withTaskGroup(of: Void.self) { group in
-            for entry in ended where isConnected(for: entry.place) {
+            for claim in ended {
+                guard let keys = try? keys(of: claim.name), isConnected(for: keys) else { continue }
                 group.addTask {
-                    let request = ReleaseRequest(owner: entry.claim.owner, keys: entry.place)
-                    _ = try? await self.calls.run(request, until: deadline)
-                    self.repeater?.released(entry.claim.owner, entry.place)
+                    _ = try? await self.calls.run(ReleaseRequest(owner: claim.owner, keys: keys), until: deadline)
+                    self.repeater?.released(claim)
                 }
             }
         }
@@ -139,14 +143,9 @@ extension RedisStore: ServerNaming {
 }
 
 extension RedisStore {
-    func keys(of name: LockName) throws(LockError) -> LockKeys {
-        try LockKeys(name, prefix: configuration.keyPrefix, isClustered: configuration.topology == .cluster)
-    }
+    func keys(of name: LockName) throws(LockError) -> LockKeys { try calls.keys(of: name) }
 
-    /// The slot of ``keys(of:)``.
-    func slot(of name: LockName) -> Int {
-        configuration.topology == .cluster ? HashSlot.of(configuration.keyPrefix.utf8 + name.bytes) : 0
-    }
+    func slot(of name: LockName) -> Int { calls.slot(of: name) }
 
     /// Whether there is a connection to the server of a lock at this moment.
     func isConnected(for keys: LockKeys) -> Bool { calls.router.target(for: keys.slot)?.client.current != nil }

@@ -41,7 +41,7 @@ final class RedisProcess: StoreProcess {
 
     override var possessions: [String: Int] {
         [
-            "claims": store.allClaims.count, "queues": store.claims.state.withLock { $0.queues.count },
+            "claims": store.allClaims.count, "queues": store.queueCount,
             "requests": pendingCount,
         ]
     }

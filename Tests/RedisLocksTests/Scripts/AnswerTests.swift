@@ -1,5 +1,6 @@
 import DistributedLocks
 import NIOCore
+import NetworkSupport
 import Testing
 
 @testable import RedisLocks

@@ -3,8 +3,7 @@ import DistributedLocks
 /// The last releases that a server has confirmed, bounded in number and age: a value without I/O.
 struct RecentReleases: Sendable {
     struct Release: Sendable {
-        let owner: OwnerID
-        let keys: LockKeys
+        let claim: LockClaim
         let time: LeaseClock.Instant
         /// Until when the server is to keep the lock; `nil` if it is free at once.
         var keptUntil: LeaseClock.Instant?

@@ -13,8 +13,6 @@ struct WaiterQueue {
         var due: LeaseClock.Instant
     }
 
-    /// The keys of the lock.
-    let keys: LockKeys
     private var entries: [OwnerID: Entry] = [:]
     /// The waiters that the present round of heartbeats has not named yet, in the order of the queue.
     private var round: ArraySlice<OwnerID> = []
@@ -40,13 +38,8 @@ struct WaiterQueue {
     private static let shortestInterval = Duration.milliseconds(100)
     private static let margin = Duration.milliseconds(1)
 
-    /// Makes an empty queue.
-    ///
-    /// - Parameters:
-    ///   - keys: The keys of the lock.
-    ///   - random: What jitter is drawn from.
-    init(keys: LockKeys, random: RandomSource) {
-        self.keys = keys
+    /// Makes an empty queue, with jitter from `random`.
+    init(random: RandomSource) {
         earliness = Double(random.next() >> 11) * 0x1p-53 / 10
     }
 

@@ -1,0 +1,165 @@
+package import DistributedLocks
+import Logging
+import Synchronization
+
+/// What one acquire knows of its retries.
+private struct AcquireRetries {
+    /// What the wait limit of the caller means for each step.
+    let effort: AcquireEffort
+    /// The time of the call.
+    let start: LeaseClock.Instant
+    var backoff: Backoff
+    /// The error of the last attempt.
+    var refusal: (any Error)?
+    /// Whether no request has been carried out, for certain.
+    var isUntouched = true
+}
+
+extension QueueClient {
+    /// Takes a claim, or waits in the queue for it; see `LockStore.acquire`.
+    package func acquire(_ lock: LockRequest, by request: some QueueRequest) async throws -> Acquisition {
+        guard !isClosed else { throw LockError.closed(store: label) }
+        let start = clock.now
+        let effort = AcquireEffort(lock.waitLimit, now: start, requestTimeout: requestTimeout)
+        var retries = AcquireRetries(effort: effort, start: start, backoff: Backoff(random: random))
+        var (onQueued, hasFailed) = (lock.onQueued, true)
+        defer { if hasFailed { request.failed(isUntouched: retries.isUntouched) } }
+        while true {
+            let answer: QueueAnswer
+            let wasUntouched = retries.isUntouched
+            do {
+                if !request.isConnected { try await request.connect(effort.connectionWait(at: clock.now)) }
+                retries.isUntouched = false
+                answer = try await request.ask(isNew: wasUntouched, until: effort.replyDeadline(at: clock.now))
+            } catch {
+                if wasUntouched, request.classify(error).isCertain { retries.isUntouched = true }
+                try await recover(from: error, request, &retries)
+                continue
+            }
+            retries.refusal = nil
+            retries.backoff.reset()
+            let outcome: WaitOutcome<ServerGrant>
+            switch answer {
+            case .granted(let grant): outcome = .granted(grant)
+            case .queued(let queued):
+                onQueued.take()?(queued.contention)
+                outcome = try await wait(in: queued.slot, lock, request)
+            case .busy(let contention): outcome = .outOfTime(contention)
+            case .declined: (retries.isUntouched, outcome) = (wasUntouched, .again)
+            case .withdrawn: outcome = .withdrawn
+            case .otherLimit(let limit): outcome = .failed(Self.otherLimit(limit, lock.claim))
+            }
+            switch outcome {
+            case .granted(var grant):
+                if request.needsConfirmation {
+                    guard let confirmed = try await confirm(grant, request, &retries) else { continue }
+                    grant = confirmed
+                }
+                let signals = try request.hold(grant)
+                hasFailed = false
+                let deadline = LeaseTerm(ttl: lock.ttl).deadline(confirmedBySending: grant.confirmed)
+                return .granted(signals.grant(lock.claim, grant.token, .until(deadline)))
+            case .again: continue
+            case .outOfTime(let contention): return .unavailable(contention)
+            case .failed(let error): throw error
+            }
+        }
+    }
+
+    private static func otherLimit(_ limit: Int, _ claim: LockClaim) -> LockError {
+        guard case .permit(let wanted) = claim.mode else { return .invalid("\"\(claim.name)\" is a semaphore") }
+        return .invalid("the semaphore \"\(claim.name)\" is in use with \(limit) permits; \(wanted) were asked for")
+    }
+
+    /// Pauses before a retry.
+    ///
+    /// - Throws: The error for users if this was the last attempt; or a cancellation.
+    private func recover(
+        from error: any Error,
+        _ request: some QueueRequest,
+        _ retries: inout AcquireRetries
+    ) async throws {
+        // The last refusal of the server says more than an overdue answer.
+        let cause = error as? RequestFailure == .overdue ? retries.refusal ?? error : error
+        retries.refusal = cause
+        let (effort, reason) = (retries.effort, request.translate(cause))
+        if isClosed { throw LockError.closed(store: label) }
+        switch request.classify(error).retry {
+        case .never: throw reason
+        case .untilAnswered: if !effort.mayRepeat(at: clock.now) { throw reason }
+        case .whenConnected: if !effort.isPatient(at: clock.now) { throw reason }
+        case .afterPauseIfLimited:
+            guard effort.end != nil else { throw reason }
+            try await pause(or: reason, effort, &retries.backoff)
+        case .afterPause(let warns):
+            if warns, effort.isPatient(at: clock.now), isTimeToWarn(refusedSince: retries.start) {
+                logger.warning("waiting for the store: \(reason)")
+            }
+            try await pause(or: reason, effort, &retries.backoff)
+        }
+    }
+
+    /// Allows a warning after two seconds, and one a minute, however many claims are refused.
+    private func isTimeToWarn(refusedSince start: LeaseClock.Instant) -> Bool {
+        let now = clock.now
+        return state.withLock { state in
+            guard start.duration(to: now) > .seconds(2), state.nextWarning.map({ $0 <= now }) ?? true else {
+                return false
+            }
+            state.nextWarning = now.advanced(by: .seconds(60))
+            return true
+        }
+    }
+
+    private func pause(or reason: any Error, _ effort: AcquireEffort, _ backoff: inout Backoff) async throws {
+        let pause = backoff.next()
+        guard effort.isPatient(at: clock.now.advanced(by: pause)) else { throw reason }
+        try await clock.sleep(for: pause)
+    }
+
+    /// Waits in the queue.
+    private func wait(
+        in slot: WaitSlot<ServerGrant>,
+        _ lock: LockRequest,
+        _ request: some QueueRequest
+    ) async throws -> WaitOutcome<ServerGrant> {
+        let ticket = lock.waitLimit.deadline.map { timers.schedule(at: $0) { slot.open(.outOfTime(Contention())) } }
+        defer { timers.cancel(ticket) }
+        do {
+            switch try await slot.value() {
+            // If most of the lease has passed already, the server has to confirm it first.
+            case .granted(let grant) where clock.now >= grant.confirmed.advanced(by: lock.ttl * 4 / 5): return .again
+            case .outOfTime: return .outOfTime(try await withdraw(lock.claim.owner, request))
+            case let outcome: return outcome
+            }
+        } catch {
+            removeWaiter(lock.claim.owner)
+            throw error
+        }
+    }
+
+    /// Takes an expired waiter out of the queue. If the waiter has been granted the lock in the same moment, the grant
+    /// is given back: the caller's time ended first.
+    ///
+    /// - Returns: The holders and the waiters ahead, as far as they are known.
+    private func withdraw(_ owner: OwnerID, _ request: some QueueRequest) async throws -> Contention {
+        let last = removeWaiter(owner)?.contention ?? Contention()
+        do {
+            // Without a connection the answer would come too late: the claim is withdrawn after the reconnect.
+            guard request.isConnected else { throw RequestFailure.overdue }
+            return try await request.withdraw(until: clock.now.advanced(by: AcquireEffort.grace)) ?? last
+        } catch {
+            throw request.translate(error)
+        }
+    }
+
+    private func confirm(
+        _ grant: ServerGrant,
+        _ request: some QueueRequest,
+        _ retries: inout AcquireRetries
+    ) async throws -> ServerGrant? {
+        while true {
+            do { return try await request.confirm(grant) } catch { try await recover(from: error, request, &retries) }
+        }
+    }
+}
