@@ -67,6 +67,9 @@ public import Synchronization
     /// The present connection; `nil` without one.
     @inlinable package var current: Connection? { present.withLock { $0 } }
 
+    /// Whether there is a connection at this moment.
+    @inlinable package var isConnected: Bool { present.withLock { $0 != nil } }
+
     /// Whether there has ever been a connection.
     package var hasBeenConnected: Bool { state.withLock { $0.hasBeenConnected } }
 

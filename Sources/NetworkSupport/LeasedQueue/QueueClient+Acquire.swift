@@ -22,7 +22,7 @@ extension QueueClient {
         let start = clock.now
         let effort = AcquireEffort(lock.waitLimit, now: start, requestTimeout: requestTimeout)
         var retries = AcquireRetries(effort: effort, start: start, backoff: Backoff(random: random))
-        var (onQueued, hasFailed) = (lock.onQueued, true)
+        var (attempt, onQueued, hasFailed) = (QueueAttempt(), lock.onQueued, true)
         defer { if hasFailed { request.failed(isUntouched: retries.isUntouched) } }
         while true {
             let answer: QueueAnswer
@@ -30,39 +30,44 @@ extension QueueClient {
             do {
                 if !request.isConnected { try await request.connect(effort.connectionWait(at: clock.now)) }
                 retries.isUntouched = false
-                answer = try await request.ask(isNew: wasUntouched, until: effort.replyDeadline(at: clock.now))
+                answer = try await request.ask(attempt, until: effort.replyDeadline(at: clock.now))
             } catch {
                 if wasUntouched, request.classify(error).isCertain { retries.isUntouched = true }
+                if !retries.isUntouched { attempt.advance() }
                 try await recover(from: error, request, &retries)
                 continue
             }
+            attempt.advance()
             retries.refusal = nil
             retries.backoff.reset()
-            let outcome: WaitOutcome<ServerGrant>
+            var grant: ServerGrant
             switch answer {
-            case .granted(let grant): outcome = .granted(grant)
+            case .granted(let direct): grant = direct
             case .queued(let queued):
                 onQueued.take()?(queued.contention)
-                outcome = try await wait(in: queued.slot, lock, request)
-            case .busy(let contention): outcome = .outOfTime(contention)
-            case .declined: (retries.isUntouched, outcome) = (wasUntouched, .again)
-            case .withdrawn: outcome = .withdrawn
-            case .otherLimit(let limit): outcome = .failed(Self.otherLimit(limit, lock.claim))
-            }
-            switch outcome {
-            case .granted(var grant):
-                if request.needsConfirmation {
-                    guard let confirmed = try await confirm(grant, request, &retries) else { continue }
-                    grant = confirmed
+                attempt.advance(queuedAt: queued.queuedAt)
+                switch try await wait(in: queued.slot, lock, request) {
+                case .granted(let handedOver): grant = handedOver
+                case .again: continue
+                case .outOfTime(let contention): return .unavailable(contention)
+                case .failed(let error): throw error
                 }
-                let signals = try request.hold(grant)
-                hasFailed = false
-                let deadline = LeaseTerm(ttl: lock.ttl).deadline(confirmedBySending: grant.confirmed)
-                return .granted(signals.grant(lock.claim, grant.token, .until(deadline)))
-            case .again: continue
-            case .outOfTime(let contention): return .unavailable(contention)
-            case .failed(let error): throw error
+            case .busy(let contention): return .unavailable(contention)
+            case .declined(let place):
+                attempt.advance(queuedAt: place)
+                retries.isUntouched = wasUntouched
+                continue
+            case .withdrawn: throw CancellationError()
+            case .otherLimit(let limit): throw Self.otherLimit(limit, lock.claim)
             }
+            if request.needsConfirmation {
+                guard let confirmed = try await confirm(grant, request, &retries) else { continue }
+                grant = confirmed
+            }
+            let signals = try request.hold(grant)
+            hasFailed = false
+            let deadline = LeaseTerm(ttl: lock.ttl).deadline(confirmedBySending: grant.confirmed)
+            return .granted(signals.grant(lock.claim, grant.token, .until(deadline)))
         }
     }
 
@@ -158,8 +163,11 @@ extension QueueClient {
         _ request: some QueueRequest,
         _ retries: inout AcquireRetries
     ) async throws -> ServerGrant? {
+        let start = clock.now
         while true {
-            do { return try await request.confirm(grant) } catch { try await recover(from: error, request, &retries) }
+            do { return try await request.confirm(grant, since: start) } catch {
+                try await recover(from: error, request, &retries)
+            }
         }
     }
 }

@@ -6,17 +6,17 @@ package import DistributedLocks
 package protocol QueueRequest: AnyObject {
     /// Whether there is a connection to the server of the lock at this moment.
     var isConnected: Bool { get }
-    /// Whether a grant counts only after ``confirm(_:)``.
+    /// Whether a grant counts only after ``confirm(_:since:)``.
     var needsConfirmation: Bool { get }
 
     /// Waits for a connection to the server of the lock.
     func connect(_ wait: ConnectionWait) async throws
 
-    /// Takes the lock, or joins its queue. `isNew`: the server certainly has nothing of the claim.
-    func ask(isNew: Bool, until deadline: LeaseClock.Instant) async throws -> QueueAnswer
+    /// Takes the lock, or joins its queue.
+    func ask(_ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws -> QueueAnswer
 
     /// Makes sure that a grant will last. Returns it with a new lease; `nil` if the server no longer has the claim.
-    func confirm(_ grant: ServerGrant) async throws -> ServerGrant?
+    func confirm(_ grant: ServerGrant, since start: LeaseClock.Instant) async throws -> ServerGrant?
 
     /// Gives the claim back. Returns what was in its way, if it still waited.
     func withdraw(until deadline: LeaseClock.Instant) async throws -> Contention?
@@ -39,7 +39,21 @@ extension QueueRequest {
     package var needsConfirmation: Bool { false }
 
     /// The grant as it is.
-    package func confirm(_ grant: ServerGrant) -> ServerGrant? { grant }
+    package func confirm(_ grant: ServerGrant, since start: LeaseClock.Instant) -> ServerGrant? { grant }
+}
+
+/// What the earlier attempts of a ``QueueRequest`` have found.
+package struct QueueAttempt: Sendable {
+    /// Negative for the first attempt. It is one word, so that a request with it needs no allocation.
+    private var place: Int64 = -1
+
+    /// Whether the server has certainly not seen the claim.
+    package var isFirst: Bool { place < 0 }
+    /// See ``Claimant/queuedAt``.
+    package var queuedAt: Int64 { max(place, 0) }
+
+    /// The server may have seen the claim.
+    mutating func advance(queuedAt time: Int64? = nil) { place = max(time ?? place, 0) }
 }
 
 /// The answer of a server to a ``QueueRequest``.
@@ -47,9 +61,9 @@ package enum QueueAnswer: Sendable {
     case granted(ServerGrant)
     case queued(QueuedClaim)
     /// Another claim holds the lock, or waits for it, and the request was not to wait.
-    case busy(Contention)
+    indirect case busy(Contention)
     /// The server has changed nothing, and the request has to be sent again in another form.
-    case declined
+    case declined(queuedAt: Int64)
     /// The claim was given back before this request reached the server.
     case withdrawn
     /// The name is in use as a semaphore with another number of permits.
@@ -57,11 +71,15 @@ package enum QueueAnswer: Sendable {
 }
 
 /// A claim that a ``QueueClient`` has admitted.
-package struct QueuedClaim: Sendable {
+package final class QueuedClaim: Sendable {
     let slot: WaitSlot<ServerGrant>
     let contention: Contention
     /// See ``Claimant/queuedAt``.
-    package let queuedAt: Int64
+    let queuedAt: Int64
+
+    init(slot: WaitSlot<ServerGrant>, contention: Contention, queuedAt: Int64) {
+        (self.slot, self.contention, self.queuedAt) = (slot, contention, queuedAt)
+    }
 }
 
 /// What the error of a ``QueueRequest`` means for a retry.

@@ -12,8 +12,15 @@ package struct Claimant: Sendable {
     /// The process that asks.
     package let holder: Holder
 
-    package init(_ request: LockRequest, nonce: UInt64) {
+    package init(_ request: borrowing LockRequest, nonce: UInt64) {
         (claim, ttl, holder, self.nonce) = (request.claim, request.ttl, request.holder, nonce)
+    }
+
+    /// The same claim, with a place in the queue.
+    package func queued(at place: Int64) -> Claimant {
+        var claimant = self
+        claimant.queuedAt = place
+        return claimant
     }
 }
 

@@ -52,6 +52,7 @@ final class RedisClient: Sendable {
 
     /// The connection, if there is one at this moment.
     var current: RedisConnection? { gate.current }
+    var isConnected: Bool { gate.isConnected }
 
     /// Whether there has ever been a connection.
     var hasBeenConnected: Bool { gate.hasBeenConnected }

@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 
 /// Reads the note beside a lock, and the time of the server.
 struct NoteRequest: RoutedRequest {

@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 
 /// The lease of a claim, as the server knows it.
 struct ServerLease: Sendable {

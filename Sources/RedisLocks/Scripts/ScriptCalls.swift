@@ -145,14 +145,3 @@ struct RouteAttempt {
         throw RESPError(code: error.code, message: "\(error.message) (the command \(commands))", isInsideScript: true)
     }
 }
-
-extension Duration {
-    /// Whole milliseconds, rounded up.
-    var milliseconds: Int64 {
-        let (seconds, attoseconds) = components
-        return seconds * 1_000 + (attoseconds + 999_999_999_999_999) / 1_000_000_000_000_000
-    }
-
-    /// The same for an expiry: ten years at most, since a server refuses much longer ones.
-    var expiryMilliseconds: Int64 { min(self, .seconds(315_360_000)).milliseconds }
-}

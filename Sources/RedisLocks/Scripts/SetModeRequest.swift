@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 
 /// Makes a holder a reader, or the writer; its lease begins anew.
 struct SetModeRequest: RoutedRequest {

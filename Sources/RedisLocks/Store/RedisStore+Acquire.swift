@@ -11,15 +11,12 @@ private struct AcquireRequest: RoutedRequest {
         case queued(QueuedClaim)
     }
 
-    let keys: LockKeys
-    var claimant: Claimant
-    let mayWait: Bool
-    let store: RedisStore
-    /// Only an exclusive claim that is new to the server, with a lease that its fence key outlives.
-    var isBatchable: Bool
+    let acquire: RedisAcquire
+    let attempt: QueueAttempt
     var salt: UInt64 = 0
 
-    var owner: OwnerID { claimant.claim.owner }
+    var keys: LockKeys { acquire.keys }
+    var isBatchable: Bool { attempt.isFirst && acquire.isBatchable }
     var script: Script { .acquire }
     var options: RequestOptions { isBatchable ? [.handsOver, .batchable] : .handsOver }
 
@@ -33,15 +30,15 @@ private struct AcquireRequest: RoutedRequest {
         guard call.isBatch else {
             // No key for moving slots: this script can stop only between consistent steps.
             call.keys.append(keys)
-            call.arguments.append(claimant, store.texts, salt: salt)
-            return call.arguments.append(mayWait ? "1" : "0")
+            call.arguments.append(acquire.claimant.queued(at: attempt.queuedAt), acquire.store.texts, salt: salt)
+            return call.arguments.append(acquire.mayWait ? "1" : "0")
         }
         call.keys.append(keys.lock)
         call.keys.append(.fence, of: keys)
         call.keys.append(.queue, of: keys)
-        call.arguments.append(claimant.ttl.milliseconds)
-        call.arguments.append(owner)
-        call.arguments.append(store.texts.text(for: claimant.holder))
+        call.arguments.append(acquire.claimant.ttl.milliseconds)
+        call.arguments.append(acquire.owner)
+        call.arguments.append(acquire.store.texts.text(for: acquire.claimant.holder))
     }
 
     /// Admits a waiter before a message can grant it the lock.
@@ -50,9 +47,8 @@ private struct AcquireRequest: RoutedRequest {
         guard case .queued(let blocker, let ahead, let queuedAt) = answer else {
             return Inspected(.decided(answer), of: self)
         }
-        var claimant = claimant
-        claimant.queuedAt = queuedAt
-        let queued = store.claims.waiters.admit(claimant, behind: blocker, ahead: ahead, sent: sent)
+        let claimant = acquire.claimant.queued(at: queuedAt)
+        let queued = acquire.store.waiters.admit(claimant, behind: blocker, ahead: ahead, sent: sent)
         return Inspected(.queued(queued), of: self)
     }
 
@@ -65,35 +61,35 @@ private struct AcquireRequest: RoutedRequest {
 }
 
 /// One call of ``RedisStore/acquire(_:)``.
-private final class RedisAcquire: QueueRequest {
-    private var request: AcquireRequest
-    /// Until when replicas may confirm the present grant: at most as long as for a server that cannot be reached.
-    private var confirmationEnd: LeaseClock.Instant?
+private final class RedisAcquire: QueueRequest, Sendable {
+    let store: RedisStore
+    let keys: LockKeys
+    let claimant: Claimant
+    let mayWait: Bool
+    /// Only an exclusive claim, with a lease that its fence key outlives.
+    let isBatchable: Bool
 
-    private var store: RedisStore { request.store }
-    private var keys: LockKeys { request.keys }
+    var owner: OwnerID { claimant.claim.owner }
     var isConnected: Bool { store.isConnected(for: keys) }
     var needsConfirmation: Bool { store.replication != nil }
 
-    init(_ request: AcquireRequest) {
-        self.request = request
+    init(_ request: borrowing LockRequest, on store: RedisStore) throws(LockError) {
+        self.store = store
+        keys = try store.keys(of: request.claim.name)
+        claimant = Claimant(request, nonce: store.random.next())
+        mayWait = request.waitLimit != .none
+        isBatchable = request.claim.mode == .exclusive && request.ttl <= .seconds(1_800)
     }
 
     func connect(_ wait: ConnectionWait) async throws {
         _ = try await store.calls.router.connectedTarget(for: keys.slot, wait)
     }
 
-    func ask(isNew: Bool, until deadline: LeaseClock.Instant) async throws -> QueueAnswer {
-        if !isNew { (request.isBatchable, confirmationEnd) = (false, nil) }
-        let reply = try await store.calls.run(request, until: deadline)
-        request.isBatchable = false
+    func ask(_ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws -> QueueAnswer {
+        let reply = try await store.calls.run(AcquireRequest(acquire: self, attempt: attempt), until: deadline)
         switch reply.value {
-        case .notFree(let place):
-            request.claimant.queuedAt = place
-            return .declined
-        case .queued(let queued):
-            request.claimant.queuedAt = queued.queuedAt
-            return .queued(queued)
+        case .notFree(let place): return .declined(queuedAt: place)
+        case .queued(let queued): return .queued(queued)
         case .decided(.granted(let token, let isUncontended)):
             return .granted(ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended))
         case .decided(.busy(let blocker, let ahead)), .decided(.queued(let blocker, let ahead, _)):
@@ -103,12 +99,11 @@ private final class RedisAcquire: QueueRequest {
         }
     }
 
-    /// Waits until enough replicas have the grant.
-    func confirm(_ grant: ServerGrant) async throws -> ServerGrant? {
-        let end = confirmationEnd ?? store.clock.now.advanced(by: store.configuration.connectWait)
-        confirmationEnd = end
+    /// Waits until enough replicas have the grant, at most as long as for a server that cannot be reached.
+    func confirm(_ grant: ServerGrant, since start: LeaseClock.Instant) async throws -> ServerGrant? {
+        let end = start.advanced(by: store.configuration.connectWait)
         do {
-            let lease = ServerLease(owner: request.owner, keys: keys, ttl: request.claimant.ttl)
+            let lease = ServerLease(owner: owner, keys: keys, ttl: claimant.ttl)
             let reply = try await store.renewed([lease])
             guard reply.value.allSatisfy(\.isHeld) else { return nil }
             return ServerGrant(token: grant.token, confirmed: reply.sent, isUncontended: grant.isUncontended)
@@ -118,19 +113,19 @@ private final class RedisAcquire: QueueRequest {
     }
 
     func withdraw(until deadline: LeaseClock.Instant) async throws -> Contention? {
-        let answer = try await store.calls.run(ReleaseRequest(owner: request.owner, keys: keys), until: deadline).value
+        let answer = try await store.calls.run(ReleaseRequest(owner: owner, keys: keys), until: deadline).value
         return if case .queued(let contention) = answer { contention } else { nil }
     }
 
     func hold(_ grant: ServerGrant) throws(LockError) -> HolderSignals {
-        let holding = RedisClaims.Holding(ttl: request.claimant.ttl, isUncontended: grant.isUncontended)
-        let signals = try store.claims.hold(request.claimant.claim, keys, holding)
+        let holding = RedisClaims.Holding(ttl: claimant.ttl, isUncontended: grant.isUncontended)
+        let signals = try store.claims.hold(claimant.claim, keys, holding)
         store.observers.raise(keys.lock)
         return signals
     }
 
     func failed(isUntouched: Bool) {
-        store.claims.acquireFailed(request.claimant.claim, keys, isUntouched: isUntouched)
+        store.claims.acquireFailed(claimant.claim, keys, isUntouched: isUntouched)
     }
 
     func classify(_ error: any Error) -> QueueRefusal {
@@ -155,13 +150,6 @@ extension RedisStore {
     /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
-        let first = AcquireRequest(
-            keys: try keys(of: request.claim.name),
-            claimant: Claimant(request, nonce: random.next()),
-            mayWait: request.waitLimit != .none,
-            store: self,
-            isBatchable: request.claim.mode == .exclusive && request.ttl <= .seconds(1_800)
-        )
-        return try await claims.waiters.acquire(request, by: RedisAcquire(first))
+        return try await waiters.acquire(request, by: RedisAcquire(request, on: self))
     }
 }

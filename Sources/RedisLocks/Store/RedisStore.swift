@@ -16,21 +16,7 @@ public final class RedisStore: LockStore {
     /// The clock of deadlines.
     public let clock: LeaseClock
     /// All modes, in order, with leases from 100 ms to a day.
-    public let capabilities = StoreCapabilities(
-        modes: [.exclusive, .shared, .permit],
-        ordering: .fifo,
-        lifetime: .expiring(.milliseconds(100) ... .seconds(86_400)),
-        listsNames: true,
-        forcesRelease: true,
-        signalsLoss: true,
-        releasesLater: true,
-        signalsContention: true,
-        detachesLeases: true,
-        keepsNotes: true,
-        changesModes: true,
-        signalsChanges: true,
-        maximumLabelLength: Holder.maximumLabelLength
-    )
+    public let capabilities = StoreCapabilities.leasedQueue
 
     /// The event loop of the connection. Tasks that run there (`withTaskExecutorPreference(store.executor) { … }`)
     /// reach the server without switching threads; they must not block.
@@ -40,6 +26,7 @@ public final class RedisStore: LockStore {
     private let routers: RouterFactory
     let calls: ScriptCalls
     let replication: Replication?
+    let waiters: QueueClient
     let claims: RedisClaims
     let repeater: ReleaseRepeater?
     let observers: ChangeObservers<KeyBytes>
@@ -93,7 +80,7 @@ public final class RedisStore: LockStore {
         calls = routers.calls(for: .scripts(channel: texts.channel), events: router.events)
         replication = Replication(configuration, routers)
         let heartbeats = RedisHeartbeats(calls: calls, texts: texts)
-        let waiters = QueueClient(configuration, server: heartbeats, on: platform, timers: timers, tasks: tasks)
+        waiters = QueueClient(configuration, server: heartbeats, on: platform, timers: timers, tasks: tasks)
         claims = RedisClaims(calls: calls, waiters: waiters, timers: timers, tasks: tasks)
         let mayFailOver = configuration.topology != .server || configuration.namesGroup
         repeater =
@@ -148,7 +135,7 @@ extension RedisStore {
     func slot(of name: LockName) -> Int { calls.slot(of: name) }
 
     /// Whether there is a connection to the server of a lock at this moment.
-    func isConnected(for keys: LockKeys) -> Bool { calls.router.target(for: keys.slot)?.client.current != nil }
+    func isConnected(for keys: LockKeys) -> Bool { calls.router.target(for: keys.slot)?.client.isConnected == true }
 
     /// Sends a request that changes a claim. Where replicas have to know of the change, it goes out on the connection
     /// that can wait for them, and `isChange` says whether an answer stands for a change.
