@@ -28,6 +28,8 @@ public struct ServerTLS: Hashable, Sendable {
     /// If there are any, only these certificates are accepted, whatever their issuer, names and dates. Needs the trait
     /// `Fingerprints`.
     public var fingerprints: [String] = []
+    /// Whether a verified certificate also has to be for this server. PostgreSQL's `verify-ca` does without.
+    package var checksName = true
 
     /// Full verification, with the authorities that the system trusts.
     public init() {}

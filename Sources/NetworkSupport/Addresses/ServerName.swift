@@ -30,3 +30,12 @@ package enum ServerName: Hashable, Sendable, CustomStringConvertible {
         }
     }
 }
+
+extension ServerName {
+    /// Whether the name alone shows that the server is on this machine.
+    package var isLocal: Bool {
+        guard case .host(let address) = self else { return true }
+        let isLoopback = address.host.hasPrefix("127.") && address.host.allSatisfy { $0 == "." || $0.isNumber }
+        return isLoopback || ["localhost", "::1"].contains(address.host.lowercased())
+    }
+}

@@ -1,6 +1,7 @@
 package import DistributedLocks
 package import NIOCore
 import NIOPosix
+import NIOSSL
 
 /// Opens real connections.
 package struct ChannelDialer: Dialer {
@@ -9,6 +10,7 @@ package struct ChannelDialer: Dialer {
     private let timeout: Duration
     private let words: NetworkErrorText
     private let tls: TLSClient?
+    private let negotiatesTLS: Bool
     private let mapped: [HostAddress: HostAddress]
 
     /// Makes the dialer of a configuration.
@@ -24,6 +26,7 @@ package struct ChannelDialer: Dialer {
         timeout = configuration.attemptTimeout
         words = NetworkErrorText(tlsScheme: Configuration.tlsScheme)
         tls = try configuration.tls.map(TLSClient.init)
+        negotiatesTLS = Configuration.negotiatesTLS
         mapped = (configuration as? any AddressMapping)?.mappedAddresses ?? [:]
     }
 
@@ -35,17 +38,25 @@ package struct ChannelDialer: Dialer {
         }
     }
 
-    /// Opens a connection, and waits for the TLS handshake if there is one.
+    /// Opens a connection, and waits for the TLS handshake unless the protocol negotiates TLS.
     package func open(_ endpoint: Endpoint, _ receiver: TransportReceiver) -> EventLoopFuture<any Transport> {
         let promise = eventLoop.makePromise(of: (any Transport).self)
-        let handler = TransportHandler(receiver, isEncrypted: tls != nil, opened: promise, words: words)
+        let host = endpoint.addresses.first?.host
+        let upgrade = negotiatesTLS ? tls.flatMap { tls in host.map { (tls, $0) } } : nil
+        let handler = TransportHandler(
+            receiver,
+            isEncrypted: tls != nil && !negotiatesTLS,
+            upgrade: upgrade,
+            opened: promise,
+            words: words
+        )
         let bound = NIOLoopBound(handler, eventLoop: eventLoop)
         let bootstrap = ClientBootstrap(group: eventLoop)
             .connectTimeout(TimeAmount(timeout))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try ClientSocket.prepare(channel)
-                    if case .host(let address) = endpoint.name { try encrypt(channel, to: address.host) }
+                    if let host, !negotiatesTLS { try encrypt(channel, to: host) }
                     try channel.pipeline.syncOperations.addHandler(bound.value)
                 }
             }
@@ -73,16 +84,34 @@ package struct ChannelDialer: Dialer {
 
 /// A real connection.
 struct ChannelTransport: Transport {
+    typealias Upgrade = (tls: TLSClient, host: String)
+
     let channel: any Channel
     /// Whether the bytes on the socket are not those that are written.
     let isEncrypted: Bool
+    /// What ``startTLS()`` needs.
+    let upgrade: Upgrade?
+
+    var peerCertificate: [UInt8]? {
+        try? channel.pipeline.syncOperations.handler(type: NIOSSLClientHandler.self).peerCertificate?.toDERBytes()
+    }
+
+    func startTLS() throws(ConnectionFailure) {
+        guard let (tls, host) = upgrade else { throw ConnectionFailure(.unusable, "TLS is not configured") }
+        do {
+            let reader = try channel.pipeline.syncOperations.handler(type: TransportHandler.self)
+            try tls.encrypt(channel, to: host, at: .before(reader))
+        } catch {
+            throw ConnectionFailure(.passing, "\(error)")
+        }
+    }
 
     func write(_ bytes: ByteBuffer) { channel.writeAndFlush(bytes, promise: nil) }
 
     func close() { channel.close(promise: nil) }
 
     func makeDirectSocket() -> DirectSocket? {
-        guard !isEncrypted else { return nil }
+        guard !isEncrypted, upgrade == nil else { return nil }
         // It fails if the channel is closed already.
         return try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
             DirectSocket(copyOf: $0)

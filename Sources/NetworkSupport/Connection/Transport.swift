@@ -10,11 +10,23 @@ package protocol Transport: Sendable {
 
     /// A way for other threads to write while the event loop has nothing to write; `nil` where there is none.
     func makeDirectSocket() -> DirectSocket?
+
+    /// Encrypts all further bytes, for a protocol that negotiates TLS. A failed handshake ends the connection.
+    func startTLS() throws(ConnectionFailure)
+
+    /// The server's certificate in DER, after the TLS handshake.
+    var peerCertificate: [UInt8]? { get }
 }
 
 extension Transport {
     /// None.
     package func makeDirectSocket() -> DirectSocket? { nil }
+
+    /// Fails.
+    package func startTLS() throws(ConnectionFailure) { throw ConnectionFailure(.unusable, "TLS is not available") }
+
+    /// None.
+    package var peerCertificate: [UInt8]? { nil }
 }
 
 /// Receives the bytes of one connection, on the event loop.

@@ -7,6 +7,7 @@ final class TransportHandler: ChannelInboundHandler {
 
     private let receiver: TransportReceiver
     private let isEncrypted: Bool
+    private let upgrade: ChannelTransport.Upgrade?
     private let words: NetworkErrorText
     /// Completed once bytes can be sent; failed by the dialer if the connection cannot be opened.
     private var opened: EventLoopPromise<any Transport>?
@@ -17,11 +18,13 @@ final class TransportHandler: ChannelInboundHandler {
     init(
         _ receiver: TransportReceiver,
         isEncrypted: Bool,
+        upgrade: ChannelTransport.Upgrade?,
         opened: EventLoopPromise<any Transport>,
         words: NetworkErrorText
     ) {
         self.receiver = receiver
         self.isEncrypted = isEncrypted
+        self.upgrade = upgrade
         self.opened = opened
         self.words = words
     }
@@ -56,7 +59,7 @@ final class TransportHandler: ChannelInboundHandler {
     }
 
     private func succeed(_ context: ChannelHandlerContext) {
-        opened.take()?.succeed(ChannelTransport(channel: context.channel, isEncrypted: isEncrypted))
+        opened.take()?.succeed(ChannelTransport(channel: context.channel, isEncrypted: isEncrypted, upgrade: upgrade))
     }
 
     private func end(_ reason: String) {

@@ -18,8 +18,8 @@ extension Finding.Check {
         "clock",
         why: "The clock of the server decides the periods of work that runs once, and on Redis the fencing tokens."
     )
-    fileprivate static let tls = Self("tls", why: "Without TLS the network can read passwords, and can forge grants.")
-    fileprivate static let users = Self("users", why: "Each client that may write can break a lock.")
+    package static let tls = Self("tls", why: "Without TLS the network can read passwords, and can forge grants.")
+    package static let users = Self("users", why: "Each client that may write can break a lock.")
 }
 
 extension Finding {
@@ -81,14 +81,5 @@ extension Finding {
         return [
             tls, isLocal ? Check.users.ok("\(open); it is on this machine") : Check.users.warning(open, remedy: remedy),
         ]
-    }
-}
-
-extension ServerName {
-    /// Whether the name alone shows that the server is on this machine.
-    fileprivate var isLocal: Bool {
-        guard case .host(let address) = self else { return true }
-        let isLoopback = address.host.hasPrefix("127.") && address.host.allSatisfy { $0 == "." || $0.isNumber }
-        return isLoopback || ["localhost", "::1"].contains(address.host.lowercased())
     }
 }

@@ -27,26 +27,34 @@ final class TLSClient: Sendable {
         }
     }
 
-    /// Adds encryption to a channel. To be called on its event loop, before any handler that reads or writes.
+    /// Adds encryption to a channel. To be called on its event loop.
     ///
     /// Bytes that are written to the channel are sent only after the server's certificate has been checked for `host`.
     ///
     /// - Parameters:
     ///   - channel: The channel.
     ///   - host: The host as it was written: a name or an address, not what the name was resolved to.
+    ///   - position: Before any handler that reads or writes.
     /// - Throws: `LockError.invalid` if the files cannot be used now; another error if the channel has been closed.
-    func encrypt(_ channel: any Channel, to host: String) throws {
-        let context = try makeContext()
-        let identity = options.identity(of: host)
-        let name = identity.indicatedName
-        guard options.verification == .full else {
-            return try channel.pipeline.syncOperations.addHandler(
-                NIOSSLClientHandler(context: context, serverHostname: name)
-            )
+    func encrypt(
+        _ channel: any Channel,
+        to host: String,
+        at position: ChannelPipeline.SynchronousOperations.Position = .last
+    ) throws {
+        let handler = try makeHandler(for: options.identity(of: host))
+        let explainer = CertificateRefusalHandler(behind: handler, isPinned: !options.fingerprints.isEmpty)
+        try channel.pipeline.syncOperations.addHandler(handler, position: position)
+        try channel.pipeline.syncOperations.addHandler(explainer, position: .after(handler))
+    }
+
+    private func makeHandler(for identity: ServerIdentity) throws -> NIOSSLClientHandler {
+        let (context, name) = (try makeContext(), identity.indicatedName)
+        guard options.fingerprints.isEmpty else { return try makePinningHandler(context, indicating: name) }
+        guard options.verification == .full, options.checksName else {
+            return try NIOSSLClientHandler(context: context, serverHostname: name)
         }
-        guard options.fingerprints.isEmpty else { return try encrypt(channel, context, indicating: name) }
         // NIOSSL's own check accepts the address that was connected to in place of the name, and the common name.
-        let handler = try NIOSSLClientHandler._makeSSLClientHandler(
+        return try NIOSSLClientHandler._makeSSLClientHandler(
             context: context,
             serverHostname: name
         ) { certificate, channel in
@@ -56,20 +64,16 @@ final class TLSClient: Sendable {
             }
             return channel.eventLoop.makeSucceededVoidFuture()
         }
-        try channel.pipeline.syncOperations.addHandler(handler)
-        try channel.pipeline.syncOperations.addHandler(CertificateRefusalHandler(behind: handler))
     }
 
     /// Accepts only the certificates with the configured fingerprints. Only the first of a chain counts: the server
     /// proves that it has the key of no other.
-    private func encrypt(_ channel: any Channel, _ context: NIOSSLContext, indicating name: String?) throws {
+    private func makePinningHandler(_ context: NIOSSLContext, indicating name: String?) throws -> NIOSSLClientHandler {
         let trusted = options.fingerprints.compactMap(CertificateFingerprint.init)
-        let handler = try NIOSSLClientHandler(context: context, serverHostname: name) { chain, promise in
+        return try NIOSSLClientHandler(context: context, serverHostname: name) { chain, promise in
             let isTrusted = chain.first.flatMap(CertificateFingerprint.init).map(trusted.contains) ?? false
             promise.succeed(isTrusted ? NIOSSLVerificationResult.certificateVerified : .failed)
         }
-        try channel.pipeline.syncOperations.addHandler(handler)
-        try channel.pipeline.syncOperations.addHandler(CertificateRefusalHandler(behind: handler, isPinned: true))
     }
 }
 

@@ -16,6 +16,10 @@ package protocol ServerConfiguration: Sendable {
     static var greetsOneByOne: Bool { get }
     /// The options that a URL can have after the question mark.
     static var options: [URLOption<Self>] { get }
+    /// Further options of a URL, which the configuration reads by itself.
+    static var otherOptionNames: [String] { get }
+    /// Whether the driver starts TLS on an open connection; see ``Transport/startTLS()``.
+    static var negotiatesTLS: Bool { get }
     /// The configuration for a URL without options.
     static var usual: Self { get }
 
@@ -52,6 +56,15 @@ package protocol ServerConfiguration: Sendable {
 extension ServerConfiguration {
     static var plainScheme: String { schemes[0] }
     static var tlsScheme: String { schemes[1] }
+    package static var otherOptionNames: [String] { [] }
+    package static var negotiatesTLS: Bool { false }
+
+    /// Applies the values of those ``options`` that have one.
+    package mutating func read(options values: [String: String]) throws(LockError) {
+        for option in Self.options {
+            if let value = values[option.option.name] { try option.read(value, &self) }
+        }
+    }
 
     /// Whether the password was written down in the URL or in code, rather than read from a file or a variable.
     package var hasWrittenPassword: Bool { credentials?.secret.source == .given }

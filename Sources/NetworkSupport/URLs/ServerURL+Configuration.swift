@@ -13,9 +13,7 @@ extension ServerURL {
         fallback: String?,
         environment: ((String) -> String?)?
     ) throws(LockError) {
-        for option in Configuration.options {
-            if let value = options[option.option.name] { try option.read(value, &configuration) }
-        }
+        try configuration.read(options: options)
         let (service, lacksUser) = (Configuration.service, Configuration.needsUser && user == nil)
         let password = try Password.find(
             written: password,

@@ -7,13 +7,13 @@ package import DistributedLocks
 package struct ServerURL<Configuration: ServerConfiguration>: Sendable {
     /// In lower case.
     package let scheme: String
-    private(set) var user: String?
-    private(set) var password: String?
+    package private(set) var user: String?
+    package private(set) var password: String?
     /// The text between the user and the path.
     package let servers: Substring
     /// The path with its first slash; empty without a path. Not decoded.
     package let path: Substring
-    private(set) var options: [String: String] = [:]
+    package private(set) var options: [String: String] = [:]
 
     /// Whether `text` begins as a URL of this kind.
     package static func isRecognized(_ text: String) -> Bool {
@@ -101,9 +101,9 @@ package struct ServerURL<Configuration: ServerConfiguration>: Sendable {
         let names = Configuration.options.map(\.option.name)
         for part in text.split(separator: "&", omittingEmptySubsequences: false) {
             let name = String(part.prefix { $0 != "=" })
-            guard names.contains(name) else {
+            guard names.contains(name) || Configuration.otherOptionNames.contains(name) else {
                 let list = names.joined(separator: ", ")
-                let nearest = Spelling.nearest(to: name, among: names)
+                let nearest = Spelling.nearest(to: name, among: names + Configuration.otherOptionNames)
                 let guess = nearest.map { "did you mean \($0)? There" } ?? "there"
                 // Anything but `word=value` may be a password, or a part of one.
                 let isWord = name.utf8.count <= 32 && name.allSatisfy { $0.isLowercase || $0 == "-" || $0 == "_" }
