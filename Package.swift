@@ -53,7 +53,7 @@ extension Target.Dependency {
 
     /// Only the stores on servers need it.
     private static func network(_ name: String, of package: String = "swift-nio") -> Self {
-        product(name, of: package, traits: ["Redis", "ZooKeeper"])
+        product(name, of: package, traits: ["Redis", "ZooKeeper", "Postgres"])
     }
 }
 
@@ -75,7 +75,7 @@ let modules: [Target] = [
     module("DistributedLocksTesting", ["DistributedLocks", .heap]),
     // The record of what users of locks saw, and its checker; apart, since `dlock bench` has it, too.
     module("HistoryChecking", ["DistributedLocks"]),
-    // What both wire drivers need beside SwiftNIO; not a product.
+    // What the wire drivers need beside SwiftNIO; not a product.
     module(
         "NetworkSupport",
         ["DistributedLocks", "SystemCLibrary", .crypto, .logging, .nioCore, .nioPosix, .nioSSL, .nioTLS]
@@ -86,11 +86,22 @@ let modules: [Target] = [
         resources: [.embedInCode("Scripts/Lua")]
     ),
     module("ZooKeeperLocks", ["DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL]),
+    module(
+        "PostgresLocks",
+        [
+            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .deque, .logging, .nioCore,
+            .product("Crypto", of: "swift-crypto", traits: ["Postgres"]),
+            .product("_CryptoExtras", of: "swift-crypto", traits: ["Postgres"]),
+            .product("SwiftASN1", of: "swift-asn1", traits: ["Postgres"]),
+        ],
+        resources: [.embedInCode("Schema/SQL")]
+    ),
     // All stores of this package behind one URL: for programs that are configured by it.
     module(
         "LockStores",
         [
             "DistributedLocks", "NetworkSupport", "SystemCLibrary", .configuration, .logging,
+            .target(name: "PostgresLocks", condition: .when(traits: ["Postgres"])),
             .target(name: "RedisLocks", condition: .when(traits: ["Redis"])),
             .target(name: "ZooKeeperLocks", condition: .when(traits: ["ZooKeeper"])),
         ]
@@ -102,6 +113,7 @@ let modules: [Target] = [
         [
             "CDLockChild", "CDLockExecutor", "DistributedLocks", "HistoryChecking", "LockStores", "SystemCLibrary",
             .argumentParser, .histogram, .logging,
+            .target(name: "PostgresLocks", condition: .when(traits: ["Postgres"])),
         ]
     ),
     .executableTarget(name: "dlock", dependencies: ["DLockCommands"], swiftSettings: swiftSettings),
@@ -134,8 +146,8 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
 let fuzzTests = tests(
     "FuzzTests",
     [
-        "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "LockStores", "NetworkSupport", "RedisLocks",
-        "SystemCLibrary", "ZooKeeperLocks", .nioCore,
+        "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "LockStores", "NetworkSupport", "PostgresLocks",
+        "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore,
     ],
     exclude: ["Fuzzer"],
     corpus: "Corpus"
@@ -174,6 +186,7 @@ let portableTests: [Target] = [
     tests("HistoryCheckingTests", ["TestSupport"]),
     tests("LockStoresTests", ["LockStores", "TestSupport", .configuration]),
     tests("NetworkSupportTests", ["TestSupport", .nioSSL]),
+    tests("PostgresLocksTests", ["PostgresLocks", "TestSupport"]),
     tests("RedisLocksTests", ["RedisTestSupport"], corpus: "RESP/Corpus"),
     // Reports the integration tests as skipped, with the reasons.
     tests("SkippedTests", []),
@@ -204,17 +217,19 @@ let integrationTests: [Target] = [
         ["StoreProbe", "TestSupport", "dlock"],
         exclude: ["Chaos/dlock.py", "Preloading/clock.c", "Preloading/no-linux-extras.c"]
     ),
-    tests("DLockTestSupport", ["DLockCommands", "LinuxTestSupport"]),
+    tests("DLockTestSupport", ["DLockCommands", "LinuxTestSupport", "PostgresServerSupport"]),
+    tests("PostgresServerSupport", ["LinuxTestSupport", "PostgresLocks"]),
     tests("RedisFake", ["CLua51", "RedisTestSupport"]),
     tests("RedisServerSupport", ["LinuxTestSupport", "RedisTestSupport"], exclude: ["Peers"]),
     tests("ZooKeeperServerSupport", ["LinuxTestSupport", "ZooKeeperTestSupport"], exclude: ["Peers"]),
 
-    tests("ChaosTests", ["FileTestSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
-    tests("ConformanceTests", ["RedisFake", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests("ChaosTests", ["FileTestSupport", "PostgresServerSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests("ConformanceTests", ["PostgresServerSupport", "RedisFake", "RedisServerSupport", "ZooKeeperServerSupport"]),
     tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Lists"]),
     tests("ExampleDatabaseTests", ["Examples"]),
     tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),
     tests("LinuxTestSupportTests", ["LinuxTestSupport"]),
+    tests("PostgresServerTests", ["PostgresServerSupport"]),
     tests("RedisFakeTests", ["RedisFake"]),
     tests("RedisServerTests", ["RedisFake", "RedisServerSupport"]),
     tests("RedisSimulationTests", ["RedisFake"]),
@@ -242,6 +257,7 @@ let package = Package(
         .library(name: "FileLocks", targets: ["FileLocks"]),
         .library(name: "DistributedLocksTesting", targets: ["DistributedLocksTesting", "HistoryChecking"]),
         .library(name: "LockStores", targets: ["LockStores"]),
+        .library(name: "PostgresLocks", targets: ["PostgresLocks"]),
         .library(name: "RedisLocks", targets: ["RedisLocks"]),
         .library(name: "ZooKeeperLocks", targets: ["ZooKeeperLocks"]),
         .library(name: "DLockCommands", targets: ["DLockCommands"]),
@@ -252,13 +268,15 @@ let package = Package(
     traits: [
         .trait(name: "Redis", description: "The store on Redis and Valkey."),
         .trait(name: "ZooKeeper", description: "The store on ZooKeeper."),
+        .trait(name: "Postgres", description: "The store on PostgreSQL."),
         .trait(name: "Fingerprints", description: "Trust in a TLS certificate by its SHA-256 fingerprint."),
         .trait(name: "Command", description: "The command dlock."),
         .trait(name: "ConfigurationSupport", description: "A store and a service from swift-configuration."),
-        .default(enabledTraits: ["Redis", "ZooKeeper", "Fingerprints", "Command"]),
+        .default(enabledTraits: ["Redis", "ZooKeeper", "Postgres", "Fingerprints", "Command"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
+        .package(url: "https://github.com/apple/swift-asn1", from: "1.3.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
         .package(url: "https://github.com/apple/swift-crypto", "3.12.0"..<"5.0.0"),

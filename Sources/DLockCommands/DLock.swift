@@ -37,7 +37,7 @@ public struct DLock: AsyncParsableCommand {
             RunCommand.self, LeadCommand.self, WaitCommand.self, AcquireCommand.self, RenewCommand.self,
             CheckCommand.self, ReleaseCommand.self,
             StatusCommand.self, ListCommand.self, WatchCommand.self, StoresCommand.self, DoctorCommand.self,
-            BenchCommand.self,
+            SchemaCommand.self, BenchCommand.self,
         ]
     )
 

@@ -2,6 +2,9 @@ public import DistributedLocks
 import NetworkSupport
 import SystemCLibrary
 
+#if Postgres
+    import PostgresLocks
+#endif
 #if Redis
     import RedisLocks
 #endif
@@ -18,7 +21,7 @@ public struct StoreRegistry: Sendable {
     /// The kinds of stores that are known.
     public let kinds: [StoreKind]
 
-    /// All kinds of stores of this package whose traits (`Redis`, `ZooKeeper`) are enabled.
+    /// All kinds of stores of this package whose traits (`Redis`, `ZooKeeper`, `Postgres`) are enabled.
     public static let standard = StoreRegistry(kinds)
 
     private static var kinds: [StoreKind] {
@@ -28,6 +31,9 @@ public struct StoreRegistry: Sendable {
         #endif
         #if ZooKeeper
             kinds.append(.zooKeeper)
+        #endif
+        #if Postgres
+            kinds.append(.postgres)
         #endif
         return kinds + [.memory]
     }

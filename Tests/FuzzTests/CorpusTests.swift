@@ -45,7 +45,7 @@ import Testing
         .serialized,
         arguments: [
             ("resp", 20_000), ("redis-replies", 2_000), ("jute-frames", 10_000), ("jute-records", 10_000),
-            ("node-names", 20_000), ("node-data", 2_000),
+            ("node-names", 20_000), ("node-data", 2_000), ("postgres", 2_000), ("postgres-answers", 2_000),
         ] as [(String, UInt64)]
     )
     func `The properties of a target hold for mutations of its corpus`(_ name: String, _ count: UInt64) async throws {

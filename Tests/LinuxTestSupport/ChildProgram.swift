@@ -117,14 +117,16 @@ package final class ChildProgram: Sendable {
     package enum Manner {
         /// It is asked to (`SIGTERM`), and killed if it takes longer than a few seconds.
         case asked
+        /// The same with `SIGQUIT`, on which PostgreSQL ends its children too.
+        case quit
         /// It is killed.
         case now
     }
 
     /// Makes it end. Blocks until it is gone.
     package func end(_ manner: Manner) {
-        if manner == .asked {
-            signal(SIGTERM)
+        if manner != .now {
+            signal(manner == .asked ? SIGTERM : SIGQUIT)
             signal(SIGCONT)
             for _ in 0..<5_000 where isRunning { usleep(1_000) }
         }

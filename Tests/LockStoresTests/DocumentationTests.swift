@@ -14,7 +14,9 @@ import Testing
             .joined(separator: "\n")
     }
 
-    @Test(arguments: [("redis", "docs/redis.md"), ("zookeeper", "docs/zookeeper.md")])
+    @Test(arguments: [
+        ("redis", "docs/redis.md"), ("zookeeper", "docs/zookeeper.md"), ("postgres", "docs/postgres-connection.md"),
+    ])
     func `The table of options in a page is the one that URLs are read by`(_ scheme: String, _ page: String) throws {
         let text = try String(contentsOfFile: "\(PackageRoot.path)/\(page)", encoding: .utf8)
         let kind = try #require(StoreRegistry.standard.kind(of: "\(scheme):"))

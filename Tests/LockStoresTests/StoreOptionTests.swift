@@ -29,6 +29,7 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         case ("Redis", "sentinel-user"): "redis+sentinel://127.0.0.1:1/main?\(query)&sentinel-password-env=SECRET"
         case ("Redis", _) where isForSentinels: "redis+sentinel://127.0.0.1:1/main?\(query)"
         case ("Redis", "address-map"): "redis+cluster://127.0.0.1:1?\(query)"
+        case ("PostgreSQL", _): "postgres://127.0.0.1:1?\(query)"
         case (_, "ca"), (_, "cert"), (_, "key"), (_, "server-name"), (_, "fingerprint"):
             "\(tlsScheme)://127.0.0.1:1?\(query)"
         case ("ZooKeeper", _): "zookeeper://user@127.0.0.1:1?\(query)"
@@ -40,10 +41,14 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
 }
 
 @Suite struct StoreOptionTests {
+    /// Has a password in every variable, except in those that libpq reads.
+    private static func environment(_ name: String) -> String? {
+        name == "UNSET" || name.contains("ü") || name.hasPrefix("PG") ? nil : "sesame"
+    }
+
     /// Opens the store at a URL, which reads its files and connects to nothing.
     private static func open(_ url: String) throws(LockError) {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        let environment: StoreKind.Environment = { $0 == "UNSET" || $0.contains("ü") ? nil : "sesame" }
         _ = try StoreRegistry.standard.store(at: url, environment: environment).open(logger)
     }
 
@@ -81,7 +86,7 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
             switch test.plainName {
             case "user": ["a%20b", "%00"]
             case "tls", "fingerprint", "address-map": Self.nonsense
-            case "prefix", "client-name": [String(repeating: "a", count: 257)]
+            case "prefix", "client-name", "lock-schema": [String(repeating: "a", count: 257)]
             case "password-env": ["UNSET", "%C3%BC"]
             case "server-name": ["10.0.0.1", "::1", "a%20b", "%C3%BC", String(repeating: "a", count: 300)]
             case "cert": ["/nowhere&\(test.isForSentinels ? "sentinel-" : "")key=/nowhere", "%C3%BC", "."]
@@ -121,14 +126,17 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         let option = test.option
         guard !["password-file", "cert", "key"].contains(test.plainName) else { return }
         let pair = "\(option.name)=\(option.example)"
-        let store = try StoreRegistry.standard.store(at: test.url(pair), environment: { _ in "sesame" })
+        let store = try StoreRegistry.standard.store(at: test.url(pair), environment: Self.environment)
         #expect(
             store.url.replacing("%3D", with: "=").contains(pair) == (option.example != option.usual),
             "\(store.url)"
         )
         guard let usual = option.usual, option.takes.hasPrefix("a ") || option.usual == option.example else { return }
         guard !["ca", "server-name"].contains(option.name), usual != "0" || option.name == "db" else { return }
-        let same = try StoreRegistry.standard.store(at: test.url("\(option.name)=\(usual)"), environment: { _ in "p" })
+        let same = try StoreRegistry.standard.store(
+            at: test.url("\(option.name)=\(usual)"),
+            environment: Self.environment
+        )
         #expect(!same.url.contains("\(option.name)="))
     }
 

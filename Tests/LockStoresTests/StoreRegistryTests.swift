@@ -47,11 +47,13 @@ import Testing
     @Test(arguments: [
         ("", "must not be empty"), (" \n", "must not be empty"), ("folder\n", "write ./folder for"),
         // Servers without the kind of server.
-        ("//127.0.0.1:6379", "did you mean redis://127.0.0.1:6379?"), ("//db1", "redis://db1 or zookeeper://db1?"),
+        ("//127.0.0.1:6379", "did you mean redis://127.0.0.1:6379?"),
+        ("//db1", "redis://db1 or zookeeper://db1 or postgres://db1?"),
         ("//db1:6379/0", "did you mean redis://db1:6379/0?"), ("//u:pass@db1", "write redis://host"),
         ("127.0.0.1:6379", "did you mean redis://127.0.0.1:6379?"), ("db1:6379\n", "redis://db1:6379?"),
         ("zk1:2181,zk2:2181/app", "did you mean zookeeper://zk1:2181,zk2:2181/app?"),
-        ("db1:7000", "did you mean redis://db1:7000 or zookeeper://db1:7000?"),
+        ("db1:7000", "did you mean redis://db1:7000 or zookeeper://db1:7000 or postgres://db1:7000?"),
+        ("db1:5432/shop", "did you mean postgres://db1:5432/shop?"),
         ("folder", "./folder for a folder"), ("localhost", "redis://host"),
         ("zk1", "zookeeper://host"), ("redis", "redis://host"),
         // Meant as URLs.
@@ -64,7 +66,7 @@ import Testing
         ("reddis://a", "did you mean redis?"), ("zookeper//a", "did you mean zookeeper?"),
         ("valky://a", "did you mean valkey?"), ("http://a", "redis://host"), ("db1:6379/0", "redis://db1:6379/0?"),
         ("zk://a", "zookeeper://host"), ("redis:\u{301}//a", "redis://host"), ("x:\u{301}//a", "redis://host"),
-        ("a\u{301}", "./folder"), ("postgres://a", "unknown store \"postgres:\""),
+        ("a\u{301}", "./folder"), ("mysql://a", "unknown store \"mysql:\""),
         // What files of settings add, and what only a shell expands.
         ("/var/lib/dlock # ours", "a comment"), ("redis://a\t#ours", "a comment"), ("./a #b", "a comment"),
         ("/var/a\n/var/b", "several lines"), ("~/locks", "only a shell"), ("~app/locks", "only a shell"),

@@ -11,6 +11,9 @@ import Testing
     @Test(.disabled("needs Linux, Redis, Valkey and Python: run scripts/test"))
     func `RedisServerTests, RedisTopologyTests`() {}
 
+    @Test(.disabled("needs Linux, PostgreSQL and PgBouncer: run scripts/test"))
+    func `PostgresServerTests`() {}
+
     @Test(.disabled("needs Python: run scripts/test"))
     func `ExampleDatabaseTests`() {}
 

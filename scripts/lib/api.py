@@ -125,6 +125,8 @@ def main() -> int:
         today = {line.split(DEPRECATED)[0] for line in lines}
         for version in sorted(path for path in (folder / "promised").iterdir() if path.is_dir()):
             homes = [version / f"{name}.txt" for name in FORMER_HOMES.get(module, [])]
+            if not (version / f"{module}.txt").exists():
+                continue  # The module came later.
             promises = [read(path) for path in [version / f"{module}.txt", *filter(pathlib.Path.exists, homes)]]
             complaints += [f"{module}, since {version.name}: {line}" for line in broken(set().union(*promises), today, changes)]
     if stale:

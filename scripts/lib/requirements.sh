@@ -166,3 +166,17 @@ require_zookeeper_bench() {
     require_zookeeper_tests
     require_header zookeeper/zookeeper.h libzookeeper-mt-dev
 }
+
+# The server of the system, which Debian keeps outside of PATH.
+require_postgres() {
+    compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || require_file '/usr/lib/postgresql/VERSION/bin/initdb' postgresql
+    require_command setpriv util-linux   # servers refuse to run as root
+}
+
+# What the tests of the PostgreSQL store run against: two servers and a pooler.
+require_postgres_tests() {
+    require_postgres
+    require_file /usr/sbin/pgbouncer pgbouncer
+    require_command openssl openssl
+    conda_package postgres18 postgresql=18 || true
+}

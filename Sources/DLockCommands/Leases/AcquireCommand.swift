@@ -16,7 +16,7 @@ struct AcquireCommand: AsyncParsableCommand {
             Prints a lease, with which any machine can renew, check and release the lock. The lock is free when --ttl has passed, even \
             if a step still runs: choose a time that is longer than any step. If one process can run all steps, 'dlock run' is safer.
 
-            Works with Redis and Valkey. With the other stores a lock ends with its process.
+            Works with Redis, Valkey and PostgreSQL. With the other stores a lock ends with its process.
             """
     )
 

@@ -220,6 +220,7 @@ struct CommandRunner {
         environment["DLOCK_NAME"] = ByteString(lock.name.bytes)
         let tokens = Dictionary(leases.leases.map { ($0.name, $0.fencingToken.description) }) { first, _ in first }
         environment["DLOCK_TOKEN"] = tokens[lock.name].map { ByteString($0) }
+        environment["DLOCK_GUARD_TOKEN"] = leases[lock.name].map { ByteString($0.storeToken.description) }
         let otherTokens = try request.also.compactMap { try tokens[NameArgument.lockName($0)] }
         environment["DLOCK_ALSO_TOKENS"] = otherTokens.isEmpty ? nil : ByteString(otherTokens.joined(separator: " "))
         // Not DLOCK_STORE, which stays as the user has set it: a `dlock` in the command reads it, and has to find the

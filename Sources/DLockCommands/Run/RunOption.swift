@@ -74,7 +74,7 @@ extension RunOption {
         "yield-signal",
         value: "signal",
         help:
-            "Send the command this signal, for example USR1, when others begin to wait for the lock (with Redis). The command must handle it."
+            "Send the command this signal, for example USR1, when others begin to wait for the lock (Redis, PostgreSQL). The command must handle it."
     ) { $1.yieldSignal = try SignalArgument.read($0) }
     static let conflictExitCode = RunOption(
         "conflict-exit-code",
@@ -124,7 +124,7 @@ extension RunOption {
     static let ttl = RunOption(
         "ttl",
         value: "duration",
-        help: "The store frees the lock this long after it has last heard from dlock (with Redis; default: 30s)."
+        help: "The store frees the lock this long after it has last heard from dlock (Redis, PostgreSQL; default: 30s)."
     ) { $1.ttl = try DurationArgument.read($0) }
     static let killAfter = RunOption(
         "kill-after",

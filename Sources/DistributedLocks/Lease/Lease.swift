@@ -28,6 +28,9 @@ public final class Lease: Sendable {
     /// the resource that the lock protects.
     public var fencingToken: FencingToken { record.token }
 
+    /// The fencing token as the store knows it, without ``LockConfiguration/tokenOffset``.
+    package var storeToken: FencingToken { record.token.lowered(by: keeper.configuration.tokenOffset) }
+
     /// The holder, as other clients see it.
     public var holder: Holder { record.holder }
 

@@ -17,6 +17,10 @@ import Testing
         try await RedisServer.with { try await kill(on: $0.url, modes: ["exclusive"]) }
     }
 
+    @Test func `On PostgreSQL`() async throws {
+        try await TestedStore.postgres.with { try await kill(on: $0.store, modes: ["exclusive", "shared", "permit"]) }
+    }
+
     @Test func `On ZooKeeper`() async throws {
         let server = try await ZooKeeperServer.shared()
         // A killed waiter stays in the queue until its session has ended: few commands get their turn meanwhile.

@@ -53,7 +53,7 @@ import Testing
         }
     }
 
-    @Test(arguments: TestedStore.servers)
+    @Test(arguments: [TestedStore.redis, .zookeeper])
     func `The exit code is 80 if another program deletes the lock under a command`(_ store: TestedStore) async throws {
         try await store.with { tool in
             let script = "trap 'echo asked; exit 1' TERM; echo up; sleep 60 & wait"

@@ -10,7 +10,8 @@ struct FuzzTarget: Sendable {
     /// All targets.
     static let all: [FuzzTarget] = [
         .resp, .redisReplies, .replyQueue, .redisValues, .juteFrames, .juteRecords, .nodeNames, .nodeData, .lockPages,
-        .lockQueue, .fileRecords, .mounts, .names, .urls, .secrets, .durations, .commandLine,
+        .lockQueue, .fileRecords, .mounts, .names, .urls, .secrets, .durations, .commandLine, .postgres,
+        .postgresAnswers,
     ]
 
     /// The target of a name.

@@ -13,6 +13,9 @@ package final class FakeClock: Sendable {
         library = try PreloadedLibrary("clock.c")
     }
 
+    /// The folder that the program has to be able to read.
+    package var folder: String { library.folder.path }
+
     /// What comes before the words that start a program.
     package var words: [String] { ["env"] + library.environment.map { "\($0)=\($1)" } }
 

@@ -4,7 +4,7 @@ import TestSupport
 /// A C file of this folder, as a library that a program loads before all others. The library reads a time from the
 /// file that `DLOCK_CLOCK` names, and the test can change that time while the program runs.
 final class PreloadedLibrary: Sendable {
-    private let folder: TemporaryFolder
+    let folder: TemporaryFolder
 
     /// Compiles it, and blocks meanwhile. The time is zero.
     init(_ source: String) throws {

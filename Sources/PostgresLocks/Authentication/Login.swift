@@ -1,0 +1,143 @@
+import Crypto
+import DistributedLocks
+import NIOCore
+import NetworkSupport
+
+/// The exchange from the startup message to the first `ReadyForQuery`: a value without I/O.
+struct Login: Sendable {
+    enum Method: String, Sendable {
+        case none = "no password"
+        case clearText = "a clear-text password"
+        case md5 = "an MD5 password"
+        case scram = "SCRAM-SHA-256"
+        case boundScram = "SCRAM-SHA-256-PLUS"
+    }
+
+    enum Step: Equatable {
+        case wait
+        case send(ByteBuffer)
+        case done
+    }
+
+    private enum Stage {
+        case begun
+        case proving(SCRAM)
+        case answered
+        case accepted
+    }
+
+    private let configuration: PostgresConfiguration
+    private let isLocal: Bool
+    private let nonce: String
+    /// Called only if the server asks for a password.
+    private let findPassword: @Sendable () throws(LockError) -> String?
+    private var stage = Stage.begun
+    /// The server's certificate in DER; `nil` without TLS.
+    var certificate: [UInt8]?
+    private(set) var method = Method.none
+    /// The process id that the server has announced. A pooler makes one up.
+    private(set) var process: Int32?
+
+    init(
+        _ configuration: PostgresConfiguration,
+        isLocal: Bool,
+        nonce: String,
+        password: @escaping @Sendable () throws(LockError) -> String?
+    ) {
+        (self.configuration, self.isLocal, self.nonce) = (configuration, isLocal, nonce)
+        findPassword = password
+    }
+
+    var startupMessage: ByteBuffer {
+        let parameters: [(String, String?)] = [
+            ("user", configuration.role), ("database", configuration.database), ("client_encoding", "UTF8"),
+            ("application_name", configuration.applicationName), ("options", configuration.serverOptions),
+        ]
+        return ByteBuffer(message: nil) {
+            $0.writeInteger(Int32(3 << 16))
+            for case (let name, let value?) in parameters { $0.writeString("\(name)\0\(value)\0") }
+            $0.writeString("\0")
+        }
+    }
+
+    mutating func received(_ message: BackendMessage) throws(ConnectionFailure) -> Step {
+        switch (message, stage) {
+        case (.error(let error), _): throw error.loginFailure
+        case (.notice, _), (.parameter, .accepted): break
+        case (.backendKey(let number), .accepted): process = number
+        case (.ready, .accepted): return .done
+        case (.authentication(0, _), .begun), (.authentication(0, _), .answered):
+            try use(method)
+            stage = .accepted
+        case (.authentication(10, let mechanisms), .begun): return try beginSCRAM(mechanisms)
+        case (.authentication(let kind, let salt), .begun):
+            let answer = try answer(kind, salt: salt)
+            stage = .answered
+            return .send(ByteBuffer(message: "p") { $0.writeNullTerminatedString(answer) })
+        case (.authentication(11, let challenge), .proving(var scram)):
+            let answer = try scram.finalMessage(for: String(decoding: challenge, as: UTF8.self))
+            stage = .proving(scram)
+            return .send(ByteBuffer(message: "p") { $0.writeString(answer) })
+        case (.authentication(let kind, let proof), .proving(let scram)):
+            guard kind == 12, scram.isProven(by: String(decoding: proof, as: UTF8.self)) else {
+                throw ConnectionFailure(.unusable, "it has not proved that it knows the password; check the host")
+            }
+            stage = .answered
+        default: throw .violation("an unexpected message during the login")
+        }
+        return .wait
+    }
+
+    private mutating func answer(_ kind: Int32, salt: [UInt8]) throws(ConnectionFailure) -> String {
+        switch kind {
+        case 3:
+            try use(.clearText)
+            guard certificate != nil || isLocal else {
+                throw ConnectionFailure(.denied, "it asks for a clear-text password without TLS; use TLS or SCRAM")
+            }
+            return try password()
+        case 5:
+            try use(.md5)
+            let stored = String(hex: Insecure.MD5.hash(data: Array((try password() + configuration.role).utf8)))
+            return "md5" + String(hex: Insecure.MD5.hash(data: Array(stored.utf8) + salt))
+        default: throw Self.unknownMethod
+        }
+    }
+
+    private mutating func beginSCRAM(_ list: [UInt8]) throws(ConnectionFailure) -> Step {
+        let offered = list.split(separator: 0).map { Method(rawValue: String(decoding: $0, as: UTF8.self)) }
+        let hash = configuration.channelBinding == .disable ? nil : certificate.flatMap(CertificateHash.of)
+        let binding: SCRAM.Binding? = hash.map { offered.contains(.boundScram) ? .endPoint($0) : .notOffered }
+        let scram = SCRAM(password: try password(), nonce: nonce, binding: binding ?? .unsupported)
+        try use(scram.isBound ? .boundScram : .scram)
+        guard offered.contains(method) else { throw Self.unknownMethod }
+        stage = .proving(scram)
+        let message = ByteBuffer(message: "p") {
+            $0.writeNullTerminatedString(method.rawValue)
+            $0.writeInteger(Int32(scram.firstMessage.utf8.count))
+            $0.writeString(scram.firstMessage)
+        }
+        return .send(message)
+    }
+
+    private mutating func use(_ chosen: Method) throws(ConnectionFailure) {
+        method = chosen
+        guard configuration.channelBinding == .require, method != .boundScram else { return }
+        let remedy = "channel_binding=require needs TLS and SCRAM-SHA-256-PLUS"
+        throw ConnectionFailure(.denied, "the login would use \(method.rawValue); \(remedy)")
+    }
+
+    private func password() throws(ConnectionFailure) -> String {
+        do {
+            if let password = try findPassword() { return password }
+        } catch {
+            throw ConnectionFailure(error)
+        }
+        throw ConnectionFailure(.denied, "it asks for a password; use PGPASSWORD, ~/.pgpass or password-file")
+    }
+
+    private static let unknownMethod = ConnectionFailure(
+        .denied,
+        "it asks for GSSAPI, OAuth or another unsupported login; allow scram-sha-256 or cert in pg_hba.conf"
+    )
+}

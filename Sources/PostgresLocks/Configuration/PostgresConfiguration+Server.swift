@@ -1,0 +1,122 @@
+package import DistributedLocks
+package import NetworkSupport
+import SystemCLibrary
+
+extension PostgresConfiguration: ServerConfiguration {
+    package static let service = "PostgreSQL"
+    package static let forms = "a PostgreSQL database is written postgres://[user[:password]@]host[:port]/database"
+    package static let schemes = ["postgres", "postgresql"]
+    package static let usualPort = 5432
+    package static let needsUser = false
+    package static let greetsOneByOne = false
+    package static let negotiatesTLS = true
+    package static let usual = PostgresConfiguration(serverNames: [])
+    package static var otherOptionNames: [String] { LibpqSettings.names }
+
+    package static let options: [URLOption<Self>] =
+        [
+            .text(
+                "lock-schema",
+                \.schema,
+                takes: "a name of at most 63 lower-case letters, digits and underscores",
+                example: "locks",
+                isValid: { (try? PostgresSchema(named: $0)) != nil },
+                "the schema with the locks"
+            ),
+            .choice("install", \.installation, "whether a missing schema is installed"),
+            .choice("pooler", \.pooler, "the pooler's mode; with transaction, or if auto finds a pooler, clients poll"),
+            .choice("sslmode", \.sslMode, "whether TLS is used and verified, as in libpq"),
+            .choice("channel_binding", \.channelBinding, "whether the login is bound to the TLS connection"),
+            .timeout,
+            .duration("connect-timeout", \.connectTimeout, "how long one attempt to connect may take"),
+            .connectWait,
+        ] + URLOption.security
+
+    package var attemptTimeout: Duration { connectTimeout }
+
+    package var tls: ServerTLS? {
+        get {
+            guard sslMode != .disable else { return nil }
+            var tls = certificates
+            let verifies = sslMode == .verifyFull || tls.trustRoots != nil || !tls.fingerprints.isEmpty
+            tls.verification = verifies ? .full : .disabledForTestsOnly
+            tls.checksName = sslMode == .verifyFull
+            return tls
+        }
+        set {
+            certificates = newValue ?? ServerTLS()
+            (certificates.verification, certificates.checksName) = (.full, true)
+        }
+    }
+
+    package var label: String { url(user: nil) }
+
+    package var publicURL: String {
+        // Some providers route by it, so it is a part of the address.
+        let more = serverOptions.map { "\(query.isEmpty ? "?" : "&")options=\(PercentCoding.encode($0))" }
+        // Without it, `ca` and the like would mean verify-full.
+        let isImplied = sslMode == .prefer && certificates.namesServer
+        return url(user: credentials?.user ?? user) + query + (more ?? "") + (isImplied ? "&sslmode=prefer" : "")
+    }
+
+    /// The role that logs in.
+    var role: String { credentials?.user ?? user ?? Self.systemUser }
+
+    package func validate() throws(LockError) {
+        try validateServers()
+        try validateOptions()
+        let texts = [credentials?.user, user, database, applicationName, serverOptions].compactMap(\.self)
+        guard texts.allSatisfy({ !$0.utf8.contains(0) && $0.utf8.count <= 2_048 }) else {
+            throw .invalid("the user, database, application_name and options have at most 2048 bytes, and no zero byte")
+        }
+        guard sslMode != .verifyCA || certificates.trustRoots != nil else {
+            throw .invalid("sslmode=verify-ca needs the file of an authority (sslrootcert=…); or use verify-full")
+        }
+    }
+
+    private func url(user: String?) -> String {
+        let hosts = serverNames.map { name in
+            guard case .unixSocket = name else { return PercentCoding.encode("\(name)", also: ":[]") }
+            return "\(PercentCoding.encode(name.hostAndPort.host)):\(name.hostAndPort.port)"
+        }
+        let (user, path) = (
+            user.map { PercentCoding.encode($0) + "@" }, database.map { "/" + PercentCoding.encode($0) }
+        )
+        return "postgres://\(user ?? "")\(hosts.joined(separator: ","))\(path ?? "")"
+    }
+
+    /// Empty if the system has no entry; the server then says that the user is missing.
+    private static let systemUser = withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { room in
+        var (entry, found) = (passwd(), UnsafeMutablePointer<passwd>?.none)
+        guard let start = room.baseAddress, getpwuid_r(geteuid(), &entry, start, room.count, &found) == 0, found != nil
+        else { return "" }
+        return String(cString: entry.pw_name)
+    }
+}
+
+extension ServerTLS {
+    /// Whether it says which server to trust.
+    var namesServer: Bool { trustRoots != nil || serverName != nil || !fingerprints.isEmpty }
+}
+
+extension ServerName {
+    private static let socketPrefix = "/.s.PGSQL."
+
+    /// A host, or the folder of a socket, as libpq takes them.
+    init(host: String, port: Int) {
+        self =
+            host.isAbsolutePath
+            ? .unixSocket("\(host)\(Self.socketPrefix)\(port)") : .host(.init(host: host, port: port))
+    }
+
+    /// The arguments of ``init(host:port:)``.
+    var hostAndPort: (host: String, port: String) {
+        switch self {
+        case .host(let address): return (address.host, "\(address.port)")
+        case .unixSocket(let path):
+            let digits = path.utf8.reversed().prefix { $0 != UInt8(ascii: ".") }.count
+            let folder = path.utf8.dropLast(digits + Self.socketPrefix.utf8.count)
+            return (String(Substring(folder)), String(Substring(path.utf8.suffix(digits))))
+        }
+    }
+}

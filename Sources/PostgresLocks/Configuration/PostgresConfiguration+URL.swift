@@ -1,0 +1,34 @@
+public import DistributedLocks
+import NetworkSupport
+
+extension PostgresConfiguration {
+    /// Reads a URL such as `postgres://app@db1,db2/shop?sslmode=verify-full`.
+    ///
+    /// As in libpq, the `PG*` variables, `~/.pgpass` and `~/.postgresql` fill in what the URL leaves out.
+    ///
+    /// - Throws: `LockError.invalid`, which never contains the password.
+    public init(url: String) throws(LockError) {
+        try self.init(url: url, fallbackPasswordVariable: nil, environment: nil)
+    }
+
+    package init(url: String, fallbackPasswordVariable: String?, environment: ((String) -> String?)?) throws(LockError)
+    {
+        let environment = environment ?? Password.processVariable
+        let settings = try LibpqSettings(ServerURL(url), environment)
+        let values = settings.values
+        self.init(serverNames: try settings.servers())
+        (user, database, passwordFile) = (values["user"], values["dbname"], values["passfile"])
+        (applicationName, serverOptions) = (values["application_name"] ?? applicationName, values["options"])
+        try read(options: values)
+        for variable in [fallbackPasswordVariable, "PGPASSWORD"] where credentials == nil {
+            credentials = try Password.find(
+                written: values["password"],
+                file: values["password-file"],
+                variable: values["password-env"],
+                fallback: variable,
+                environment: environment
+            ).map { ServerCredentials(user: nil, secret: $0) }
+        }
+        try validate()
+    }
+}

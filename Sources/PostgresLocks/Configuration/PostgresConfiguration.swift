@@ -1,0 +1,86 @@
+public import DistributedLocks
+package import NetworkSupport
+
+/// The servers of a ``PostgresStore``, and how to talk to them. Start from a URL, and change what you need.
+public struct PostgresConfiguration: Hashable, Sendable {
+    /// Whether TLS is used and verified: libpq's `sslmode`.
+    public enum SSLMode: String, CaseIterable, Sendable {
+        /// No TLS.
+        case disable
+        /// TLS only if the server refuses a connection without it.
+        case allow
+        /// TLS if the server has it.
+        case prefer
+        /// Always TLS. The certificate is verified only if there are trust roots.
+        case require
+        /// The certificate has to be from one of the trust roots.
+        case verifyCA = "verify-ca"
+        /// It also has to be for the host.
+        case verifyFull = "verify-full"
+    }
+
+    /// Whether the login is bound to the TLS connection: libpq's `channel_binding`.
+    public enum ChannelBinding: String, CaseIterable, Sendable {
+        /// Never.
+        case disable
+        /// If the server offers it.
+        case prefer
+        /// Any other login is refused.
+        case require
+    }
+
+    /// What stands between the client and the server.
+    public enum Pooler: String, CaseIterable, Sendable {
+        /// A pooler is detected by the process id that it announces, and treated as ``transaction``.
+        case auto
+        /// Each connection keeps one server process, so notifications arrive.
+        case session
+        /// Connections share server processes, so the client polls.
+        case transaction
+    }
+
+    /// Whether a client installs a missing schema.
+    public enum Installation: String, CaseIterable, Sendable {
+        /// On first use.
+        case auto
+        /// An administrator runs ``PostgresSchema/sql``.
+        case never
+    }
+
+    package var serverNames: [ServerName]
+    /// The role, unless the ``credentials`` name one; `nil` for the name of the user of this process.
+    public var user: String?
+    /// The password; `nil` to look it up in the ``passwordFile``.
+    public var credentials: ServerCredentials?
+    /// A file in the format of `.pgpass`. It is read anew for each login.
+    public var passwordFile: String?
+    /// The database; `nil` for the one with the name of the role.
+    public var database: String?
+    /// The schema with the locks. All clients of a lock must use the same.
+    public var schema = "dlock"
+    /// Whether a missing schema is installed.
+    public var installation = Installation.auto
+    /// What stands between the client and the server.
+    public var pooler = Pooler.auto
+    /// Whether TLS is used and verified. Unix sockets never use it.
+    public var sslMode = SSLMode.prefer
+    /// The files and names for TLS. ``sslMode`` decides in place of their `verification`.
+    public var certificates = ServerTLS()
+    /// Whether the login is bound to the TLS connection.
+    public var channelBinding = ChannelBinding.prefer
+    /// The name of the connection in `pg_stat_activity`.
+    public var applicationName = "dlock"
+    /// Command-line options for the server process: libpq's `options`.
+    public var serverOptions: String?
+    /// How long one attempt to connect may take.
+    public var connectTimeout: Duration = .seconds(5)
+    /// How long a request without a time limit waits for the first connection.
+    public var connectWait: Duration = .seconds(30)
+    /// An answer that takes longer counts as lost.
+    public var requestTimeout: Duration = .seconds(5)
+}
+
+extension PostgresConfiguration: CustomStringConvertible {
+    /// The servers and the database, without user or password.
+    public var description: String { label }
+}

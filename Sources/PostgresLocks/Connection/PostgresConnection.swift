@@ -1,0 +1,117 @@
+import DequeModule
+import DistributedLocks
+import NIOCore
+import NetworkSupport
+
+/// One connection: TLS negotiation, the login, then pipelined statements. Lives on one event loop.
+final class PostgresConnection {
+    /// Gets the rows, a ``PostgresError`` or a `RequestFailure`.
+    typealias Completion = (Result<ReplyAssembler.Rows, any Error>) -> Void
+
+    enum Encryption {
+        case none, optional, required
+    }
+
+    private enum Phase {
+        case negotiating, loggingIn, ready, ended
+    }
+
+    var onLogin: () -> Void = {}
+    /// Called once, when the next statement has succeeded.
+    var onServed: (() -> Void)?
+    var onNotification: (String) -> Void = { _ in }
+    /// Called once, before the open statements fail.
+    var onEnd: (ConnectionFailure) -> Void = { _ in }
+    private(set) var login: Login
+    /// Whether the server has agreed to TLS.
+    private(set) var usesTLS = false
+    /// Whether the server has refused the login by a rule of its `pg_hba.conf`, or the TLS handshake has failed. The
+    /// other kind of connection may work then.
+    private(set) var isKindRefused = false
+
+    private let transport: any Transport
+    private let encryption: Encryption
+    private var phase: Phase
+    private var decoder = BackendDecoder()
+    private var replies = ReplyAssembler()
+    private var completions: Deque<Completion> = []
+
+    init(on transport: any Transport, _ encryption: Encryption, _ login: Login) {
+        (self.transport, self.encryption, self.login) = (transport, encryption, login)
+        phase = encryption == .none ? .loggingIn : .negotiating
+    }
+
+    func start() { transport.write(phase == .negotiating ? .sslRequest : login.startupMessage) }
+
+    func send(_ statement: Statement, then completion: @escaping Completion) {
+        guard phase == .ready else { return completion(.failure(RequestFailure.notSent("the connection has ended"))) }
+        completions.append(completion)
+        transport.write(statement.bytes)
+    }
+
+    func received(_ bytes: ByteBuffer) {
+        do {
+            if phase == .negotiating { return try negotiated(bytes) }
+            if phase == .loggingIn, usesTLS, login.certificate == nil { login.certificate = transport.peerCertificate }
+            if phase != .ended { decoder.append(bytes) }
+            while phase != .ended, let message = try decoder.next() { try handle(message) }
+        } catch {
+            end(error)
+        }
+    }
+
+    /// Closes the connection, and fails its open statements.
+    func end(_ cause: ConnectionFailure) {
+        guard phase != .ended else { return }
+        let wasIdle = phase == .ready && completions.isEmpty
+        if usesTLS, login.certificate == nil, cause.kind == .unusable { isKindRefused = true }
+        phase = .ended
+        if wasIdle { transport.write(.terminate) }
+        transport.close()
+        let failure = replies.error.map { ConnectionFailure(.passing, $0.reason()) } ?? cause
+        onEnd(failure)
+        while let completion = completions.popFirst() {
+            completion(.failure(RequestFailure.unanswered(failure.reason)))
+        }
+    }
+
+    private func negotiated(_ bytes: ByteBuffer) throws(ConnectionFailure) {
+        // Further bytes would pass for encrypted ones (CVE-2021-23222). For the same reason an error is not shown.
+        switch (bytes.readableBytesView.first.map { Unicode.Scalar($0) }, bytes.readableBytes) {
+        case ("S", 1):
+            try transport.startTLS()
+            usesTLS = true
+        case ("N", 1):
+            guard encryption == .optional else {
+                throw ConnectionFailure(.unusable, "it has no TLS, which sslmode requires; set ssl = on there")
+            }
+        case ("E", _): throw ConnectionFailure(.passing, "it refused the connection before TLS; see its log")
+        default: throw .violation("an unexpected answer to the request for TLS")
+        }
+        phase = .loggingIn
+        transport.write(login.startupMessage)
+    }
+
+    private func handle(_ message: BackendMessage) throws(ConnectionFailure) {
+        guard phase == .ready else {
+            if case .error(let error) = message { isKindRefused = error.code == "28000" }
+            switch try login.received(message) {
+            case .wait: break
+            case .send(let bytes): transport.write(bytes)
+            case .done:
+                phase = .ready
+                onLogin()
+            }
+            return
+        }
+        for event in try replies.received(message) {
+            switch event {
+            case .notification(let payload): onNotification(payload)
+            case .reply(let result):
+                guard let completion = completions.popFirst() else { throw .violation("a reply without a request") }
+                if case .success = result { onServed.take()?() }
+                completion(result.mapError { $0 })
+            }
+        }
+    }
+}

@@ -1,0 +1,82 @@
+import DistributedLocks
+import NetworkSupport
+
+/// One line of the result of `dlock.run`. docs/postgres-schema.md lists them.
+enum Answer: Sendable {
+    case granted(FencingToken)
+    case queued(place: Int64, ahead: Int, Blocker)
+    indirect case busy(Contention)
+    case limit(Int)
+    case places(HeartbeatAnswer)
+    indirect case withdrawn(Contention)
+    case changed(FencingToken)
+    case forced([Holder])
+    case spared([Holder])
+    case status([LockStatus.Participant])
+    case list([LockStatus])
+    case note(LockNote)
+    case released, unknown, held, awaited, lost, refused, written, ok
+
+    init(_ line: Substring) throws(MalformedAnswer) {
+        var words = Words(line)
+        switch try words.next() {
+        case "granted": self = .granted(try words.token())
+        case "released": self = .released
+        case "held": self = .held
+        case "queued":
+            let (place, check, contention): (Int64, _, _) = try (words.number(), words.check(), words.contention())
+            let blocker = Blocker(handsOver: true, remaining: check, holders: contention.holders)
+            self = .queued(place: place, ahead: contention.ahead ?? 0, blocker)
+        case "busy": self = .busy(try words.contention())
+        case "limit": self = .limit(try words.number())
+        case "places": self = .places(try words.heartbeat())
+        case "withdrawn": self = .withdrawn(try words.contention())
+        case "changed": self = .changed(try words.token())
+        case "forced": self = .forced(try words.participants().map(\.holder))
+        case "spared": self = .spared(try words.participants().map(\.holder))
+        case "status": self = .status(try words.participants())
+        case "list":
+            var list: [LockStatus] = []
+            while !words.isEmpty { list.append(try LockStatus(words.name(), words.participants())) }
+            self = .list(list)
+        case "note":
+            let time = UnixTime(microseconds: try words.number())
+            self = .note(LockNote(bytes: words.isEmpty ? [] : try words.bytes(), storeTime: time))
+        case "unknown": self = .unknown
+        case "awaited": self = .awaited
+        case "lost": self = .lost
+        case "refused": self = .refused
+        case "written": self = .written
+        case "ok": self = .ok
+        default: throw MalformedAnswer()
+        }
+    }
+}
+
+/// A message for a client. Any role can send a notification, so only the nonce makes one more than a hint.
+enum Message: Hashable, Sendable {
+    case granted(OwnerID, FencingToken, nonce: Int64)
+    case first(OwnerID)
+    case revoked(OwnerID)
+    case changed(LockName)
+
+    init(_ line: Substring) throws(MalformedAnswer) {
+        var words = Words(line)
+        switch try words.next() {
+        case "granted": self = try .granted(words.owner(), words.token(), nonce: words.number())
+        case "first": self = .first(try words.owner())
+        case "revoked": self = .revoked(try words.owner())
+        case "changed": self = .changed(try words.name())
+        default: throw MalformedAnswer()
+        }
+    }
+}
+
+/// An answer that cannot be read, or that does not fit its request.
+struct MalformedAnswer: Error {}
+
+extension LockStatus {
+    init(_ name: LockName, _ claims: [Participant]) {
+        self.init(name: name, holders: claims.filter { $0.token != nil }, waiters: claims.filter { $0.token == nil })
+    }
+}

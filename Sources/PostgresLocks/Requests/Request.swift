@@ -1,0 +1,117 @@
+import DistributedLocks
+import NetworkSupport
+
+/// One request of `dlock.run`, as a JSON object. Users' bytes are written in hexadecimal, so nothing needs escaping.
+struct Request: Sendable {
+    enum Operation: String {
+        case acquire, heartbeat, release, renew, mode, force, status, watch, list, note, mail, reconnect
+        case writeNote = "write-note"
+    }
+
+    let operation: Operation
+    private var fields: [UInt8] = []
+
+    init(_ operation: Operation, _ name: LockName? = nil) {
+        self.operation = operation
+        fields.reserveCapacity(400)
+        append(#"{"op":""#, operation.rawValue, "\"")
+        add("name", bytes: name?.bytes)
+    }
+
+    /// A request about a claim, with a time of 1 ms to ten years.
+    init(_ operation: Operation, _ claim: LockClaim, for time: Duration? = nil) {
+        self.init(operation, claim.name)
+        add(claim.owner)
+        add("ms", time.map { max(1, $0.expiryMilliseconds) })
+    }
+
+    init(acquire claimant: Claimant, mayWait: Bool, sent: LeaseClock.Instant) {
+        self.init(.acquire, claimant.claim, for: claimant.ttl)
+        add("mode", claimant.claim.mode.number)
+        add("wait", mayWait)
+        add("place", claimant.queuedAt == 0 ? nil : claimant.queuedAt)
+        add("nonce", claimant.nonce(sent: sent))
+        add("host", bytes: claimant.holder.host?.utf8.prefix(255))
+        add("pid", claimant.holder.processID)
+        add("label", bytes: claimant.holder.label?.utf8)
+        add("asked", claimant.holder.waitingSince?.microseconds)
+    }
+
+    init(heartbeat name: LockName, _ claimants: [Claimant], sent: LeaseClock.Instant) {
+        self.init(.heartbeat, name)
+        add("waiters", Self.array(claimants.map { Request(acquire: $0, mayWait: true, sent: sent) }))
+    }
+
+    init(change claim: LockClaim, to mode: LockMode) {
+        self.init(.mode, claim)
+        add("mode", mode.number)
+    }
+
+    init(force name: LockName, _ condition: HolderCondition) {
+        self.init(.force, name)
+        switch condition {
+        case .any: break
+        case .owner(let owner): add(owner)
+        case .token(let token): add("token", Int64(clamping: token.rawValue))
+        }
+    }
+
+    init(watch name: LockName, for time: Duration) {
+        self.init(.watch, name)
+        add("ms", time.milliseconds)
+    }
+
+    init(note: [UInt8], under claim: LockClaim, for time: Duration) {
+        self.init(.writeNote, claim, for: time)
+        add("note", bytes: note)
+    }
+
+    /// Whether it is sent alone, since it or its answer can be large.
+    var isBulky: Bool { [.status, .watch, .list, .force].contains(operation) || fields.count > 8_192 }
+
+    /// Whether a retry after a lost reply gets the answer that was lost.
+    var isRepeatable: Bool { ![.acquire, .release, .force].contains(operation) }
+
+    static func array(_ requests: [Request]) -> String {
+        var bytes: [UInt8] = []
+        for request in requests {
+            bytes.append(UInt8(ascii: bytes.isEmpty ? "[" : ","))
+            bytes += request.fields
+            bytes.append(UInt8(ascii: "}"))
+        }
+        return String(decoding: bytes, as: UTF8.self) + "]"
+    }
+
+    private mutating func add(_ owner: OwnerID) { append(",\"owner\":\"", owner.description, "\"") }
+
+    private mutating func add(_ name: String, bytes: (some Sequence<UInt8>)?) {
+        if let bytes { append(",\"", name, #"":"\\x"#, String(hex: bytes), "\"") }
+    }
+
+    private mutating func add(_ name: String, _ value: (some CustomStringConvertible)?) {
+        if let value { append(",\"", name, "\":", value.description) }
+    }
+
+    private mutating func append(_ parts: String...) {
+        for var part in parts { part.withUTF8 { fields += $0 } }
+    }
+}
+
+extension Claimant {
+    /// The nonce of one request. The message about a grant repeats the last one that the server got. So a late message
+    /// about an earlier grant, which has expired, does not start a lease.
+    func nonce(sent: LeaseClock.Instant) -> Int64 {
+        Int64(bitPattern: nonce) ^ Int64(truncatingIfNeeded: sent.offset.attoseconds / 1_000_000_000)
+    }
+}
+
+extension LockMode {
+    /// The mode in `dlock.claims`.
+    fileprivate var number: Int {
+        switch self {
+        case .exclusive: 0
+        case .shared: -1
+        case .permit(let limit): limit
+        }
+    }
+}

@@ -1,0 +1,45 @@
+public import DistributedLocks
+
+/// The tables and functions that a ``PostgresStore`` needs in its database.
+public struct PostgresSchema: Hashable, Sendable {
+    /// The version that this library installs.
+    public static let version = 1
+
+    /// The name of the schema.
+    public let name: String
+
+    /// Checks the name of a schema.
+    ///
+    /// - Throws: `LockError.invalid` unless it has 1 to 63 lower-case letters, digits and underscores.
+    public init(named name: String = "dlock") throws(LockError) {
+        let isPlain = name.unicodeScalars.allSatisfy {
+            ("a"..."z").contains($0) || ("0"..."9").contains($0) || $0 == "_"
+        }
+        guard isPlain, (1...63).contains(name.utf8.count) else {
+            throw .invalid("the name of a schema has 1 to 63 lower-case letters, digits and underscores")
+        }
+        self.name = name
+    }
+
+    /// One statement that installs the schema, unless it is installed.
+    public var sql: String {
+        let parts = [
+            PackageResources.tables_sql, PackageResources.queue_sql, PackageResources.status_sql,
+            PackageResources.requests_sql, PackageResources.batch_sql, PackageResources.sweep_sql,
+            PackageResources.run_sql,
+            PackageResources.guard_sql,
+        ]
+        let whole = PackageResources.install_sql.replacing(
+            "-- @include\n".utf8,
+            with: Array(parts.joined(separator: [10]))
+        )
+        return adapt(String(decoding: whole, as: UTF8.self))
+    }
+
+    /// Rewrites SQL for the schema `dlock` to use this one.
+    func adapt(_ sql: String) -> String {
+        guard name != "dlock" else { return sql }
+        return sql.replacing("dlock.", with: "\"\(name)\".").replacing("SCHEMA dlock", with: "SCHEMA \"\(name)\"")
+            .replacing("'dlock'", with: "'\(name)'")
+    }
+}

@@ -1,0 +1,208 @@
+-- THE QUEUE OF A NAME. The caller holds the advisory lock of the name.
+
+CREATE FUNCTION dlock.now() RETURNS bigint LANGUAGE sql AS
+$$ SELECT (pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1e6::float8)::bigint $$;
+
+-- The time between the heartbeats of a waiter.
+CREATE FUNCTION dlock.beat(ttl bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS
+$$ SELECT least(greatest(ttl / 3, 100000), 5000000) $$;
+
+-- Whether a waiter sends its heartbeats, and still has its connection.
+CREATE FUNCTION dlock.alive(r dlock.request, expires bigint, client bigint, presence bigint) RETURNS boolean
+LANGUAGE sql AS $$
+    SELECT CASE WHEN expires <= r.now THEN false
+                WHEN presence IS NULL OR client = r.client THEN true
+                WHEN pg_try_advisory_lock_shared(presence) THEN NOT pg_advisory_unlock_shared(presence)
+                ELSE true END
+$$;
+
+CREATE FUNCTION dlock.admits(q dlock.queue, mode bigint) RETURNS boolean LANGUAGE sql IMMUTABLE AS
+$$ SELECT q.holders = 0 OR (q.mode = mode AND (mode = -1 OR q.holders < mode)) $$;
+
+-- When the first waiter has to check, since no message will come: nothing announces an expiry, or a guard's end.
+CREATE FUNCTION dlock.next_check(r dlock.request, q dlock.queue, mode bigint) RETURNS bigint
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN q.pinned IS NOT NULL THEN r.now + least(greatest((r.now - q.pinned) / 4, 5000), 250000)
+                WHEN mode = q.mode THEN q.first_end
+                ELSE coalesce(q.last_end, r.now) END
+$$;
+
+-- Returns a message as mail for the end of the step, or stores it for a client that polls.
+CREATE FUNCTION dlock.tell(r dlock.request, receiver bigint, presence bigint, words text) RETURNS text[]
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF presence IS NOT NULL OR receiver = r.client THEN
+        RETURN ARRAY[concat(receiver, ' ', words)];
+    ELSIF receiver IS NOT NULL THEN
+        INSERT INTO dlock.mail VALUES (receiver, words, r.now + 60000000) ON CONFLICT DO NOTHING;
+    END IF;
+    RETURN NULL;
+END $$;
+
+CREATE FUNCTION dlock.read(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+DECLARE
+    q dlock.queue;
+    is_held boolean;
+BEGIN
+    SELECT era, token, oldest, front, watched, 0::bigint,
+           EXISTS (SELECT FROM dlock.claims c WHERE c.name = r.name AND NOT held AND rank >= n.front),
+           EXISTS (SELECT FROM dlock.claims c WHERE c.name = r.name AND held AND rank >= n.oldest)
+      INTO q.era, q.token, q.oldest, q.front, q.watched, q.holders, q.waiting, is_held
+      FROM dlock.names n WHERE name = r.name ORDER BY era DESC LIMIT 1;
+    IF is_held THEN
+        SELECT count(*), min(rank), min(mode), min(expires), max(expires)
+          INTO q.holders, q.oldest, q.mode, q.first_end, q.last_end
+          FROM dlock.claims WHERE name = r.name AND held AND rank >= q.oldest;
+    ELSIF NOT FOUND THEN
+        SELECT swept_token, swept_token, r.now, false, 0::bigint, false
+          INTO q.token, q.oldest, q.front, q.watched, q.holders, q.waiting FROM dlock.meta WHERE one;
+    END IF;
+    RETURN q;
+END $$;
+
+-- Reads the queue, removes expired holders, and completes a downgrade.
+-- It never waits for a guard: a guarded holder is skipped, and stays in the way.
+CREATE FUNCTION dlock.load(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+DECLARE
+    q dlock.queue := dlock.read(r);
+    c record;
+    changed boolean;
+BEGIN
+    IF q.first_end <= r.now OR q.mode = -2 THEN
+        FOR c IN SELECT owner, expires FROM dlock.claims
+                  WHERE name = r.name AND held AND rank >= q.oldest AND (expires <= r.now OR mode = -2)
+                    FOR UPDATE SKIP LOCKED LOOP
+            IF c.expires <= r.now THEN
+                DELETE FROM dlock.claims WHERE owner = c.owner;
+            ELSE
+                UPDATE dlock.claims SET mode = -1 WHERE owner = c.owner;
+            END IF;
+            changed := true;
+        END LOOP;
+        q := dlock.read(r);
+        q.changed := changed;
+        SELECT max(CASE WHEN expires <= r.now THEN greatest(expires, since) ELSE since END) INTO q.pinned
+          FROM dlock.claims WHERE name = r.name AND held AND rank >= q.oldest AND (expires <= r.now OR mode = -2);
+    END IF;
+    RETURN q;
+END $$;
+
+-- Counts one more holder, and draws its token. The caller writes the claim.
+CREATE FUNCTION dlock.admit(q dlock.queue, mode bigint, now bigint, ends bigint) RETURNS dlock.queue
+LANGUAGE plpgsql IMMUTABLE AS $$
+BEGIN
+    q.token := greatest(q.token + 1, now);
+    IF q.holders = 0 THEN q.oldest := q.token; END IF;
+    q.holders := q.holders + 1;
+    q.mode := mode;
+    q.first_end := least(q.first_end, ends);
+    q.last_end := greatest(q.last_end, ends);
+    q.changed := true;
+    q.dirty := true;
+    q.durable := true;
+    RETURN q;
+END $$;
+
+-- Adds the claim of a request as a waiter, at r.place.
+CREATE FUNCTION dlock.enqueue(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO dlock.claims
+    VALUES (r.owner, r.name, false, r.place, r.mode, r.ms * 1000, r.now + 3 * dlock.beat(r.ms * 1000), r.now, false,
+            false, r.client, r.presence, r.nonce, r.host, r.pid, r.label, r.asked);
+    IF NOT q.waiting THEN
+        UPDATE dlock.claims SET alone = false WHERE name = r.name AND held AND rank >= q.oldest AND alone;
+        q.waiting := true;
+    END IF;
+    IF r.place < q.front OR q.era IS NULL THEN
+        q.front := least(q.front, r.place);
+        q.dirty := true;
+    END IF;
+    RETURN q;
+END $$;
+
+-- A claim has asked again. A waiter that was removed, or lost in a crash, gets its former place.
+CREATE FUNCTION dlock.confirm(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+DECLARE
+    is_held boolean;
+BEGIN
+    -- Always a write: only its commit shows that an earlier grant is on the disk and on the standby.
+    UPDATE dlock.claims
+       SET expires = CASE WHEN NOT held THEN r.now + 3 * dlock.beat(r.ms * 1000)
+                          WHEN expires > r.now THEN greatest(expires, r.now + r.ms * 1000)
+                          ELSE expires END,
+           ttl = r.ms * 1000, client = r.client, presence = r.presence, nonce = r.nonce
+     WHERE owner = r.owner AND (name = r.name) IS TRUE RETURNING held INTO is_held;
+    IF NOT FOUND THEN RETURN dlock.enqueue(r, q); END IF;
+    q.durable := q.durable OR is_held;
+    RETURN q;
+END $$;
+
+-- Removes dead waiters at the front, and hands the name to those that can run, at most 256 in one request.
+-- With `moved`, a waiter has left, so another one may be the first.
+CREATE FUNCTION dlock.serve(r dlock.request, q dlock.queue, moved boolean) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+DECLARE
+    w record;
+    grants int := 0;
+BEGIN
+    WHILE q.waiting LOOP
+        SELECT owner, rank, mode, ttl, expires, client, presence, nonce INTO w FROM dlock.claims
+         WHERE name = r.name AND NOT held AND rank >= q.front ORDER BY rank LIMIT 1;
+        q.waiting := FOUND;
+        EXIT WHEN NOT FOUND;
+        q.front := w.rank;
+        IF NOT dlock.alive(r, w.expires, w.client, w.presence) THEN
+            DELETE FROM dlock.claims WHERE owner = w.owner;
+            moved := true;
+        ELSIF dlock.admits(q, w.mode) AND grants < 256 THEN
+            q := dlock.admit(q, w.mode, r.now, r.now + w.ttl);
+            grants := grants + 1;
+            UPDATE dlock.claims SET held = true, rank = q.token, expires = r.now + ttl, since = r.now
+             WHERE owner = w.owner;
+            -- Stored mail can be read even if the standby never confirmed this commit. So its reader has to ask.
+            q.mail := q.mail || dlock.tell(r, w.client, w.presence,
+                CASE WHEN w.presence IS NULL THEN concat('first ', w.owner)
+                     ELSE concat_ws(' ', 'granted', w.owner, q.token, w.nonce) END);
+        ELSE
+            -- No message if its next heartbeat comes early enough.
+            IF grants = 256 OR (moved OR q.changed)
+                               AND dlock.next_check(r, q, w.mode) < w.expires - 2 * dlock.beat(w.ttl) THEN
+                q.mail := q.mail || dlock.tell(r, w.client, w.presence, concat('first ', w.owner));
+            END IF;
+            EXIT;
+        END IF;
+    END LOOP;
+    RETURN q;
+END $$;
+
+-- Ends a request: notifies the watchers, and writes the row of the name.
+CREATE FUNCTION dlock.save(r dlock.request, q dlock.queue, answer text) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+DECLARE
+    w record;
+BEGIN
+    IF q.changed AND q.watched THEN
+        FOR w IN DELETE FROM dlock.watchers WHERE name = r.name RETURNING client, presence LOOP
+            q.mail := q.mail || dlock.tell(r, w.client, w.presence, 'changed ' || encode(r.name, 'hex'));
+        END LOOP;
+        q.watched := false;
+        q.dirty := true;
+    END IF;
+    IF q.dirty AND q.era IS NOT NULL THEN
+        UPDATE dlock.names SET era = q.token >> 18, token = q.token, oldest = q.oldest, watched = q.watched,
+                               front = CASE WHEN q.waiting THEN q.front ELSE greatest(q.front, r.now) END
+         WHERE name = r.name AND era = q.era;
+    ELSIF q.dirty THEN
+        INSERT INTO dlock.names VALUES (r.name, q.token >> 18, q.token, q.oldest, q.front, q.watched);
+    END IF;
+    RETURN (answer, q.durable, q.mail, q.dirty AND q.era IS NULL)::dlock.outcome;
+END $$;
+
+-- Ends a request that has changed a holder.
+CREATE FUNCTION dlock.hand_over(r dlock.request, answer text, durable boolean) RETURNS dlock.outcome
+LANGUAGE plpgsql AS $$
+DECLARE
+    q dlock.queue := dlock.load(r);
+BEGIN
+    q.changed := true;
+    q.durable := durable;
+    RETURN dlock.save(r, dlock.serve(r, q, false), answer);
+END $$;

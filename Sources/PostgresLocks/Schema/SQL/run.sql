@@ -1,0 +1,166 @@
+-- THE ENTRANCE
+
+CREATE FUNCTION dlock.hash(name bytea) RETURNS int LANGUAGE sql IMMUTABLE AS
+$$ SELECT hashtext(encode(name, 'hex') COLLATE "C") $$;
+
+-- Checks the bounds here, since a table prepares its constraints anew for each statement.
+CREATE FUNCTION dlock.parse(defaults dlock.request, fields jsonb) RETURNS dlock.request LANGUAGE plpgsql AS $$
+DECLARE
+    r dlock.request := jsonb_populate_record(defaults, fields);
+BEGIN
+    IF length(r.name) NOT BETWEEN 1 AND 1024 OR length(r.label) > 1024 OR length(r.host) > 255 OR r.mode < -1
+       OR r.ms NOT BETWEEN 1 AND 315360000000 THEN
+        RAISE 'dlock: a name, label, host, mode or time is out of range' USING ERRCODE = 'invalid_parameter_value';
+    END IF;
+    RETURN r;
+END $$;
+
+-- The requests that need no queue.
+CREATE FUNCTION dlock.other(r dlock.request, epoch bigint) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+DECLARE
+    o dlock.outcome;
+BEGIN
+    o.answer := 'ok';
+    CASE r.op
+    WHEN 'mail' THEN
+        WITH taken AS (DELETE FROM dlock.mail WHERE client = r.client RETURNING message)
+        SELECT array_agg(concat(r.client, ' ', message)) INTO o.mail FROM taken;
+    WHEN 'status' THEN
+        o.answer := concat_ws(' ', 'status', dlock.status(r));
+    WHEN 'list' THEN
+        o.answer := dlock.list(r);
+    WHEN 'note' THEN
+        o.answer := concat_ws(' ', 'note', r.now,
+                              (SELECT encode(note, 'hex') FROM dlock.notes WHERE name = r.name AND expires > r.now));
+    WHEN 'reconnect' THEN
+        INSERT INTO dlock.clients VALUES (r.client, other.epoch, r.now + 86400000000)
+            ON CONFLICT (client) DO UPDATE SET epoch = excluded.epoch, expires = excluded.expires;
+    WHEN 'sweep' THEN
+        PERFORM dlock.sweep();
+    ELSE
+        RAISE 'dlock: unknown request' USING ERRCODE = 'invalid_parameter_value';
+    END CASE;
+    RETURN o;
+END $$;
+
+-- Runs a batch. Only for dlock.run, which commits at once.
+-- The settings keep a plan that was made for an empty table from scanning a bloated one.
+CREATE FUNCTION dlock.step(requests jsonb, caller bigint, caller_epoch bigint, presence bigint) RETURNS dlock.outcome
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' SET jit = off SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off SET enable_bitmapscan = off
+AS $$
+DECLARE
+    size int := jsonb_array_length(requests);
+    batch dlock.request[];
+    served int;
+    r dlock.request;
+    o dlock.outcome;
+    total dlock.outcome;
+    litter int := size;
+    lines text[];
+    mail text[];
+    message text;
+    ignored text;  -- an assignment is several times faster than PERFORM
+BEGIN
+    IF size NOT BETWEEN 1 AND 64 OR current_setting('transaction_isolation') <> 'read committed' THEN
+        RAISE 'dlock: call dlock.run, with 1 to 64 requests' USING ERRCODE = 'DL002';
+    END IF;
+    ignored := pg_advisory_xact_lock(1684827955, hashint8(caller));
+    PERFORM FROM dlock.clients WHERE client = caller AND epoch > caller_epoch;
+    IF FOUND THEN RAISE 'dlock: the client has replaced this connection' USING ERRCODE = 'DL003'; END IF;
+
+    r.mode := 0;
+    r.client := caller;
+    r.presence := presence;
+    FOR i IN 1 .. size LOOP batch[i] := dlock.parse(r, requests -> (i - 1)); END LOOP;
+    IF size > 1 THEN
+        -- In one order for all, so that batches never deadlock.
+        PERFORM pg_advisory_xact_lock(1684827953, key)
+           FROM (SELECT dlock.hash(name) FROM unnest(batch) ORDER BY 1) k (key);
+    ELSIF batch[1].op NOT IN ('status', 'list') THEN
+        ignored := pg_advisory_xact_lock(1684827953, dlock.hash(batch[1].name));
+    END IF;
+
+    IF size >= 8 THEN
+        FOR served, message IN SELECT * FROM dlock.acquire_free(batch, dlock.now()) LOOP
+            lines[served] := message;
+            total.durable := true;
+        END LOOP;
+        FOR served IN SELECT dlock.release_alone(batch, dlock.now()) LOOP lines[served] := 'released'; END LOOP;
+    END IF;
+    FOR i IN 1 .. size LOOP
+        CONTINUE WHEN lines[i] IS NOT NULL;
+        r := batch[i];
+        r.now := dlock.now();
+        CASE r.op
+            WHEN 'release' THEN o := dlock.release(r);
+            WHEN 'acquire' THEN o := dlock.acquire(r);
+            WHEN 'renew' THEN o := dlock.renew(r);
+            WHEN 'heartbeat' THEN o := dlock.heartbeat(r);
+            WHEN 'mode' THEN o := dlock.change_mode(r);
+            WHEN 'force' THEN o := dlock.force(r);
+            WHEN 'watch' THEN o := dlock.watch(r);
+            WHEN 'write-note' THEN o := dlock.write_note(r);
+            ELSE o := dlock.other(r, caller_epoch);
+        END CASE;
+        lines[i] := o.answer;
+        total.durable := total.durable OR o.durable;
+        mail := mail || o.mail;
+        IF o.created THEN litter := litter + 8; END IF;
+    END LOOP;
+
+    -- The caller's own messages follow its answers.
+    FOREACH message IN ARRAY coalesce(mail, '{}') LOOP
+        IF split_part(message, ' ', 1)::bigint = caller THEN
+            lines := lines || substr(message, strpos(message, ' ') + 1);
+        ELSE
+            total.mail := total.mail || message;
+        END IF;
+    END LOOP;
+    total.answer := array_to_string(lines, E'\n', '');
+
+    -- About two visits for each new name, and one expired row of each table for each request: so the sweep keeps up.
+    IF random() * 1000 < litter THEN PERFORM dlock.sweep(); END IF;
+
+    IF total.durable IS NOT TRUE THEN
+        ignored := set_config('synchronous_commit', 'off', true);
+    ELSE
+        IF current_setting('synchronous_commit') IN ('off', 'local') THEN
+            ignored := set_config('synchronous_commit', 'on', true);
+        END IF;
+        -- Only a warning says that the wait for a synchronous standby was cancelled.
+        ignored := set_config('client_min_messages', 'warning', true);
+    END IF;
+    RETURN total;
+END $$;
+
+-- Runs a batch of requests, and answers with a line for each.
+--
+-- It commits by itself, so a stalled client never keeps a name's advisory lock. Messages leave after the commit, so
+-- the global lock of NOTIFY never waits for a disk.
+CREATE PROCEDURE dlock.run(requests jsonb, client bigint DEFAULT NULL, epoch bigint DEFAULT 0,
+                           presence bigint DEFAULT NULL, INOUT answers text DEFAULT NULL) LANGUAGE plpgsql AS $$
+DECLARE
+    o dlock.outcome;
+    message text;
+    ignored text;
+BEGIN
+    IF current_setting('transaction_isolation') <> 'read committed' THEN
+        COMMIT;
+        SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    END IF;
+    o := dlock.step(requests, client, epoch, presence);
+    COMMIT;
+    answers := o.answer;
+    IF o.mail IS NULL THEN RETURN; END IF;
+
+    -- A statement timeout ends the wait for a synchronous standby with a warning, which only the caller sees.
+    IF clock_timestamp() - statement_timestamp() >= nullif(current_setting('statement_timeout'), '0')::interval THEN
+        RAISE 'dlock: the commit may not have reached the standby' USING ERRCODE = 'statement_completion_unknown';
+    END IF;
+    ignored := set_config('synchronous_commit', 'off', true);
+    FOREACH message IN ARRAY o.mail LOOP
+        ignored := pg_notify('dlock_' || split_part(message, ' ', 1), substr(message, strpos(message, ' ') + 1));
+    END LOOP;
+END $$;

@@ -1,0 +1,78 @@
+-- REQUESTS THAT READ
+
+CREATE FUNCTION dlock.guarded(owner uuid) RETURNS boolean LANGUAGE sql AS $$
+    SELECT CASE WHEN pg_try_advisory_lock(1684827954, uuid_hash(owner))
+                THEN NOT pg_advisory_unlock(1684827954, uuid_hash(owner)) ELSE true END
+$$;
+
+-- A claim as one word: owner,mode,token,milliseconds left,held since,host,pid,label,asked. A hyphen is null.
+CREATE FUNCTION dlock.describe(c dlock.claims, now bigint) RETURNS text LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN concat_ws(',', c.owner, greatest(c.mode, -1),
+        CASE WHEN NOT c.held THEN '-,-,-'
+             -- A holder that only its guard keeps is worth another check soon.
+             WHEN c.expires <= now THEN concat_ws(',', c.rank, 250, '-')
+             ELSE concat_ws(',', c.rank, (c.expires - now + 999) / 1000, c.since) END,
+        coalesce(encode(c.host, 'hex'), '-'), coalesce(c.pid::text, '-'), coalesce(encode(c.label, 'hex'), '-'),
+        coalesce(c.asked::text, '-'));
+END $$;
+
+CREATE FUNCTION dlock.holders(r dlock.request, q dlock.queue, most int) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN nullif(array_to_string(ARRAY(
+        SELECT dlock.describe(c, r.now) FROM dlock.claims c
+         WHERE name = r.name AND held AND rank >= q.oldest AND (expires > r.now OR dlock.guarded(owner))
+         ORDER BY rank LIMIT most), ' '), '');
+END $$;
+
+-- How many waiters are ahead of a place, and some of the holders.
+CREATE FUNCTION dlock.contention(r dlock.request, q dlock.queue, place bigint) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    ahead bigint := 0;
+BEGIN
+    IF q.waiting THEN
+        SELECT count(*) INTO ahead FROM dlock.claims WHERE name = r.name AND NOT held AND rank >= q.front
+           AND rank < coalesce(place, 9223372036854775807);
+    END IF;
+    RETURN concat_ws(' ', ahead, dlock.holders(r, q, 16));
+END $$;
+
+-- The holders of a name, then its waiters, at most 10,000 of each. One snapshot, so that a hand-over hides no claim.
+CREATE FUNCTION dlock.status(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN (SELECT nullif(array_to_string(
+                ARRAY(SELECT dlock.describe(c, r.now) FROM dlock.claims c
+                       WHERE c.name = r.name AND held AND rank >= n.oldest AND (expires > r.now OR dlock.guarded(owner))
+                       ORDER BY rank LIMIT 10000)
+             || ARRAY(SELECT dlock.describe(c, r.now) FROM dlock.claims c
+                       WHERE c.name = r.name AND NOT held AND rank >= n.front
+                         AND dlock.alive(r, expires, client, presence)
+                       ORDER BY rank LIMIT 10000), ' '), '')
+              FROM dlock.names n WHERE name = r.name ORDER BY era DESC LIMIT 1);
+END $$;
+
+-- The status, and one message at the next change of the holders within r.ms.
+CREATE FUNCTION dlock.watch(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+DECLARE
+    q dlock.queue := dlock.read(r);
+BEGIN
+    INSERT INTO dlock.watchers VALUES (r.name, r.client, r.presence, r.now + r.ms * 1000)
+        ON CONFLICT (name, client) DO UPDATE SET presence = excluded.presence, expires = excluded.expires;
+    UPDATE dlock.claims SET alone = false WHERE name = r.name AND held AND rank >= q.oldest AND alone;
+    q.dirty := NOT q.watched;
+    q.watched := true;
+    RETURN dlock.save(r, q, concat_ws(' ', 'status', dlock.status(r)));
+END $$;
+
+-- A page of the names after r.name, each followed by its status. The last page is empty.
+CREATE FUNCTION dlock.list(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    page text := 'list';
+BEGIN
+    WHILE octet_length(page) < 50000 LOOP
+        SELECT name INTO r.name FROM dlock.claims WHERE name > coalesce(r.name, '') ORDER BY name LIMIT 1;
+        EXIT WHEN NOT FOUND;
+        page := concat_ws(' ', page, encode(r.name, 'hex'), dlock.status(r));
+    END LOOP;
+    RETURN page;
+END $$;

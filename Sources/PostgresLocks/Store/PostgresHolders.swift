@@ -1,0 +1,75 @@
+import DistributedLocks
+import Synchronization
+
+/// The held claims of one store, and their losses.
+///
+/// A pending claim is one whose acquire has failed without reaching the server. It needs no withdrawal.
+final class PostgresHolders: Sendable {
+    private let client: PostgresClient
+    private let tasks: BackgroundTasks
+    /// Each holder has the reason that its loss would have.
+    private let table = Mutex(ClaimTable<Void, Never, LossReason>())
+
+    init(_ client: PostgresClient, tasks: BackgroundTasks) {
+        (self.client, self.tasks) = (client, tasks)
+    }
+
+    var isEmpty: Bool { table.withLock { $0.all.isEmpty } }
+
+    func add(_ claim: LockClaim) throws(LockError) -> HolderSignals {
+        let signals = HolderSignals(noticingWaiters: true)
+        guard table.withLock({ $0.enter(claim, at: (), .held(.removed, signals)) }) else {
+            throw .closed(store: client.configuration.label)
+        }
+        return signals
+    }
+
+    func acquireFailed(_ claim: LockClaim, isUntouched: Bool) {
+        table.withLock { $0.acquireFailed(claim, at: (), isUntouched: isUntouched) }
+    }
+
+    /// Takes a claim out. Returns whether the server may have it.
+    @discardableResult
+    func remove(_ owner: OwnerID) -> Bool { table.withLock { $0.remove(owner).map { $0.hold != nil } ?? true } }
+
+    /// Asks the server about a claim, and raises its signals. Returns why it is lost; `nil` if it is held.
+    @discardableResult
+    func confirm(_ claim: LockClaim, extendingBy ttl: Duration? = nil) async throws -> LossReason? {
+        switch try await client.send(Request(.renew, claim, for: ttl), lease: ttl).answer {
+        case .held: return nil
+        case .awaited:
+            table.withLock { $0[claim.owner]?.signals }?.contention?.raise()
+            return nil
+        case .lost:
+            guard case .held(let reason, let signals) = table.withLock({ $0.remove(claim.owner) })?.state else {
+                return .removed
+            }
+            signals.loss.raise(reason)
+            return reason
+        default: throw MalformedAnswer()
+        }
+    }
+
+    /// A message says that a claim was released by force. If the check fails, the next renewal finds the loss.
+    func wasRevoked(_ owner: OwnerID) {
+        let claim = table.withLock { table -> LockClaim? in
+            guard table[owner]?.hold == .removed else { return nil }
+            table[owner]?.hold = .revoked
+            return table[owner]?.claim
+        }
+        if let claim { check(claim) }
+    }
+
+    func checkAll() {
+        for entry in table.withLock({ $0.inOrder }) where entry.hold != nil { check(entry.claim) }
+    }
+
+    /// Reports the loss to all holders, and returns their claims.
+    func close() -> [LockClaim] {
+        let ended = table.withLock { $0.close() }
+        ended.announce(.closed) { _ in }
+        return ended.entries.filter { $0.hold != nil }.map(\.claim)
+    }
+
+    private func check(_ claim: LockClaim) { tasks.start { _ = try? await self.confirm(claim) } }
+}

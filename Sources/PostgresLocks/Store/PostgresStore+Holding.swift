@@ -1,0 +1,76 @@
+public import DistributedLocks
+import NetworkSupport
+
+extension PostgresStore {
+    /// Extends leases, 64 in one commit; see `LockStore.renew`.
+    public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
+        await withTaskGroup(of: (Int, Renewal).self) { group in
+            for (index, request) in requests.enumerated() { group.addTask { (index, await self.renew(request)) } }
+            var answers: [(index: Int, renewal: Renewal)] = []
+            for await answer in group { answers.append(answer) }
+            return answers.sorted { $0.index < $1.index }.map(\.renewal)
+        }
+    }
+
+    private func renew(_ request: RenewalRequest) async -> Renewal {
+        let sent = clock.now
+        do {
+            if let loss = try await holders.confirm(request.claim, extendingBy: request.ttl) { return .refused(loss) }
+            return .confirmed(.until(LeaseTerm(ttl: request.ttl).deadline(confirmedBySending: sent)))
+        } catch {
+            return .unknown(LockError(error, store: label))
+        }
+    }
+
+    /// Leaves a claim to its time to live; see `LockStore.detach`.
+    public func detach(_ claim: LockClaim) { holders.remove(claim.owner) }
+
+    /// Takes up a claim that was left to its time to live; see `LockStore.attach`.
+    public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
+        // First: a loss may be reported at once.
+        let signals = try hold(request.claim)
+        switch await renew(request) {
+        case .confirmed(let validity):
+            poller.schedule()
+            return signals.grant(request.claim, token, validity)
+        case .refused: return nil
+        case .unknown(let error):
+            detach(request.claim)
+            throw Task.isCancelled ? CancellationError() : error
+        }
+    }
+
+    /// Turns the writer into a reader, or the only reader into the writer; see `LockStore.changeMode(of:to:)`.
+    ///
+    /// Other readers join only when the writer's guarded transactions have ended.
+    public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
+        try await client.ask(Request(change: claim, to: mode)) { answer -> ModeChange? in
+            switch answer {
+            case .changed(let token): .changed(token)
+            case .refused: .refused
+            case .lost: .notHeld
+            default: nil
+            }
+        }
+    }
+
+    /// Replaces the note beside the name of a held claim, for at most ten years; see `LockStore.writeNote`.
+    public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
+        try LockNote.check(bytes)
+        return try await client.ask(Request(note: bytes, under: claim, for: time)) { answer -> Bool? in
+            switch answer {
+            case .written: true
+            case .lost: false
+            default: nil
+            }
+        }
+    }
+
+    func hold(_ claim: LockClaim) throws(LockError) -> HolderSignals {
+        let signals = try holders.add(claim)
+        // A repeated request may be granted while its first copy still waits.
+        waiters.endWait(of: claim.owner, with: .again)
+        poller.schedule()
+        return signals
+    }
+}

@@ -1,0 +1,47 @@
+public import DistributedLocks
+
+extension PostgresStore {
+    /// How long the server keeps a watcher.
+    private static let watchTime = Duration.seconds(60)
+
+    /// The holders and waiters of `name`, at most 10,000 of each; see `LockStore.status`.
+    public func status(of name: LockName) async throws -> LockStatus {
+        try await status(of: name, Request(.status, name))
+    }
+
+    /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
+    public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
+        observers.add(signal, for: name)
+        let start = clock.now
+        let status = try await status(of: name, Request(watch: name, for: Self.watchTime))
+        // Nothing announces an expiry.
+        let expiries = status.holders.compactMap { $0.remaining.map(clock.now.advanced(by:)) }
+        let end = expiries.reduce(start.advanced(by: Self.watchTime), min)
+        client.timers.schedule(at: end) { [weak signal] in signal?.raise() }
+        poller.schedule(watchingUntil: end)
+        return status
+    }
+
+    /// All names that are held or waited for, in byte order.
+    public func list() async throws -> [LockStatus] {
+        var all: [LockStatus] = []
+        while true {
+            let last = all.last?.name
+            let page = try await client.ask(Request(.list, last)) { answer -> [LockStatus]? in
+                guard case .list(let page) = answer else { return nil }
+                return page.allSatisfy { status in last.map { $0 < status.name } ?? true } ? page : nil
+            }
+            guard !page.isEmpty else { return all.filter { !$0.isIdle } }
+            all += page
+        }
+    }
+
+    /// The note beside `name`, and the time of the server; see `LockStore.note`.
+    public func note(of name: LockName) async throws -> LockNote {
+        try await client.ask(Request(.note, name)) { if case .note(let note) = $0 { note } else { nil } }
+    }
+
+    private func status(of name: LockName, _ request: Request) async throws -> LockStatus {
+        try await client.ask(request) { if case .status(let claims) = $0 { LockStatus(name, claims) } else { nil } }
+    }
+}

@@ -1,0 +1,51 @@
+public import DistributedLocks
+import NetworkSupport
+
+extension PostgresStore {
+    /// Releases a claim, or withdraws it; see `LockStore.release`.
+    ///
+    /// The next waiter gets the lock only when the claim's guarded transactions have ended.
+    public func release(_ claim: LockClaim) async throws -> ClaimRemoval { try await release(claim, after: .zero) }
+
+    /// Has the server release a claim once `delay` has passed; see `LockStore.release`.
+    public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
+        let mayBeStored = holders.remove(claim.owner)
+        guard waiters.endWait(of: claim.owner, with: .withdrawn) || mayBeStored else { return .notFound }
+        let (start, kept) = (clock.now, delay > .zero ? delay : nil)
+        let removal = try await client.ask(Request(.release, claim, for: kept)) { answer -> ClaimRemoval? in
+            switch answer {
+            case .released: .removed
+            case .withdrawn: kept == nil ? .removed : .notFound
+            case .unknown: .notFound
+            default: nil
+            }
+        }
+        if removal == .removed { repeater.released(claim, keptUntil: kept.map(start.advanced(by:))) }
+        return removal
+    }
+
+    /// Takes a lock away from its holders; see `LockStore.forceRelease`. It does not end their guarded transactions.
+    public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
+        try await client.ask(Request(force: name, condition)) { answer -> Result<[Holder], LockError>? in
+            switch answer {
+            case .forced(let holders): .success(holders)
+            case .spared(let holders): .failure(.busy(name, Contention(holders: holders)))
+            default: nil
+            }
+        }.get()
+    }
+}
+
+extension PostgresClient {
+    /// See `ReleaseRepeater.Send`.
+    func repeatRelease(of claim: LockClaim, keptFor kept: Duration?) async -> Bool {
+        // The next connection starts anew.
+        guard session != nil else { return false }
+        do {
+            try await send(Request(.release, claim, for: kept))
+            return false
+        } catch {
+            return (error as? PostgresError)?.isTransient ?? false
+        }
+    }
+}

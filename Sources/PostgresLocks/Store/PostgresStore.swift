@@ -1,0 +1,130 @@
+public import DistributedLocks
+public import Logging
+import NIOCore
+import NetworkSupport
+import Synchronization
+
+/// Locks in a PostgreSQL database.
+///
+/// Waiters form a queue in a table, and a release hands the lock to the first of them. `dlock.guard` checks a lease
+/// inside your own transaction; see ``PostgresGuard``.
+///
+/// One connection serves everything. It is opened on first use, and installs the schema if that is missing.
+public final class PostgresStore: LockStore {
+    /// The servers and the database, without user or password.
+    public let label: String
+    /// The clock of deadlines.
+    public let clock: LeaseClock
+    /// All modes, in order, with leases from 100 ms to a day.
+    public let capabilities = StoreCapabilities.leasedQueue
+    /// The event loop of the connection. Tasks that run there must not block.
+    public let executor: (any TaskExecutor)?
+
+    let client: PostgresClient
+    let waiters: QueueClient
+    let holders: PostgresHolders
+    let repeater: ReleaseRepeater
+    let poller: MailPoller
+    let observers = ChangeObservers<LockName>()
+    let random: RandomSource
+
+    /// Makes a store; connects when it is first used.
+    ///
+    /// - Parameters:
+    ///   - configuration: The servers, and how to talk to them.
+    ///   - clock: The clock of deadlines. It has to run as real time does: the server's leases end by its own.
+    ///   - random: The source of identifiers, nonces and jitter.
+    ///   - logger: Gets what an operator has to know, and the rest at the debug level.
+    /// - Throws: `LockError.invalid` for a configuration that cannot work.
+    public init(
+        _ configuration: PostgresConfiguration,
+        clock: LeaseClock = .continuous,
+        random: RandomSource = .system,
+        logger: Logger = .current
+    ) throws(LockError) {
+        let platform = try ClientPlatform(for: configuration, clock, random, logger)
+        let (tasks, receiver) = (BackgroundTasks(executor: platform.executor), Receiver())
+        let client = try PostgresClient(configuration, on: platform) { event in
+            receiver.reference.withLock { $0.store }?.handle(event)
+        }
+        (label, self.clock, self.random, self.client) = (configuration.label, clock, random, client)
+        executor = platform.executor
+        waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers, tasks: tasks)
+        holders = PostgresHolders(client, tasks: tasks)
+        poller = MailPoller(client, waiters: waiters, holders: holders, tasks: tasks)
+        repeater = ReleaseRepeater(on: platform, timers: client.timers, tasks: tasks, send: client.repeatRelease)
+        receiver.reference.withLock { $0.store = self }
+    }
+
+    /// Makes a store for the database at a URL, for example `postgres://app@db1/shop`.
+    ///
+    /// - Parameter url: See ``PostgresConfiguration/init(url:)``.
+    /// - Throws: `LockError.invalid` for a malformed URL.
+    public convenience init(_ url: String) throws(LockError) {
+        try self.init(PostgresConfiguration(url: url))
+    }
+
+    deinit {
+        client.connector.close()
+        client.timers.close()
+    }
+
+    /// Ends all waits, releases all claims, and closes the connection; see `LockStore.close`.
+    public func close() async {
+        guard let waiting = waiters.close() else { return }
+        let (claims, deadline) = (waiting + holders.close(), clock.now.advanced(by: .seconds(1)))
+        if let session = client.session {
+            let calls = claims.map { Call(Request(.release, $0), until: deadline, silenceLimit: .seconds(1)) }
+            for call in calls { session.send(call) }
+            // In a task of its own: a cancelled caller still releases.
+            await Task { for call in calls { _ = try? await call.reply() } }.value
+            await repeater.finish(until: deadline)
+        }
+        try? await client.connector.close().get()
+        client.timers.close()
+        observers.raiseAll()
+    }
+
+    private func handle(_ event: PostgresClient.Event) {
+        switch event {
+        case .message(.granted(let owner, let token, let nonce)):
+            waiters.granted(owner, token) { $0.claimant.nonce(sent: $0.confirmed) == nonce ? .believed : .doubted }
+        case .message(.first(let owner)): waiters.becameFirst(owner)
+        case .message(.revoked(let owner)): holders.wasRevoked(owner)
+        case .message(.changed(let name)): observers.raise(name)
+        case .denied(let error): waiters.failWaiters(error) { _ in true }
+        case .reconnected:
+            waiters.confirmWaiters { _ in true }
+            holders.checkAll()
+            // A release does not wait for the disk, so a crash can undo it.
+            repeater.serverChanged { _ in true }
+            observers.raiseAll()
+            poller.schedule()
+        }
+    }
+}
+
+/// Lets the client, which is made first, reach its store.
+private final class Receiver: Sendable {
+    struct Reference {
+        weak var store: PostgresStore?
+    }
+
+    let reference = Mutex(Reference())
+}
+
+extension PostgresStore: Reconnecting {
+    package var connectWait: Duration { client.configuration.connectWait }
+
+    package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
+        let effort = AcquireEffort(waitLimit, now: clock.now, requestTimeout: client.configuration.requestTimeout)
+        do {
+            _ = try await client.connector.connection(effort.connectionWait(at: clock.now))
+        } catch {
+            throw client.translate(error)
+        }
+    }
+
+    /// The errors of a failover are all `unreachable`.
+    package func isPartOfFailover(_ failure: LockError) -> Bool { false }
+}

@@ -1,0 +1,59 @@
+import DistributedLocks
+import NIOCore
+import NetworkSupport
+
+/// An error or a notice of a server. Its detail and context are dropped, since they may quote data.
+struct PostgresError: Error, Hashable, Sendable {
+    /// The SQLSTATE (https://www.postgresql.org/docs/current/errcodes-appendix.html).
+    var code: String
+    var message: String
+    /// The function of the server that has raised it. Unlike the message, it is never translated.
+    var routine = ""
+}
+
+extension PostgresError {
+    init?(fields: inout ByteBuffer) {
+        self.init(code: "XX000", message: "")
+        while let type: UInt8 = fields.readInteger(), type != 0 {
+            guard let value = fields.readNullTerminatedString() else { return nil }
+            switch Unicode.Scalar(type) {
+            case "C" where value.utf8.count == 5 && value.utf8.allSatisfy { (48...90).contains($0) }: code = value
+            case "M": message = excerpt(value)
+            case "R": routine = value
+            default: break
+            }
+        }
+    }
+
+    /// Whether a retry may succeed without an operator: timeouts, deadlocks, a restart.
+    var isTransient: Bool { code == "55P03" || ["08", "40", "57"].contains(code.prefix(2)) }
+
+    /// The message with a remedy, and the code as `LockError.cause` reads it.
+    func reason(_ remedy: String? = nil) -> String {
+        "\(message)\(remedy.map { "; \($0)" } ?? "") \(LockError.Cause.server(code: code))"
+    }
+
+    /// The meaning of this error during the login. PgBouncer has one code for everything, so its text decides.
+    var loginFailure: ConnectionFailure {
+        func poolerSays(_ words: String...) -> Bool { code == "08P01" && words.contains { message.contains($0) } }
+        if code == "53300" || poolerSays("no more connections") {
+            var failure = ConnectionFailure(.passing, reason("raise the connection limit, or use a pooler"))
+            failure.isFull = true
+            return failure
+        }
+        if code == "28P01" || poolerSays("authentication failed", "no such user") {
+            return ConnectionFailure(.denied, reason("check the user and the password"))
+        }
+        if code == "28000" || poolerSays("SSL required", "login rejected") {
+            return ConnectionFailure(.denied, reason("check the user, sslmode, and the server's pg_hba.conf"))
+        }
+        if code == "42501" { return ConnectionFailure(.denied, reason("grant CONNECT on the database")) }
+        if code == "3D000" || poolerSays("no such database") {
+            return ConnectionFailure(.failed, reason("name an existing database: postgres://user@host/database"))
+        }
+        if ["22", "42"].contains(code.prefix(2)) || poolerSays("unsupported startup parameter") {
+            return ConnectionFailure(.failed, reason("check options= in the URL, and PGOPTIONS"))
+        }
+        return ConnectionFailure(.passing, reason())
+    }
+}

@@ -1,0 +1,67 @@
+import NIOCore
+
+/// SQL and its parameters, as text. The reply to each statement ends with `ReadyForQuery`.
+enum Statement: Sendable {
+    /// SQL without parameters. Several statements in it share one transaction.
+    case simple(String)
+    /// SQL that is parsed for this one call. It leaves nothing on the connection, and so works behind a pooler.
+    case unnamed(String, [String?])
+    case prepare(name: String, String)
+    case execute(name: String, [String?])
+
+    var bytes: ByteBuffer {
+        var buffer = ByteBuffer()
+        switch self {
+        case .simple(let sql): return ByteBuffer(message: "Q") { $0.writeNullTerminatedString(sql) }
+        case .unnamed(let sql, let parameters):
+            buffer.writeParse("", sql)
+            buffer.writeExecution("", parameters)
+        case .prepare(let name, let sql): buffer.writeParse(name, sql)
+        case .execute(let name, let parameters): buffer.writeExecution(name, parameters)
+        }
+        buffer.writeMessage("S") { _ in }
+        return buffer
+    }
+}
+
+extension ByteBuffer {
+    static let sslRequest = ByteBuffer(message: nil) { $0.writeInteger(Int32(80_877_103)) }
+    static let terminate = ByteBuffer(message: "X") { _ in }
+
+    /// One message to a server. The first ones of a connection have no type.
+    init(message type: Unicode.Scalar?, _ body: (inout ByteBuffer) -> Void) {
+        self.init()
+        writeMessage(type, body)
+    }
+
+    fileprivate mutating func writeMessage(_ type: Unicode.Scalar?, _ body: (inout ByteBuffer) -> Void) {
+        if let type { writeInteger(UInt8(ascii: type)) }
+        let start = writerIndex
+        writeInteger(Int32(0))
+        body(&self)
+        setInteger(Int32(writerIndex - start), at: start)
+    }
+
+    fileprivate mutating func writeParse(_ name: String, _ sql: String) {
+        writeMessage("P") {
+            $0.writeNullTerminatedString(name)
+            $0.writeNullTerminatedString(sql)
+            $0.writeInteger(Int16(0))
+        }
+    }
+
+    /// `Bind` and `Execute`: the unnamed portal, text formats, and no row limit.
+    fileprivate mutating func writeExecution(_ name: String, _ parameters: [String?]) {
+        writeMessage("B") {
+            $0.writeNullTerminatedString("")
+            $0.writeNullTerminatedString(name)
+            $0.writeMultipleIntegers(Int16(0), Int16(parameters.count))
+            for parameter in parameters {
+                $0.writeInteger(Int32(parameter?.utf8.count ?? -1))
+                $0.writeString(parameter ?? "")
+            }
+            $0.writeInteger(Int16(0))
+        }
+        writeMessage("E") { $0.writeMultipleIntegers(UInt8(0), Int32(0)) }
+    }
+}

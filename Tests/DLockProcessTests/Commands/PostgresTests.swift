@@ -1,0 +1,60 @@
+import Foundation
+import LinuxTestSupport
+import TestSupport
+import Testing
+
+@testable import DLockTestSupport
+@testable import PostgresServerSupport
+
+/// The command together with `psql`.
+@Suite(.timeLimit(.minutes(3))) struct PostgresTests {
+    private func withTool(_ body: (CommandLineTool) async throws -> Void) async throws {
+        try await TestPostgres.with { server in
+            var tool = CommandLineTool(store: "postgres://")
+            tool.environment = [
+                "PGHOST": "127.0.0.1", "PGPORT": "\(server.port)", "PGUSER": "app", "PGDATABASE": "shop",
+                "PGPASSWORD": PostgresKind.password, "DLOCK_TOKEN_OFFSET": "1000",
+            ]
+            try await body(tool)
+        }
+    }
+
+    @Test func `A command gets the PG variables and the token for the guard`() async throws {
+        try await withTool { tool in
+            let script = #"""
+                export check='echo "SELECT dlock.guard(:'"'n'"', :t)" | psql -XAt -v ON_ERROR_STOP=1 -v n="ä 1" -v t=$DLOCK_GUARD_TOKEN'
+                DLOCK_GUARD_TOKEN=$(dlock run 'ä 1' -- sh -c 'eval "$check" && echo $((DLOCK_TOKEN - 1000))' | tail -n 1)
+                echo "$DLOCK_GUARD_TOKEN"
+                eval "$check"
+                """#
+            let finished = try await tool.shell(script)
+            let token = try #require(Int(finished.output.dropLast()), "\(finished)")
+            #expect(
+                finished.exitCode == 3 && finished.errors.contains("token \(token) does not hold \"ä 1\""),
+                "\(finished)"
+            )
+        }
+    }
+
+    @Test func `The printed schema serves leases, periods, groups, elections and the benchmark`() async throws {
+        try await withTool { tool in
+            let script = #"""
+                set -e
+                dlock schema --name order | psql -Xq -v ON_ERROR_STOP=1
+                export DLOCK_STORE='postgres://?lock-schema=order&install=never'
+                lease=$(dlock acquire deploy --ttl 10m)
+                dlock renew "$lease" >&2
+                psql -XAt -c 'SELECT name, state FROM "order".locks'
+                dlock release "$lease" >&2
+                for n in 1 2; do dlock run --slot today job -- echo "run $n"; done
+                dlock run --also deploy job -- echo both
+                dlock lead boss -- echo led
+                dlock bench --scenario handoff --clients 2 --duration 200ms >&2
+                dlock list
+                """#
+            let finished = try await tool.shell(script)
+            #expect(finished.exitCode == 0 && finished.output == "deploy|holds\nrun 1\nboth\nled\n", "\(finished)")
+            #expect(try await tool.run("schema", "--name", "a;b").exitCode == 64)
+        }
+    }
+}

@@ -1,0 +1,95 @@
+import DistributedLocks
+import Foundation
+import NIOCore
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import PostgresLocks
+
+@Suite struct ConfigurationTests {
+    private func read(_ url: String, _ variables: [String: String] = [:]) throws -> PostgresConfiguration {
+        try PostgresConfiguration(url: url, fallbackPasswordVariable: "OWN") { variables[$0] }
+    }
+
+    @Test(arguments: [
+        (
+            "postgresql://u:p@db/shop?sslmode=require&channel_binding=require",
+            "u@db:5432/shop?sslmode=require&channel_binding=require"
+        ),
+        (
+            "postgres://postgres.abc:p@db:6543/postgres?pgbouncer=true&schema=public",
+            "postgres.abc@db:6543/postgres?pooler=transaction"
+        ),
+        ("postgres://a:1,[::1],b:3/x?target_session_attrs=read-write", "a:1,[::1]:5432,b:3/x"),
+        ("postgres:///x?host=/run/pg&port=7", "%2Frun%2Fpg:7/x"),
+        ("postgres://u@a/x?host=b,c&port=9&user=v%40w&dbname=y%20z&password=p", "v%40w@b:9,c:9/y%20z"),
+        ("postgres://db?ssl=true&connect_timeout=10", "db:5432?sslmode=require&connect-timeout=10s"),
+        ("postgres://db?options=endpoint%3Dep-1", "db:5432?options=endpoint%3Dep-1"),
+        ("postgres://db?sslrootcert=system", "db:5432?sslmode=verify-full"),
+        ("postgres://db?ca=/ca", "db:5432?sslmode=verify-full&ca=/ca"),
+        ("postgres://db?sslrootcert=/ca", "db:5432?ca=/ca&sslmode=prefer"),
+        ("postgres://db?sslrootcert=/ca&sslmode=disable", "db:5432?sslmode=disable"),
+    ])
+    func `A URL means what it means in libpq, and is written back without its password`(_ url: String, _ rest: String)
+        throws
+    {
+        #expect(try read(url).publicURL == "postgres://\(rest)")
+        #expect(try read("postgres://\(rest)").publicURL == "postgres://\(rest)")
+    }
+
+    @Test func `Variables fill in what the URL leaves out`() throws {
+        var variables = [
+            "PGHOST": "h", "PGPORT": "1", "PGUSER": "u", "PGDATABASE": "d", "PGSSLMODE": "require", "PGPASSWORD": "pg",
+        ]
+        #expect(try read("postgres://", variables).publicURL == "postgres://u@h:1/d?sslmode=require")
+        #expect(try read("postgres://v@i/e?sslmode=allow", variables).publicURL == "postgres://v@i:1/e?sslmode=allow")
+        #expect(try read("postgres://", variables).credentials?.password == "pg")
+        variables["OWN"] = "own"
+        #expect(try read("postgres://", variables).credentials?.password == "own")
+        let written = try read("postgres://?password=hunter2", variables)
+        #expect(written.credentials?.password == "hunter2" && written.hasWrittenPassword)
+        #expect(!Secret.shown(written).contains("hunter2"))
+    }
+
+    @Test(arguments: [
+        ("db?hostaddr=10.0.0.1", "hostaddr"), ("db?sslmode=verify-ca", "sslrootcert"),
+        ("db?sslrootcrt=x", "sslrootcert?"),
+        ("db?sslrootcert=system&sslmode=require", "verify-full"), ("db?target_session_attrs=standby", "read-write"),
+        ("a,b,c?port=1,2", "one for each"), ("db:x", "port"), ("db/%zz", "hexadecimal"),
+        ("db?connect_timeout=x", "seconds"),
+        ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=false", "sslmode"),
+    ])
+    func `A mistake is named, and the password is not`(_ rest: String, _ words: String) async {
+        #expect(
+            await !expectError("invalid", saying: words) { try read("postgres://u:hunter2@\(rest)") }.contains(
+                "hunter2"
+            )
+        )
+    }
+
+    @Test func `A service in the environment is refused, since it may name another server`() async {
+        await expectError("invalid", saying: "PGSERVICE") { try read("postgres://db", ["PGSERVICE": "prod"]) }
+    }
+
+    @Test func `The first matching line of a private pgpass has the password`() async throws {
+        let home = try TemporaryFolder()
+        let lines = [
+            "\u{FEFF}db:1:*:*:port", "# db:*:*:*:no", #"\*:*:*:*:no"#, #"\:\:1:*:*:u:a\:b\\"#, "localhost:*:u:u:socket",
+            "*:*:x:u:any",
+        ]
+        func password(_ rest: String) throws -> String? {
+            let configuration = try read("postgres://u@\(rest)", ["HOME": home.path])
+            return try configuration.password(for: configuration.serverNames[0])
+        }
+        #expect(try password("db:1") == nil)
+        _ = try home.file(".pgpass", lines.joined(separator: "\r\n"))
+        #expect(
+            try ["db:1/x", "[::1]/x", "%2Ftmp", "db/x", "db/y"].map(password) == [
+                "port", #"a:b\"#, "socket", "any", nil,
+            ]
+        )
+        _ = try home.file(".pgpass", lines[0], mode: 0o644)
+        await expectError("invalid", saying: "chmod") { try password("db:1") }
+    }
+}

@@ -1,0 +1,61 @@
+import DistributedLocks
+import Foundation
+import NIOCore
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import PostgresLocks
+
+@Suite struct LoginTests {
+    private func login(isLocal: Bool = false) -> Login { Login(.usual, isLocal: isLocal, nonce: "abc") { "secret" } }
+    private func step(_ kind: Int32, _ text: String = "") -> BackendMessage {
+        .authentication(kind: kind, Array(text.utf8))
+    }
+
+    @Test func `SCRAM computes the example of RFC 7677`() throws {
+        var scram = SCRAM(user: "user", password: "pencil", nonce: "rOprNGfwEbeRWgbNEkqO", binding: .unsupported)
+        let nonce = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0"
+        let answer = try scram.finalMessage(for: "\(nonce),s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096")
+        #expect(answer == "c=biws,\(nonce),p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=")
+        #expect(scram.isProven(by: "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="))
+        #expect(!scram.isProven(by: "v=7rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="))
+    }
+
+    @Test(arguments: ["r=xyz,s=QQ==,i=1", "r=abcd,s=,i=1", "r=abcd,s=QQ==,i=0", "r=abcd,s=QQ==,i=1000001", ""])
+    func `A bad challenge is refused`(_ challenge: String) throws {
+        var login = login()
+        _ = try login.received(step(10, "SCRAM-SHA-256\0\0"))
+        #expect(throws: ConnectionFailure.self) { try login.received(step(11, challenge)) }
+    }
+
+    @Test func `A server cannot skip its proof, or change to a weaker method`() throws {
+        for last in [step(0), step(12, "v="), step(3), .ready] {
+            var login = login(isLocal: true)
+            _ = try login.received(step(10, "SCRAM-SHA-256\0\0"))
+            _ = try login.received(step(11, "r=abcd,s=QQ==,i=1"))
+            #expect(throws: ConnectionFailure.self) { try login.received(last) }
+        }
+    }
+
+    @Test func `A clear-text password leaves this machine only with TLS`() throws {
+        var (remote, local) = (login(), login(isLocal: true))
+        #expect(throws: ConnectionFailure.self) { try remote.received(step(3)) }
+        #expect(try local.received(step(3)) == .send(ByteBuffer(string: "p\0\0\0\u{B}secret\0")))
+    }
+
+    @Test(arguments: [("S", true), ("SR\0\0\0\u{8}\0\0\0\0", false), ("N", false), ("Eforged", false)])
+    func `TLS begins only after a lone S`(_ answer: String, isAccepted: Bool) {
+        struct Sink: Transport {
+            func write(_ bytes: ByteBuffer) {}
+            func close() {}
+            func startTLS() {}
+        }
+        let connection = PostgresConnection(on: Sink(), .required, login())
+        var failure: ConnectionFailure?
+        connection.onEnd = { failure = $0 }
+        connection.received(ByteBuffer(string: answer))
+        #expect(connection.usesTLS == isAccepted && (failure == nil) == isAccepted)
+        #expect(failure?.reason.contains("forged") != true)
+    }
+}

@@ -1,0 +1,51 @@
+import DistributedLocks
+import Foundation
+import NIOCore
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import PostgresLocks
+
+@Suite struct ReplyTests {
+    @Test(arguments: [
+        "D\u{5}\0\0\0", "E\0\u{20}\0\0", "Z\0\0\0\u{3}", "?\0\0\0\u{4}", "D\0\0\0\u{A}\0\u{1}\0\0\0\u{1}", "HTTP/1.1",
+    ])
+    func `An oversized or malformed message is refused at once`(_ bytes: String) {
+        var decoder = BackendDecoder()
+        decoder.append(ByteBuffer(string: bytes))
+        #expect(throws: ConnectionFailure.self) { try decoder.next() }
+    }
+
+    @Test func `A notification inside a reply is delivered after it`() throws {
+        var replies = ReplyAssembler()
+        let messages: [BackendMessage] = [
+            .notification("early"), .progress, .row(["queued"]), .notification("late"), .ready,
+        ]
+        let events = try messages.flatMap { try replies.received($0) }
+        #expect(events == [.notification("early"), .reply(.success([["queued"]])), .notification("late")])
+    }
+
+    @Test func `A reply without an end is bounded`() {
+        var replies = ReplyAssembler()
+        #expect(throws: ConnectionFailure.self) { for _ in 0...1_000 { _ = try replies.received(.row([])) } }
+    }
+
+    @Test(arguments: [
+        "", "granted", "granted -1", "queued 1 2", "places 1 x", "status a,b", "list zz", "note 1 a", "later",
+    ])
+    func `A malformed answer is an error`(_ line: String) {
+        #expect(throws: MalformedAnswer.self) { try Answer(line[...]) }
+    }
+
+    @Test func `Renewals go first, a status goes alone, and an ended call is not sent`() {
+        var queue = CallQueue()
+        let operations: [Request.Operation] =
+            [.acquire, .note, .status, .renew] + Array(repeating: .release, count: 65)
+        let calls = operations.map { Call(Request($0), until: .init(offset: .zero), silenceLimit: .zero) }
+        for call in calls { _ = queue.add(call) }
+        calls[1].fail(RequestFailure.cancelled)
+        let batches = (0..<5).map { _ in queue.nextBatch().map { $0.request.operation } }
+        #expect(batches == [[.renew, .acquire], [.status], Array(repeating: .release, count: 64), [.release], []])
+    }
+}

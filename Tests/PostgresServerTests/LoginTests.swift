@@ -1,0 +1,141 @@
+import DistributedLocks
+import Foundation
+import LinuxTestSupport
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import PostgresLocks
+@testable import PostgresServerSupport
+
+@Suite struct LoginTests {
+    /// Logs in, and says how.
+    private func login(_ server: some TestServer, as user: String = "app:sesame", _ query: String = "") async throws
+        -> String
+    {
+        let url = "postgresql://\(user)@\(server.address)/shop?connect_timeout=30\(query.isEmpty ? "" : "&")\(query)"
+        let connection = try await SQLConnection(
+            PostgresConfiguration(url: url, fallbackPasswordVariable: nil) { _ in nil }
+        )
+        let tls = try await connection.run("SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()")
+        return "\(connection.handle.method)\(tls == ["t"] ? " tls" : "")"
+    }
+
+    @Test(arguments: PostgresKind.allCases)
+    func `Each sslmode and each method works as in libpq`(_ kind: PostgresKind) async throws {
+        let (own, other) = (try await TestCertificates.make(names: ["DNS:db.test"]), try await TestCertificates.make())
+        let rules = [
+            "host all old all md5", "host all plain all password", "hostssl all \"Test client\" all cert",
+            "hostssl all bare all reject", "hostnossl all secure all reject",
+        ]
+        try await TestPostgres.with(kind, .init(rules: rules, certificates: own)) { server in
+            let roles = ["plain", "bare", "secure", "\"Test client\""].map { "CREATE USER \($0) PASSWORD 'sésame';" }
+            try await server.schema.sql(
+                roles.joined() + "SET password_encryption = md5; CREATE USER old PASSWORD 'sesame'"
+            )
+            let (root, wrongRoot) = (
+                "sslrootcert=\(own.authority.certificate)", "sslrootcert=\(other.authority.certificate)"
+            )
+            for (user, query, expected) in [
+                ("app:sesame", "", "boundScram tls"), ("app:sesame", "sslmode=disable", "scram"),
+                ("app:sesame", "sslmode=allow", "scram"), ("secure:sésame", "sslmode=allow", "boundScram tls"),
+                ("bare:sésame", "", "scram"), ("app:sesame", wrongRoot, "scram"),
+                ("app:sesame", "sslmode=require&channel_binding=require", "boundScram tls"),
+                ("app:sesame", "channel_binding=disable", "scram tls"),
+                ("app:sesame", "sslmode=verify-ca&\(root)", "boundScram tls"),
+                ("app:sesame", "sslmode=verify-full&\(root)&server-name=db.test", "boundScram tls"),
+                ("app:sesame", "sslmode=require&host=\(server.folder.path)", "scram"),
+                ("old:sesame", "", "md5 tls"), ("plain:sésame", "", "clearText tls"),
+                ("Test%20client", "sslcert=\(own.client.certificate)&sslkey=\(own.client.key)", "none tls"),
+            ] {
+                #expect(try await login(server, as: user, query) == expected, "\(user) \(query)")
+            }
+            for (user, query, kind, words) in [
+                ("app:sesame", "sslmode=verify-full&\(root)", "unreachable", "but for db.test"),
+                ("app:sesame", "sslmode=verify-full", "unreachable", "not trusted"),
+                ("app:sesame", "sslmode=verify-ca&\(wrongRoot)", "unreachable", "not trusted"),
+                ("app:sesame", "sslmode=require&\(wrongRoot)", "unreachable", "not trusted"),
+                ("bare:sésame", "sslmode=require", "denied", "pg_hba.conf"),
+                ("old:sesame", "channel_binding=require", "denied", "MD5"),
+                ("admin", "channel_binding=require", "denied", "no password"),
+            ] {
+                await expectError(kind, saying: words) { try await login(server, as: user, query) }
+            }
+            try await expectHandOver(
+                of: { try PostgresStore("postgres://app:sesame@\(server.address)/shop?ssl=true") },
+                after: {}
+            )
+        }
+    }
+
+    @Test(arguments: [["-sha384"], ["-sha512", "-sigopt", "rsa_padding_mode:pss"]])
+    func `Channel binding uses the hash of the certificate's signature`(_ signature: [String]) async throws {
+        let tls = try await TestCertificates.make()
+        let command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-subj", "/CN=db"] + signature
+        try await blocking {
+            try ChildProgram.run(command + ["-keyout", tls.server.key, "-out", tls.server.certificate])
+        }
+        try await TestPostgres.with(.system, .init(certificates: tls)) { server async throws in
+            #expect(try await login(server, "channel_binding=require") == "boundScram tls")
+        }
+    }
+
+    @Test func `A failed login says what to do, and shows no password`() async throws {
+        let server = try await TestPostgres.shared()
+        try await TestPooler.with(server) { pooler in
+            for entry in [server, pooler] as [any TestServer] {
+                for (user, query, kind, words) in [
+                    ("app:hunter2", "", "denied", "check the user and the password"),
+                    ("app", "", "denied", "PGPASSWORD"),
+                    ("app:sesame", "dbname=none", "storeFailed", "name an existing database"),
+                    ("app:sesame", "sslmode=require", "unreachable", "no TLS"),
+                    ("app:sesame", "options=-c%20nonsense%3D1", "storeFailed", "PGOPTIONS"),
+                ] {
+                    let text = await expectError(kind, saying: words) { try await login(entry, as: user, query) }
+                    #expect(!text.contains("hunter2") && !text.contains("sesame"))
+                }
+            }
+        }
+    }
+
+    @Test(arguments: [("password-file", ""), ("passfile", "*:*:shop:*:")])
+    func `A rotated password is read at the next login`(_ option: String, _ prefix: String) async throws {
+        let (schema, folder) = (try await TestSchema.new(), try TemporaryFolder())
+        let (role, path) = (schema.name, try folder.file("secret", "\(prefix)first\n"))
+        try await schema.sql("CREATE USER \(role) PASSWORD 'first' IN ROLE app")
+        let url = "postgres://\(role)@\(schema.server.address)/shop?lock-schema=\(schema.name)&\(option)=\(path)"
+        try await expectHandOver(of: { try PostgresStore(url) }) {
+            _ = try folder.file("secret", "\(prefix)second\n")
+            try await schema.sql("ALTER USER \(role) PASSWORD 'second'")
+            try await schema.sql(
+                "SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_activity WHERE usename = '\(role)'"
+            )
+        }
+    }
+
+    @Test func `A client waits for a server with too many connections`() async throws {
+        let schema = try await TestSchema.new()
+        try await schema.sql("CREATE USER \(schema.name) PASSWORD 'sesame' CONNECTION LIMIT 1 IN ROLE app")
+        try await schema.withServices(at: schema.url(as: schema.name)) { first, second in
+            let lease = try await first.lock("a").expectFree()
+            await expectError("unreachable", saying: "use a pooler", "[code 53300]") {
+                try await second.lock("a").tryAcquire()
+            }
+            let waiter = Task { try await second.lock("a").acquire() }
+            await first.close()
+            try await waiter.turn(after: lease)
+        }
+    }
+
+    @Test(arguments: BadServer.allCases)
+    func `A bad address is unreachable, and does not hide a good one`(_ bad: BadServer) async throws {
+        let (schema, port) = (try await TestSchema.new(), try Descriptors.freePort())
+        try await bad.serve(at: "127.0.0.1", port) {
+            await expectError("unreachable") {
+                try await PostgresStore("postgres://127.0.0.1:\(port)?connect_timeout=1").list()
+            }
+            let url = schema.url(at: "127.0.0.1:\(port),\(schema.server.address)")
+            try await expectHandOver(of: { try PostgresStore(url) }, after: {})
+        }
+    }
+}
