@@ -73,6 +73,18 @@ import Testing
         try await guarded.run("COMMIT")
     }
 
+    @Test func `A waiter that polls gets its full lease only when it asks again`() async throws {
+        let database = try await connect().1
+        let claims = (0..<2).map { request("acquire", 0, owner: $0, #","ms":3600000,"wait":true"#) }
+        let minutes = "SELECT held, round((expires - dlock.now()) / 60e6) FROM dlock.claims"
+        try await run([claims[0]], on: database)
+        try await database.run("CALL dlock.run($1, 2)", "[\(claims[1])]")
+        try await run([request("release", 0)], on: database)
+        #expect(try await database.run(minutes) == ["t|0"])
+        #expect(try await database.run("CALL dlock.run($1, 2)", "[\(claims[1])]")[0].hasPrefix("granted"))
+        #expect(try await database.run(minutes) == ["t|60"])
+    }
+
     @Test(arguments: [(100, ["granted", "first"]), (60_000, ["granted"])])
     func `The next waiter is woken only if a lease can end before its heartbeat`(_ lease: Int, _ expected: [Substring])
         async throws

@@ -143,6 +143,7 @@ CREATE FUNCTION dlock.serve(r dlock.request, q dlock.queue, moved boolean) RETUR
 DECLARE
     w record;
     grants int := 0;
+    ends bigint;
 BEGIN
     WHILE q.waiting LOOP
         SELECT owner, rank, mode, ttl, expires, client, presence, nonce INTO w FROM dlock.claims
@@ -154,10 +155,12 @@ BEGIN
             DELETE FROM dlock.claims WHERE owner = w.owner;
             moved := true;
         ELSIF dlock.admits(q, w.mode) AND grants < 256 THEN
-            q := dlock.admit(q, w.mode, r.now, r.now + w.ttl);
+            ends := r.now + w.ttl;
+            -- Another client that polls may have crashed unnoticed. It gets its full lease when it asks again.
+            IF w.presence IS NULL AND w.client IS DISTINCT FROM r.client THEN ends := least(ends, w.expires); END IF;
+            q := dlock.admit(q, w.mode, r.now, ends);
             grants := grants + 1;
-            UPDATE dlock.claims SET held = true, rank = q.token, expires = r.now + ttl, since = r.now
-             WHERE owner = w.owner;
+            UPDATE dlock.claims SET held = true, rank = q.token, expires = ends, since = r.now WHERE owner = w.owner;
             -- Stored mail can be read even if the standby never confirmed this commit. So its reader has to ask.
             q.mail := q.mail || dlock.tell(r, w.client, w.presence,
                 CASE WHEN w.presence IS NULL THEN concat('first ', w.owner)
