@@ -73,6 +73,21 @@ import Testing
         try await guarded.run("COMMIT")
     }
 
+    @Test(arguments: [1, 8])
+    func `Only what a holder relies on, or a long lease's release, waits for the disk`(_ size: Int) async throws {
+        let database = try await connect().1
+        let (short, long) = (#","ms":60000"#, #","ms":600000"#)
+        for (operation, more, expected) in [
+            ("acquire", short, "on"), ("status", "", "off"), ("release", "", "off"), ("acquire", short, "on"),
+            ("acquire", short, "on"), ("write-note", short + #","note":"a""#, "on"), ("mode", #","mode":-1"#, "on"),
+            ("renew", long, "on"), ("release", "", "on"),
+        ] {
+            let batch = (0..<size).map { request(operation, $0, more) }.joined(separator: ",")
+            let rows = try await database.run("SELECT FROM dlock.step('[\(batch)]', 1, 0, 1); SHOW synchronous_commit")
+            #expect(rows.last == expected, "\(operation)")
+        }
+    }
+
     @Test func `A waiter that polls gets its full lease only when it asks again`() async throws {
         let database = try await connect().1
         let claims = (0..<2).map { request("acquire", 0, owner: $0, #","ms":3600000,"wait":true"#) }
