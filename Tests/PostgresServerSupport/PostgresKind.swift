@@ -34,7 +34,7 @@ enum PostgresKind: String, CaseIterable, Sendable {
                     "needs PostgreSQL (\(self)): \(self == .system ? "" : "install micromamba and ")run scripts/test"
                 )
             }
-            return found
+            return URL(fileURLWithPath: found).resolvingSymlinksInPath().path
         }
     }
 
@@ -56,15 +56,9 @@ enum PostgresKind: String, CaseIterable, Sendable {
         }
     }
 
-    private static func install(_ original: String) throws -> Installation {
-        var (programs, folder) = (original, try TemporaryFolder())
+    private static func install(_ programs: String) throws -> Installation {
+        let folder = try TemporaryFolder()
         try Unprivileged.own(folder.path)
-        // The checkout may be in a folder that only root can enter.
-        if (try? Unprivileged.run(["test", "-x", "\(programs)/initdb"])) == nil {
-            try ChildProgram.run(["cp", "-a", "\(programs)/..", folder.file("copy")])
-            try ChildProgram.run(["chmod", "-R", "a+rX", folder.file("copy")])
-            programs = folder.file("copy/bin")
-        }
         let installation = Installation(programs: programs, folder: folder)
         let options = [
             "--username=admin", "--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync", "--wal-segsize=1",

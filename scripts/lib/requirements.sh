@@ -107,16 +107,16 @@ require_python_packages() {
     echo "$wanted" >"$folder/complete"
 }
 
-# conda_package NAME SPECIFICATION: installs a package of conda-forge into .build-tools/NAME. Without micromamba it says how to get
-# that, and returns 1.
+# conda_package NAME SPECIFICATION [FOLDER]: installs a package of conda-forge, by default into .build-tools/NAME. Without micromamba
+# it says how to get that, and returns 1.
 conda_package() {
-    local folder=$PWD/.build-tools/$1 specification=$2
+    local folder=${3:-$PWD/.build-tools/$1} specification=$2
     [ "$(cat "$folder/complete" 2>/dev/null)" = "$specification" ] && return 0
     if ! command -v micromamba >/dev/null 2>&1; then
         echo "not installed: $specification, from conda-forge. It needs micromamba: see https://mamba.readthedocs.io" >&2
         return 1
     fi
-    echo "installing into .build-tools/$1: $specification"
+    echo "installing into ${folder#"$PWD"/}: $specification"
     rm -rf "$folder"
     micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$specification" >/dev/null || exit 1
     echo "$specification" >"$folder/complete"
@@ -178,5 +178,15 @@ require_postgres_tests() {
     require_postgres
     require_file /usr/sbin/pgbouncer pgbouncer
     require_command openssl openssl
-    conda_package postgres18 postgresql=18 || true
+    if [ "$(id -u)" != 0 ] || setpriv --reuid=65534 --regid=65534 --clear-groups test -x "$PWD"; then
+        conda_package postgres18 postgresql=18 || true
+        return
+    fi
+    # The server's user cannot enter this checkout, and the programs work only where they were installed.
+    local folder=/var/cache/dlock-tests-postgres18
+    conda_package postgres18 postgresql=18 "$folder" || return 0
+    chmod -R a+rX "$folder"
+    mkdir -p .build-tools
+    rm -rf .build-tools/postgres18
+    ln -s "$folder" .build-tools/postgres18
 }
