@@ -189,7 +189,9 @@ import Testing
         let waiter = try await b.queue(try claim("x"))
         TemporaryDirectory.remove(room.directory.path)
         try await eventually("the loss is reported") { lost.all == [.removed] }
-        #expect(mkdir(room.directory.path, 0o700) == 0)
+        // The parent stays if the waiter has made the folder of the store again during the removal.
+        let failure = mkdir(room.directory.path, 0o700) == 0 ? 0 : errno
+        #expect(failure == 0 || failure == EEXIST)
         let grant = try #require(try await waiter.value.grant)
         _ = try await b.release(grant.claim)
         _ = try await a.take(try claim("x"))
