@@ -100,7 +100,7 @@ let modules: [Target] = [
     module(
         "LockStores",
         [
-            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .configuration, .logging,
+            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .configuration, .logging, .nioCore,
             .target(name: "PostgresLocks", condition: .when(traits: ["Postgres"])),
             .target(name: "RedisLocks", condition: .when(traits: ["Redis"])),
             .target(name: "ZooKeeperLocks", condition: .when(traits: ["ZooKeeper"])),
@@ -122,7 +122,7 @@ let modules: [Target] = [
         name: "Examples",
         dependencies: ["DistributedLocks"],
         path: "Examples",
-        exclude: ["OrderServer", "README.md", "ci", "crontab", "kubernetes", "pipeline.sh", "systemd"],
+        exclude: ["OrderServer", "README.md", "ci", "crontab", "kubernetes", "pipeline.sh", "prometheus", "systemd"],
         swiftSettings: swiftSettings
     ),
 ]
@@ -191,6 +191,8 @@ let portableTests: [Target] = [
     // Reports the integration tests as skipped, with the reasons.
     tests("SkippedTests", []),
     tests("ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperTestSupport"], corpus: "Jute/Corpus"),
+    // Without the settings of this package, as in most others.
+    .testTarget(name: "DefaultSettingsTests", dependencies: ["DistributedLocks"], swiftSettings: warnings),
     // The programs that the documentation of former versions showed. A deprecated name is no error there.
     .testTarget(
         name: "PromiseTests",
@@ -224,7 +226,10 @@ let integrationTests: [Target] = [
     tests("ZooKeeperServerSupport", ["LinuxTestSupport", "ZooKeeperTestSupport"], exclude: ["Peers"]),
 
     tests("ChaosTests", ["FileTestSupport", "PostgresServerSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
-    tests("ConformanceTests", ["PostgresServerSupport", "RedisFake", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests(
+        "ConformanceTests",
+        ["LockStores", "PostgresServerSupport", "RedisFake", "RedisServerSupport", "ZooKeeperServerSupport"]
+    ),
     tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Lists"]),
     tests("ExampleDatabaseTests", ["Examples"]),
     tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),

@@ -8,7 +8,7 @@ public func sendNightlyReport(
     send: @escaping @Sendable () async throws -> Void
 ) async throws -> String {
     // A report that is sent twice would annoy its readers. Work that must not be left out says `guarantee: .atLeastOnce`.
-    let result = try await locks.lock("report/nightly").once(per: .seconds(86_400)) { _ in try await send() }
+    let result = try await locks.lock("report/nightly").once(each: .day) { _ in try await send() }
     return switch result {
     case .ran: "sent"
     case .alreadyDone(let run): run.isUnderWay ? "being sent, by \(run)" : "sent already, by \(run)"

@@ -25,10 +25,14 @@ spec:
               command: [dlock, status, scheduler]
             periodSeconds: 30
             timeoutSeconds: 10
-          # Only the leader runs the command, and so only the leader has to answer. The image needs pgrep and curl.
+          # Only the leader runs the command, and so only the leader has to answer. The image needs curl.
+          # A store that is unreachable or silent restarts no pod.
           livenessProbe:
             exec:
-              command: [sh, -c, "! pgrep -x scheduler || curl --fail --silent --max-time 5 http://localhost:8080/health"]
+              command:
+                - sh
+                - -c
+                - "! timeout 4 dlock status --held-here scheduler || curl --fail --silent --max-time 5 http://localhost:8080/health"
             periodSeconds: 20
             timeoutSeconds: 10
             failureThreshold: 3

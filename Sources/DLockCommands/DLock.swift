@@ -21,7 +21,7 @@ public struct DLock: AsyncParsableCommand {
             DLOCK_STORE, or in the file \(StoreFile.system.path): \(StoreList.servers).
 
             Exit codes ('run' has that of the command, or 128+n if signal n ended it):
-              1         'release --force': the lock was not held
+              1         'release --force', 'status': the lock is not held
               1, 2      'doctor': there are warnings; the store is not fit
               64        the command line has a mistake
               69        the store cannot be reached, or has failed
@@ -89,7 +89,8 @@ public struct DLock: AsyncParsableCommand {
         }
         try checkCommand(arguments.prefix(mostArguments).map(\.text))
         // The parser is slow with many arguments, and needs only a few to report that there are too many.
-        let count = arguments.first?.text == "release" ? arguments.count : mostArguments
+        let takesMany = ["release", "renew", "check", "acquire", "status"].contains(arguments.first?.text)
+        let count = takesMany ? arguments.count : mostArguments
         try await run(arguments.prefix(count).map { ForeignText.encode($0.bytes) })
     }
 
@@ -127,6 +128,6 @@ public struct DLock: AsyncParsableCommand {
         Console.exit(code.rawValue)
     }
 
-    /// More arguments than any command but `run` and `release` takes.
+    /// More arguments than a command takes that has no list of locks or leases.
     private static let mostArguments = 64
 }

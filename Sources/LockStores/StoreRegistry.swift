@@ -1,4 +1,5 @@
 public import DistributedLocks
+public import NIOCore
 import NetworkSupport
 import SystemCLibrary
 
@@ -22,20 +23,24 @@ public struct StoreRegistry: Sendable {
     public let kinds: [StoreKind]
 
     /// All kinds of stores of this package whose traits (`Redis`, `ZooKeeper`, `Postgres`) are enabled.
-    public static let standard = StoreRegistry(kinds)
+    public static let standard = StoreRegistry(eventLoopGroup: nil)
 
-    private static var kinds: [StoreKind] {
+    /// The kinds of ``standard``, with the stores on servers on the application's event loops.
+    ///
+    /// - Parameter eventLoopGroup: A `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared group if
+    ///   `nil`. Close the stores before it shuts down.
+    public init(eventLoopGroup: (any EventLoopGroup)?) {
         var kinds = [StoreKind.file]
         #if Redis
-            kinds.append(.redis)
+            kinds.append(.redis(eventLoopGroup: eventLoopGroup))
         #endif
         #if ZooKeeper
-            kinds.append(.zooKeeper)
+            kinds.append(.zooKeeper(eventLoopGroup: eventLoopGroup))
         #endif
         #if Postgres
-            kinds.append(.postgres)
+            kinds.append(.postgres(eventLoopGroup: eventLoopGroup))
         #endif
-        return kinds + [.memory]
+        self.init(kinds + [.memory])
     }
 
     /// A registry of some kinds of stores.

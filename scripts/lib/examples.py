@@ -76,14 +76,36 @@ class Deployments(Case):
         self.assertTrue(self.runs(*container["command"]))
         self.redis.ask("SET", "scheduler", "another")
         self.succeed(*container["readinessProbe"]["exec"]["command"])
-        # Programs that give these exit codes stand for the search for the command, and for the request to it.
         self.environment["PATH"] = f"{self.folder}:{self.environment['PATH']}"
-        for search, request, is_alive in [(1, 7, True), (0, 0, True), (0, 7, False)]:
-            for name, code in [("pgrep", search), ("curl", request)]:
-                (self.folder / name).write_text(f"#!/bin/sh\nexit {code}\n")
-                (self.folder / name).chmod(0o700)
-            probe = subprocess.run(container["livenessProbe"]["exec"]["command"], env=self.environment, timeout=120, check=False)
-            self.assertEqual(probe.returncode == 0, is_alive)
+
+        def is_alive(curl: int) -> bool:
+            """The result of the probe, if the request to the command has this exit code."""
+            self.script("curl", f"exit {curl}")
+            command = container["livenessProbe"]["exec"]["command"]
+            return subprocess.run(command, env=self.environment, capture_output=True, timeout=120, check=False).returncode == 0
+
+        self.assertTrue(is_alive(7))
+        self.redis.ask("DEL", "scheduler")
+        self.script("scheduler", "exec sleep 600")
+        self.start(*container["command"])
+        wait_until("failing probe of a leader that does not answer", lambda: not is_alive(7))
+        self.assertTrue(is_alive(0))
+        self.redis.process.kill()
+        self.assertTrue(is_alive(7))
+
+    def test_the_alert_rules_pass_their_tests_and_use_what_the_unit_exports(self) -> None:
+        self.succeed("promtool", "test", "rules", EXAMPLES / "prometheus/alerts.test.yml")
+        self.succeed("dlock", "run", "--once-each", "month", "--zone", "Europe/Berlin", "monthly-report", "--", "true")
+        unit = (EXAMPLES / "systemd/dlock-metrics.service").read_text().replace("/usr/local/bin", str(BUILD))
+        (line,) = re.findall(r"^ExecStart=(.*)$", unit, re.MULTILINE)
+        self.succeed(*shlex.split(line))
+        self.succeed("sh", "-c", "promtool check metrics <dlock.prom")
+        metrics = (self.folder / "dlock.prom").read_text()
+        for series in re.findall(r'dlock_\w+(?:{name="[^"]+"})?', (EXAMPLES / "prometheus/alerts.yml").read_text()):
+            self.assertIn(f"\n{series}", metrics)
+        self.redis.process.kill()
+        self.assertEqual(self.start(*shlex.split(line)).wait(60), 69)
+        self.assertEqual((self.folder / "dlock.prom").read_text(), metrics)
 
     def test_units_are_valid_and_the_timer_runs_once_a_day(self) -> None:
         (self.folder / "dlock").symlink_to(BUILD / "dlock")

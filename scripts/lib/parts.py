@@ -38,6 +38,7 @@ class Part:
 CONCURRENT = ("ExamplesTests", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
 PORTABLE = CONCURRENT + (
     "DLockCommandsTests",
+    "DefaultSettingsTests",
     "DistributedLocksTestingTests",
     "DistributedLocksTests",
     "FuzzTests",

@@ -190,3 +190,10 @@ require_postgres_tests() {
     rm -rf .build-tools/postgres18
     ln -s "$folder" .build-tools/postgres18
 }
+
+# Debian 12 has promtool in the package of the server; later releases have a package for it alone.
+require_promtool() {
+    command -v promtool >/dev/null 2>&1 && return 0
+    (require_command promtool promtool) 2>/dev/null || true
+    require_command promtool prometheus
+}

@@ -10,11 +10,11 @@ struct AcquireCommand: AsyncParsableCommand {
         discussion: """
             Example:
               lease=$(dlock acquire deploy --ttl 10m)
-              ./step1 && dlock renew "$lease" && ./step2
-              dlock release "$lease"
+              dlock run --lease "$lease" -- ./step1
+              dlock release --if-held "$lease"
 
-            Prints a lease, with which any machine can renew, check and release the lock. The lock is free when --ttl has passed, even \
-            if a step still runs: choose a time that is longer than any step. If one process can run all steps, 'dlock run' is safer.
+            Prints a lease for each lock, one a line. With it any machine can run steps under the lock, and renew, check and release \
+            it. The lock is free --ttl after its last renewal: choose a time that is longer than any pause between steps, at most 30d.
 
             Works with Redis, Valkey and PostgreSQL. With the other stores a lock ends with its process.
             """
@@ -26,6 +26,7 @@ struct AcquireCommand: AsyncParsableCommand {
         transform: DurationArgument.read
     )
     var ttl: Duration
+    @Option(.also) var also: [String] = []
     @OptionGroup var waiting: WaitOptions
     @Flag(help: "Share the lock with other commands that use --shared.")
     var shared = false
@@ -33,63 +34,69 @@ struct AcquireCommand: AsyncParsableCommand {
     var permits: Int?
     @Option(help: ArgumentHelp("The name of this holder for other users.", valueName: "text"))
     var label: String?
-    @Flag(help: "Print JSON.")
+    @Flag(help: "Print JSON, a document for each lock.")
     var json = false
     @OptionGroup var lock: NameArgument
 
     func validate() throws {
         guard !(shared && permits != nil) else { throw ValidationError("--shared and --permits contradict each other") }
+        try NameArgument.check(also)
     }
 
     func run() async throws {
         let signals = try SignalSource.started()
-        if !waiting.quiet { NameArgument.warn(of: [lock.name]) }
+        if !waiting.quiet { NameArgument.warn(of: [lock.name] + also) }
         let service = try store.openService(quiet: waiting.quiet) { configuration in
             // This process ends at once, and others would look for it in vain.
             configuration.holder.processID = nil
             configuration.holder.label = label
         }
         try service.checkDetaching()
-        let (lease, signal) = await signals.interrupting { try await acquire(service) }
+        let (leases, signal) = await signals.interrupting { try await acquire(service) }
         if let signal {
-            // The lock may have been granted in the meantime.
-            if let lease = try? lease.get() { await giveBack(lease, service) }
+            // The locks may have been granted in the meantime.
+            if let leases = try? leases.get() { await giveBack(leases, service) }
             await service.close()
             ChildExit.signalled(signal).endThisProcess()
         }
         do {
-            try await hand(out: lease.get(), service)
+            try await hand(out: leases.get(), service)
         } catch let error as LockError where error.isConflict {
             waiting.giveUp(error)
         }
         await service.close()
     }
 
-    private func acquire(_ service: LockService) async throws -> DetachedLease {
-        let name = try lock.lockName
-        let lock = try service.lock(name, permits: permits, isShared: shared, options: LockOptions(ttl: ttl))
-        let line = WaitingLine(isEnabled: !waiting.quiet)
-        return try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
-            try await lock.acquire(timeout: waiting.timeout) { onQueued(name, $0) }.detach()
+    /// The leases, in the order of the command line.
+    private func acquire(_ service: LockService) async throws -> [DetachedLease] {
+        let names = [lock.name] + also
+        let group = try service.group(names, permits: permits, isShared: shared, options: LockOptions(ttl: ttl))
+        let (line, heir) = (WaitingLine(isEnabled: !waiting.quiet), LockHeir())
+        defer { heir.dismiss() }
+        let held = try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
+            try await group.acquireForLater(timeout: waiting.timeout, onQueued: onQueued) { [store, ttl] held in
+                if let lockReturn = LockReturn(held, store: store.writtenStore, retryingFor: ttl) {
+                    heir.appoint(lockReturn)
+                }
+            }
         }
+        let order = try names.map(NameArgument.lockName)
+        let leases = try await held.detach()
+        return LeaseArgument.unique(order.compactMap { name in leases.first { $0.name == name } })
     }
 
-    /// Prints the lease. If that fails, releases the lock, since no user knows its lease.
-    private func hand(out lease: DetachedLease, _ service: LockService) async throws {
-        let text = json ? JSONValue(lease, remaining: lease.ttl).document : lease.description
-        let error = Console.write(text + "\n", to: 1)
+    /// Prints the leases. If that fails, releases the locks, since no user knows their leases.
+    private func hand(out leases: [DetachedLease], _ service: LockService) async throws {
+        let lines = leases.map { (json ? JSONValue($0, remaining: $0.ttl).document : $0.description) + "\n" }
+        let error = Console.write(lines.joined(), to: 1)
         guard error != 0 else { return }
-        await giveBack(lease, service)
+        await giveBack(leases, service)
         Console.endWithoutOutput(error)
     }
 
-    private func giveBack(_ lease: DetachedLease, _ service: LockService) async {
-        do {
-            try await service.release(lease)
-        } catch LockError.lost {
-            // The lock is free.
-        } catch {
-            Console.error("\"\(lease.name)\" may stay locked for \(ttl.shortText); the release has failed: \(error)")
+    private func giveBack(_ leases: [DetachedLease], _ service: LockService) async {
+        for (name, error) in await Batch.ask(store, about: leases, { try await service.releaseIfHeld($0) }) {
+            Console.error("\"\(name)\" may stay locked for \(ttl.shortText); the release has failed: \(error)")
         }
     }
 }

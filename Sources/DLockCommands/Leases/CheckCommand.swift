@@ -6,34 +6,38 @@ struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
         abstract: "Check whether a lease from 'dlock acquire' still holds its lock.",
-        usage: "dlock check [<options>] <lease>",
+        usage: "dlock check [<options>] <lease> ...",
         discussion: """
             Example:
               dlock check "$lease" && ./step3
 
-            The exit code is 80 if the lock is no longer held under this lease.
+            The exit code is 80 if a lease no longer holds its lock.
             """
     )
 
     @OptionGroup var store: StoreOptions
     @Flag(name: .shortAndLong, help: "Print only errors.")
     var quiet = false
-    @Flag(help: "Print JSON.")
+    @Flag(help: "Print JSON, a document for each lease.")
     var json = false
     @OptionGroup var given: LeaseArgument
 
     func run() async throws {
         try SignalSource.obeyDefaults()
         let service = try store.openForLease(quiet: quiet)
-        let remaining = try await store.asking { try await service.remainingTime(of: given.lease) }
+        let failures = await Batch.ask(store, about: given.leases, service.remainingTime(of:), then: report)
+        await service.close()
+        try Batch.finish(failures.map(\.error))
+    }
+
+    private func report(_ lease: DetachedLease, remaining: Duration) {
         if json {
-            Console.line(JSONValue(given.lease, remaining: remaining).document)
+            Console.line(JSONValue(lease, remaining: remaining).document)
         } else if !quiet {
-            let name = printable(given.lease.name.text)
+            let time = remaining < .seconds(7_200) ? remaining.shortText : remaining.ageText
             Console.line(
-                "\"\(name)\" is held for another \(remaining.shortText), fencing token \(given.lease.fencingToken)"
+                "\"\(printable(lease.name.text))\" is held for another \(time), fencing token \(lease.fencingToken)"
             )
         }
-        await service.close()
     }
 }

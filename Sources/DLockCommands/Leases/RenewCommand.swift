@@ -6,12 +6,12 @@ struct RenewCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "renew",
         abstract: "Extend a lease from 'dlock acquire'.",
-        usage: "dlock renew [<options>] <lease>",
+        usage: "dlock renew [<options>] <lease> ...",
         discussion: """
             Example:
               dlock renew --ttl 10m "$lease"
 
-            The exit code is 80 if the lock is no longer held under this lease.
+            The exit code is 80 if a lease no longer holds its lock.
             """
     )
 
@@ -29,7 +29,8 @@ struct RenewCommand: AsyncParsableCommand {
     func run() async throws {
         try SignalSource.obeyDefaults()
         let service = try store.openForLease()
-        try await store.asking { try await service.renew(given.lease, ttl: ttl) }
+        let failures = await Batch.ask(store, about: given.leases, { [ttl] in try await service.renew($0, ttl: ttl) })
         await service.close()
+        try Batch.finish(failures.map(\.error))
     }
 }

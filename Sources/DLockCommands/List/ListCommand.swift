@@ -10,16 +10,20 @@ struct ListCommand: AsyncParsableCommand {
     )
 
     @OptionGroup var store: StoreOptions
-    @Flag(help: "Print JSON.")
-    var json = false
+    @OptionGroup var output: FormatOptions
 
     func run() async throws {
         try SignalSource.obeyDefaults()
         let service = try store.openForLooking()
+        if output.format == .prometheus {
+            let text = try await service.prometheusText()
+            await service.close()
+            return Console.output(text)
+        }
         let names = try await service.list()
         await service.close()
         let now = WallClock.system.now
-        if json {
+        if output.format == .json {
             Console.line(JSONValue.array(names.map { JSONValue($0, now: now) }).document)
         } else {
             let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)

@@ -1,9 +1,12 @@
 import DistributedLocks
 
 extension LockService {
-    /// The lock that `--permits` and `--shared` ask for.
-    func lock(_ name: LockName, permits: Int?, isShared: Bool, options: LockOptions) throws -> DistributedLock {
-        if let permits { return try semaphore(name, permits: permits, options: options).permit }
-        return isShared ? readWriteLock(name, options: options).read : lock(name, options: options)
+    /// The locks of some names from the command line, in the mode that `--permits` and `--shared` ask for.
+    func group(_ names: [String], permits: Int?, isShared: Bool, options: LockOptions) throws -> LockGroup {
+        let locks = try names.map(NameArgument.lockName).map { name in
+            if let permits { return try semaphore(name, permits: permits, options: options).permit }
+            return isShared ? readWriteLock(name, options: options).read : lock(name, options: options)
+        }
+        return try LockGroup(locks)
     }
 }

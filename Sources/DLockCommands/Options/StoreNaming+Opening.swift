@@ -61,12 +61,14 @@ extension StoreNaming {
     /// - Returns: As ``openForLooking(quiet:)``.
     /// - Throws: ``LockError``, also if no store was named: the default store keeps no such leases.
     func openForLease(quiet: Bool = false) throws -> LockService {
-        guard try !choice.isDefault else {
-            throw LockError.invalid(
-                "no store is named; name the store of the lease with --store or DLOCK_STORE"
-            )
-        }
+        try checkStoreOfLease()
         return try openForLooking(quiet: quiet)
+    }
+
+    /// Refuses the default store for a lease from `dlock acquire`.
+    func checkStoreOfLease() throws {
+        guard try choice.isDefault else { return }
+        throw LockError.invalid("no store is named; name the store of the lease with --store or DLOCK_STORE")
     }
 
     /// Prints the ``warnings(about:)``.

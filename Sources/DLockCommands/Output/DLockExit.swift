@@ -8,14 +8,6 @@ protocol ExitingError: Error, CustomStringConvertible {
 
 extension LockError: ExitingError {
     var exitCode: Int32 { DLockExit.code(for: self) }
-
-    /// Whether the error only means that another client holds the lock.
-    var isConflict: Bool {
-        switch self {
-        case .busy, .timedOut: true
-        default: false
-        }
-    }
 }
 
 extension ChildLaunchError: ExitingError {}

@@ -21,6 +21,7 @@ extension JSONValue {
         let claim = Self.members([
             "mode": .string(participant.mode.kind.rawValue),
             "permits": permits.map { .integer(Int64($0)) },
+            "resource": participant.resource.map(JSONValue.string),
             "owner": participant.owner.map { .string($0.description) },
             "token": participant.token.map { .unsigned($0.rawValue) },
             "remaining_seconds": participant.remaining.map(Self.seconds),

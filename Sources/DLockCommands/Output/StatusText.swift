@@ -16,7 +16,10 @@ struct StatusText {
             style.bold(fit(printable(status.name.text), beside: "\(server): \(state)"))
             + (server.isEmpty ? "" : style.dim(server))
         guard !status.isIdle else { return ["\(name): \(state)"] }
-        let holders = status.holders.map { line("  \(style.yellow("held by")) ", $0, age($0.holder.timeHeld(at: now))) }
+        let holders = status.holders.map { holder in
+            let resource = holder.resource.map { "\(style.bold(printable($0))): " } ?? ""
+            return line("  \(resource)\(style.yellow("held by")) ", holder, age(holder.holder.timeHeld(at: now)))
+        }
         let waiters = status.waiters.enumerated().map { place, waiter in
             let age = age(waiter.holder.timeWaited(at: now))
             return line("  \(style.dim("waiting:")) ", waiter, age, end: ", \(place == 0 ? "next" : "\(place) ahead")")
@@ -59,6 +62,8 @@ struct StatusText {
             switch status.holders.first?.mode {
             case nil: style.green("free")
             case .exclusive: "locked"
+            case .shared where status.holders.allSatisfy({ $0.resource != nil }):
+                "\(status.holders.count) \(status.holders.count == 1 ? "resource" : "resources") taken"
             case .shared: "shared by \(status.holders.count)"
             case .permit(let limit): "\(status.holders.count) of \(limit) permits taken"
             }
@@ -68,7 +73,7 @@ struct StatusText {
     private func line(_ start: String, _ participant: LockStatus.Participant, _ age: String, end: String = "") -> String
     {
         let holder = participant.holder.description
-        let mode = participant.mode == .shared ? ", shared" : ""
+        let mode = participant.mode == .shared && participant.resource == nil ? ", shared" : ""
         let token = participant.token.map { ", token \($0)" } ?? ""
         let rest = (participant.remaining.map { ", lease ends in \($0.ageText)" } ?? "") + end
         let whole = [start, holder, age, mode, token, rest].joined()

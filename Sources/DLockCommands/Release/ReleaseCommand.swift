@@ -13,6 +13,7 @@ struct ReleaseCommand: AsyncParsableCommand {
         discussion: """
             Examples:
               dlock release "$lease"
+              dlock release --if-held "$lease"
               dlock release --force backup
 
             With --force a command under 'dlock run' is ended. Other programs may go on without the lock.
@@ -25,6 +26,8 @@ struct ReleaseCommand: AsyncParsableCommand {
     @OptionGroup var store: StoreOptions
     @Flag(help: "Take the locks away from their holders.")
     var force = false
+    @Flag(help: "Exit with 0 also if a lease has ended or is empty: for clean-up steps.")
+    var ifHeld = false
     @Option(help: ArgumentHelp("With --force: only if the holder has this fencing token.", valueName: "number"))
     var token: UInt64?
     @Option(
@@ -42,9 +45,11 @@ struct ReleaseCommand: AsyncParsableCommand {
     var retryFor: Duration?
     /// The leases, or the names as ``ForeignText``.
     @Argument(help: ArgumentHelp("The leases, or with --force the names of the locks.", valueName: "lease"))
-    var names: [String]
+    var names: [String] = []
 
     func validate() throws {
+        guard !(force && ifHeld) else { throw ValidationError("--if-held is for leases: remove it, or --force") }
+        guard !names.isEmpty || ifHeld else { throw ValidationError("missing expected argument '<lease> ...'") }
         guard force else {
             guard token == nil, owner.isEmpty, !json else {
                 throw ValidationError("--token, --owner and --json need --force")
@@ -61,43 +66,41 @@ struct ReleaseCommand: AsyncParsableCommand {
 
     func run() async throws {
         // Not in `validate`: the parser reports a misspelt option, which may look like a name, only after that.
-        if !force { try checkLeases() }
+        let leases = force ? [] : try readLeases()
+        guard force || !leases.isEmpty else { return }
         try SignalSource.obeyDefaults()
         let service = try force ? store.openForLooking() : store.openForLease()
         let limit = retryFor.map(service.outages.limit(after:)) ?? service.outages.requestLimit
-        let failures = try await force ? releaseByForce(service, limit) : releaseLeases(service, limit)
+        let failures = try await force ? releaseByForce(service, limit) : release(leases, service, limit)
         await service.close()
-        for failure in failures.dropLast() { Console.error("\(failure)") }
-        if let last = failures.last { throw last }
+        try Batch.finish(failures)
     }
 
-    /// Refuses texts that are no leases.
+    /// The leases; none if `--if-held` has only empty ones.
     ///
     /// - Throws: ``UsageError``.
-    private func checkLeases() throws {
-        for name in names where DetachedLease(name) == nil {
-            let refusal = LeaseArgument.refusal(of: name, advice: "; to take a lock away from its holder, add --force")
-            throw UsageError(message: refusal.message, command: Self.self)
+    private func readLeases() throws -> [DetachedLease] {
+        let texts = names.filter { !ifHeld || !$0.withoutUnseenEnds.isEmpty }
+        let advice = "; to take a lock away from its holder, add --force"
+        do {
+            return LeaseArgument.unique(try texts.flatMap { try LeaseArgument.read($0, advice: advice) })
+        } catch let error as ValidationError {
+            throw UsageError(message: error.message, command: Self.self)
         }
     }
 
     /// Returns the failures; the last one decides the exit code.
-    private func releaseLeases(_ service: LockService, _ limit: WaitLimit) async -> [any Error] {
-        let leases = names.compactMap(DetachedLease.init)
-        var failures: [any Error] = []
-        await Self.concurrently(leases) { lease in
-            try await service.release(lease, limit)
-        } then: { lease, result in
-            do { try await store.asking { try result.get() } } catch { failures.append(naming(lease.name, error)) }
-        }
-        return failures
+    private func release(_ leases: [DetachedLease], _ service: LockService, _ limit: WaitLimit) async -> [any Error] {
+        await Batch.ask(store, about: leases, { try await service.release($0, limit) })
+            .filter { !ifHeld || !($0.error is UnknownLease) }
+            .map { naming($0.name, $0.error, among: leases.count) }
     }
 
     /// Returns the failures; the last one decides the exit code.
     private func releaseByForce(_ service: LockService, _ limit: WaitLimit) async throws -> [any Error] {
         let targets = try names.enumerated().map { (name: try NameArgument.lockName($1), holder: condition($0)) }
         var (refusals, errors): ([any Error], [any Error]) = ([], [])
-        await Self.concurrently(targets) { target in
+        await Batch.run(targets) { target in
             try await Self.take(target.name, from: target.holder, service, limit)
         } then: { target, result in
             switch result {
@@ -105,7 +108,7 @@ struct ReleaseCommand: AsyncParsableCommand {
                 report(target.name, holders)
                 if holders.isEmpty { refusals.append(Refusal.notHeld(target.name)) }
             case .failure(let refusal as Refusal): refusals.append(refusal)
-            case .failure(let error): errors.append(naming(target.name, error))
+            case .failure(let error): errors.append(naming(target.name, error, among: names.count))
             }
         }
         return refusals + errors
@@ -129,27 +132,9 @@ struct ReleaseCommand: AsyncParsableCommand {
         }
     }
 
-    /// Does the work for several items at once, so that a dead server delays no release on another one. The results
-    /// come in the order of the items.
-    private static func concurrently<Item: Sendable, Value: Sendable>(
-        _ items: [Item],
-        _ work: @escaping @Sendable (Item) async throws -> Value,
-        then handle: (Item, Result<Value, any Error>) async -> Void
-    ) async {
-        var tasks: [Task<Value, any Error>] = []
-        for (index, item) in items.enumerated() {
-            for next in items[tasks.count..<min(items.count, index + mostAtOnce)] {
-                tasks.append(Task { try await work(next) })
-            }
-            await handle(item, await tasks[index].result)
-        }
-    }
-
-    private static let mostAtOnce = 256
-
     /// Adds the name to an error of the store, if there are several names.
-    private func naming(_ name: LockName, _ error: any Error) -> any Error {
-        guard names.count > 1, let error = error as? LockError else { return error }
+    private func naming(_ name: LockName, _ error: any Error, among count: Int) -> any Error {
+        guard count > 1, let error = error as? LockError else { return error }
         return Refusal.failed(name, error)
     }
 

@@ -4,7 +4,8 @@ import DistributedLocks
 extension CommandRunner {
     /// Warns of a `dlock` that waits for a lock that is held around it: it waits for its own parent.
     func warnOfNesting() async {
-        guard lock.mode == .exclusive, !request.noWait, !request.quiet else { return }
+        guard case .locks(let group) = target, !request.shared, request.permits == nil, !request.noWait, !request.quiet
+        else { return }
         let outer = surroundings.locks(in: storeURL)
         for lock in group.locks where outer.contains(where: { $0.name == lock.name }) {
             guard await statusAtHand(of: lock.name)?.isHeld(by: outer) == true else { continue }

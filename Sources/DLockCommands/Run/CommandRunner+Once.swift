@@ -17,7 +17,7 @@ extension CommandRunner {
             return .done(run, nil)
         }
         let leases = try await acquire()
-        guard let marker, let lease = leases[lock.name] else { return .ready(leases, nil) }
+        guard let marker, let lease = leases[name] else { return .ready(leases, nil) }
         switch try await marker.look(under: lease) {
         case .done(let run): return .done(run, leases)
         case .due(let due):
@@ -33,18 +33,18 @@ extension CommandRunner {
 
     /// Takes the mark of ``prepare()`` back: no command has been started.
     private func takeBack(_ due: OnceMarker.DueRun?, _ leases: LeaseGroup) async {
-        guard let marker, let due, let lease = leases[lock.name] else { return }
+        guard let marker, let due, let lease = leases[name] else { return }
         do {
             try await marker.takeBack(due, lease)
         } catch {
-            Console.error("\"\(lock.name)\" may be marked as done, though no command has run: \(error)")
+            Console.error("\"\(name)\" may be marked as done, though no command has run: \(error)")
         }
     }
 
     /// The same, where no other task waits for signals.
     func takeBackThroughOutage(_ due: OnceMarker.DueRun?, _ leases: LeaseGroup) async {
         guard due != nil else { return }
-        await waitingForStore(to: "remove the mark of \"\(lock.name)\"", leases) { await takeBack(due, leases) }
+        await waitingForStore(to: "remove the mark of \"\(name)\"", leases) { await takeBack(due, leases) }
     }
 
     /// Runs the command, and notes how it has ended if it runs once in a slot.
@@ -56,7 +56,7 @@ extension CommandRunner {
             await takeBackThroughOutage(due, leases)
             throw error
         }
-        if let marker, let due, let lease = leases[lock.name] {
+        if let marker, let due, let lease = leases[name] {
             // A command that got a signal to end has not done its work, even if it ended well.
             let wasInterrupted = end.wasOrdered || signals.hasBeenAskedToEnd
             let code = end.exit.exitCode == 0 && wasInterrupted ? DLockExit.lost : end.exit.exitCode
@@ -75,14 +75,14 @@ extension CommandRunner {
         _ lease: Lease,
         in leases: LeaseGroup
     ) async throws {
-        let outcome = await waitingForStore(to: "record the run of \"\(lock.name)\"", leases) {
+        let outcome = await waitingForStore(to: "record the run of \"\(name)\"", leases) {
             () -> Result<LockError?, any Error> in
             do { return .success(try await marker.end(due, code: code, lease)) } catch { return .failure(error) }
         }
         switch try outcome.get() {
         // A loss has a message of its own.
         case nil, .lost?: break
-        case let failure?: Console.error("the end of the run of \"\(lock.name)\" may not be recorded: \(failure)")
+        case let failure?: Console.error("the end of the run of \"\(name)\" may not be recorded: \(failure)")
         }
     }
 
@@ -90,7 +90,7 @@ extension CommandRunner {
     ///
     /// - Returns: The exit code.
     func report(_ run: OnceRun) -> Int32 {
-        let report = OnceReport(name: lock.name, run: run)
+        let report = OnceReport(name: name, run: run)
         if !request.quiet { Console.error(report.text) }
         return report.exitCode(waitsForEnd: request.waitForEnd, alreadyDone: request.alreadyDoneExitCode)
     }

@@ -15,18 +15,19 @@ struct CommandRunner {
     let request: Invocation
     let signals: SignalSource
     let service: LockService
-    /// The lock that the command line names first.
-    let lock: DistributedLock
-    /// That lock and those of `--also`.
-    let group: LockGroup
+    /// The name that the command line has first.
+    let name: LockName
+    let target: RunTarget
+    /// Identifies this run under `--lease`.
+    let step = OwnerID(from: .system)
     /// Where it is noted that the command has run, if it is to run only once.
     let marker: OnceMarker?
     let storeURL: String
     let surroundings = SurroundingHolds(.inherited)
     let heir = LockHeir()
-    private let passwordVariables: Set<String>
+    let passwordVariables: Set<String>
     /// Whether `DLOCK_STORE` has the password in it.
-    private let hidesStore: Bool
+    let hidesStore: Bool
 
     init(_ request: Invocation, signals: SignalSource) throws {
         self.request = request
@@ -36,6 +37,7 @@ struct CommandRunner {
         guard choice.kind?.isWithinProcess != true else {
             throw LockError.invalid("locks in memory: end with this process; name a folder (--store or DLOCK_STORE)")
         }
+        if !request.leases.isEmpty { try request.checkStoreOfLease() }
         let outerHolds = surroundings.locks(in: choice.store.url)
         service = try request.openService(choice, quiet: request.quiet) { configuration in
             configuration.holder.label = request.holderLabel
@@ -59,15 +61,10 @@ struct CommandRunner {
         storeURL = choice.store.url
         hidesStore = request.store == nil && choice.store.hasWrittenPassword
         passwordVariables = try request.passwordVariables
-        // Not holdAtMost: the lock must not go to another holder before the command has ended, however late that is.
-        let options = LockOptions(holdAtLeast: request.holdAtLeast)
-        let names = try [NameArgument.lockName(request.name)] + request.also.map(NameArgument.lockName)
-        let locks = try names.map { [service] name in
-            try service.lock(name, permits: request.permits, isShared: request.shared, options: options)
-        }
-        lock = locks[0]
-        group = try LockGroup(locks)
-        marker = try request.onceSchedule.map { [lock] schedule in
+        name = try NameArgument.lockName(request.name)
+        target = try RunTarget(request, service)
+        let lock = service.lock(name)
+        marker = try request.onceSchedule.map { schedule in
             try OnceMarker(lock, schedule, request.atLeastOnce ? .atLeastOnce : .atMostOnce, repeats: request.rerun)
         }
     }
@@ -137,21 +134,44 @@ struct CommandRunner {
         if wasOrdered {
             let expiring = states.firstIndex { $0 != .held }.map { leases.leases[$0] }
             let isTooLong = expiring == nil && request.holdAtMost != nil
-            return (lost(expiring ?? leases[lock.name] ?? leases.leases[0], isTooLong ? .heldTooLong : .expired), .loss)
+            return (lost(expiring ?? leases[name] ?? leases.leases[0], isTooLong ? .heldTooLong : .expired), .loss)
         }
+        if case .leases(let detached) = target, let loss = await renew(detached) { return (loss, .loss) }
         return (exit, exit.wasEndedAtTerminal ? .interrupted : .command)
     }
 
     /// Waits for the locks. They are handed out when the command has been started: `--hold-at-least` is for work.
     func acquire() async throws -> LeaseGroup {
         await warnOfNesting()
-        let line = WaitingLine(isEnabled: !request.quiet, clock: service.clock)
-        let service = service
+        let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: service.clock)
+        let (service, name, timeout) = (service, name, request.noWait ? .zero : request.wait)
+        let appoint: @Sendable (LeaseGroup) async -> Void = { held in
+            if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }
+        }
         return try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
-            if request.noWait { return try await group.acquireForLater(timeout: .zero) }
-            return try await group.acquireForLater(timeout: request.wait, onQueued: onQueued) { held in
-                if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }
+            switch target {
+            case .locks(let group):
+                return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
+            case .pool(let pool):
+                let limit = service.waitLimit(timeout: timeout)
+                return try await pool.acquire(limit, onQueued: { onQueued(name, $0) }, beforeWaiting: appoint).leases
+            case .leases(let leases): return try await request.asking { try await service.borrow(leases) }
             }
+        }
+    }
+
+    /// Restarts the time to live of the leases of `--lease`.
+    ///
+    /// - Returns: The end of `dlock` if one of them was lost.
+    private func renew(_ leases: [DetachedLease]) async -> ChildExit? {
+        do {
+            for failure in try await service.renewAfterWork(leases) {
+                Console.error("a lease counts from its last renewal; the one after the command has failed: \(failure)")
+            }
+            return nil
+        } catch {
+            Console.error(error.description)
+            return .exited(DLockExit.lost)
         }
     }
 
@@ -190,8 +210,7 @@ struct CommandRunner {
             deadlines: { watch.deadlines },
             // A lock with `--hold-at-least` is not given back early once there has been work.
             lockReturn: request.holdAtLeast == nil ? lockReturn(leases) : nil,
-            // In DLOCK_HELD_OWNER.
-            mark: leases[lock.name]?.owner.description
+            mark: mark(leases)
         ) { [quiet = request.quiet] in
             guard !quiet else { return }
             let end = limit.map { ", or is killed \($0.shortText) after the command" } ?? ""
@@ -203,37 +222,9 @@ struct CommandRunner {
 
     /// How locks are given back when this process has died, where the store would keep them until their leases end.
     func lockReturn(_ leases: LeaseGroup) -> LockReturn? {
-        guard leases.validUntil != nil else { return nil }
-        var environment = ChildEnvironment.inherited
-        if let store = request.writtenStore { environment["DLOCK_STORE"] = store }
-        let owners = leases.leases.flatMap { ["--owner", $0.owner.description] }
+        if case .leases = target { return nil }
         let lifetime = service.outages.lifetime(ttl: request.ttl ?? LockConfiguration().ttl)
-        let arguments = ["dlock", "release", "--force", "--retry-for=\(lifetime.writtenText)"] + owners + ["--"]
-        return LockReturn(
-            arguments: arguments.map { ByteString($0) } + leases.leases.map { ByteString($0.name.bytes) },
-            environment: environment
-        )
-    }
-
-    private func environment(_ leases: LeaseGroup) throws -> ChildEnvironment {
-        var environment = ChildEnvironment.inherited
-        environment["DLOCK_NAME"] = ByteString(lock.name.bytes)
-        let tokens = Dictionary(leases.leases.map { ($0.name, $0.fencingToken.description) }) { first, _ in first }
-        environment["DLOCK_TOKEN"] = tokens[lock.name].map { ByteString($0) }
-        environment["DLOCK_GUARD_TOKEN"] = leases[lock.name].map { ByteString($0.storeToken.description) }
-        let otherTokens = try request.also.compactMap { try tokens[NameArgument.lockName($0)] }
-        environment["DLOCK_ALSO_TOKENS"] = otherTokens.isEmpty ? nil : ByteString(otherTokens.joined(separator: " "))
-        // Not DLOCK_STORE, which stays as the user has set it: a `dlock` in the command reads it, and has to find the
-        // same store as without the lock around it.
-        environment["DLOCK_HELD_STORE"] = ByteString(storeURL)
-        environment["DLOCK_HELD_OWNER"] = leases[lock.name].map { ByteString($0.owner.description) }
-        var surroundings = surroundings
-        surroundings.add(leases, first: lock.name, in: storeURL)
-        environment[SurroundingHolds.variable] = ByteString(surroundings.text)
-        // But the command must not see the password of this store.
-        if hidesStore { environment["DLOCK_STORE"] = ByteString(storeURL) }
-        for variable in passwordVariables { environment[variable] = nil }
-        return environment
+        return LockReturn(leases, store: request.writtenStore, retryingFor: lifetime)
     }
 
     private func lost(_ lease: Lease, _ reason: LossReason) -> ChildExit {

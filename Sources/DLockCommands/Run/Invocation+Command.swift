@@ -48,7 +48,8 @@ extension Invocation {
             )
         }
         guard let first = words.first, first != "--" || words.count > 1 else {
-            throw ValidationError("no command was given: dlock \(verb.rawValue) \(name) -- COMMAND")
+            let lock = leases.isEmpty ? name : "--lease LEASE"
+            throw ValidationError("no command was given: dlock \(verb.rawValue) \(lock) -- COMMAND")
         }
         guard first != "--", first.bytes.first == UInt8(ascii: "-"), first.bytes.count > 1 else { return }
         guard Self.shellOptions.contains(first) else {

@@ -8,6 +8,10 @@ struct Invocation: StoreNaming, Sendable {
     var name: String
     /// More names, as ``ForeignText``.
     var also: [String] = []
+    /// The resources of `--one-of`.
+    var resources: [String] = []
+    /// The leases of `--lease`. The first one gives the name.
+    var leases: [DetachedLease] = []
     var wait: Duration?
     var noWait = false
     var shared = false
@@ -18,6 +22,8 @@ struct Invocation: StoreNaming, Sendable {
     var yieldSignal: SignalArgument?
     var conflictExitCode = DLockExit.conflict
     var oncePer: Duration?
+    var onceEach: CalendarPeriod?
+    var zone: String?
     var slot: String?
     var atLeastOnce = false
     var alreadyDoneExitCode: Int32 = 0
@@ -60,6 +66,7 @@ struct Invocation: StoreNaming, Sendable {
             throw ValidationError("--conflict-exit-code and --already-done-exit-code are between 0 and 255")
         }
         try checkOnce()
+        try checkPool()
         guard label.map({ $0.utf8.count <= Holder.maximumLabelLength }) ?? true else {
             throw ValidationError("--label has at most \(Holder.maximumLabelLength) bytes")
         }
@@ -72,7 +79,7 @@ struct Invocation: StoreNaming, Sendable {
             Console.error(
                 """
                 warning: the slot \(slot.debugDescription) has a placeholder that no shell has expanded, so it never \
-                changes and the command runs only once; use sh -c 'exec dlock …', or --once-per
+                changes and the command runs only once; use sh -c 'exec dlock …', or --once-each
                 """
             )
         }
@@ -84,7 +91,7 @@ struct Invocation: StoreNaming, Sendable {
         }
         if verb == .lead { try? warnOfDefaultStore() }
         NameArgument.warn(of: [name] + also + (slot.map { [$0] } ?? []))
-        if try onceSchedule != nil { try warnOfDefaultStore() }
+        if runsOnce { try warnOfDefaultStore() }
     }
 
     /// Whether a text has what a shell, Kubernetes, `date` or a template would replace: `$X`, `${X}`, `$(x)`, a command
@@ -107,19 +114,43 @@ struct Invocation: StoreNaming, Sendable {
     var onceSchedule: OnceSchedule? {
         get throws(LockError) {
             if let slot { return try OnceSchedule(named: slot) }
+            if let onceEach { return try OnceSchedule(each: onceEach, zone: zone ?? "UTC") }
             return if let oncePer { try OnceSchedule(every: oncePer) } else { nil }
         }
     }
 
-    private func checkOnce() throws {
-        guard oncePer == nil || slot == nil else {
-            throw ValidationError("--once-per and --slot contradict each other")
+    /// The options that were given of those that make the command run once.
+    private var onceOptions: [String] {
+        [oncePer.map { _ in "--once-per" }, onceEach.map { _ in "--once-each" }, slot.map { _ in "--slot" }]
+            .compactMap(\.self)
+    }
+
+    private var runsOnce: Bool { oncePer != nil || onceEach != nil || slot != nil }
+
+    private func checkPool() throws {
+        guard !resources.isEmpty else { return }
+        guard also.isEmpty, !shared, permits == nil, !runsOnce else {
+            throw ValidationError(
+                "--one-of does not go with --also, --shared, --permits or running once; use a second dlock run for those"
+            )
         }
+        do {
+            try PoolLocks.check(resources, of: NameArgument.lockName(name))
+        } catch {
+            throw ValidationError("--one-of: \(error)")
+        }
+    }
+
+    private func checkOnce() throws {
+        guard onceOptions.count <= 1 else {
+            throw ValidationError("\(onceOptions.prefix(2).joined(separator: " and ")) contradict each other")
+        }
+        guard zone == nil || onceEach != nil else { throw ValidationError("--zone needs --once-each") }
         do {
             if try onceSchedule == nil {
                 let flags = [(atLeastOnce, RunOption.atLeastOnce), (waitForEnd, .waitForEnd), (rerun, .rerun)]
                 for (isGiven, flag) in flags where isGiven {
-                    throw ValidationError("--\(flag.name) needs --once-per or --slot")
+                    throw ValidationError("--\(flag.name) needs --once-each, --once-per or --slot")
                 }
             }
         } catch let error as LockError {
@@ -131,8 +162,8 @@ struct Invocation: StoreNaming, Sendable {
         guard !(waitForEnd && rerun) else {
             throw ValidationError("--wait-for-end and --rerun contradict each other")
         }
-        guard oncePer == nil && slot == nil || !shared && permits == nil else {
-            throw ValidationError("--once-per and --slot need the lock alone: remove --shared or --permits")
+        if let option = onceOptions.first, shared || permits != nil {
+            throw ValidationError("\(option) needs the lock alone: remove --shared or --permits")
         }
     }
 }

@@ -46,26 +46,60 @@ struct OptionReader {
             words = words.dropFirst()
             hasDashes = word == "--"
             if hasDashes { break }
-            guard let option = try line.take(ForeignText.encode(word.bytes)) else { continue }
-            guard let value = words.popFirst() else { throw ValidationError("missing value for \(Self.text(option))") }
-            line.given.append((option, ForeignText.encode(value.bytes)))
+            if let option = try line.take(ForeignText.encode(word.bytes)) {
+                guard let value = words.popFirst() else { throw ValidationError("missing value for \(text(option))") }
+                line.given.append((option, ForeignText.encode(value.bytes)))
+            }
+            // A shell splits `--lease $leases` into several words.
+            while line.given.last?.option.name == RunOption.lease.name, let next = words.first?.text,
+                DetachedLease(next) != nil
+            {
+                line.given.append((.lease, next))
+                words = words.dropFirst()
+            }
         }
-        guard let name = words.popFirst() else {
+        let hasLease = line.given.contains { $0.option.name == RunOption.lease.name }
+        let request = try hasLease ? line.step(Array(words), hasDashes) : line.named(Array(words), hasDashes)
+        try request.validate()
+        return request
+    }
+
+    /// The request of a line whose words after the options begin with the name of the lock.
+    private func named(_ words: [ByteString], _ hasDashes: Bool) throws -> Invocation {
+        guard let name = words.first else {
             throw ValidationError("no lock was named: dlock \(verb.rawValue) NAME -- COMMAND")
         }
-        var request = Invocation(name: ForeignText.encode(name.bytes), words: Array(words), verb: verb)
+        var request = Invocation(name: ForeignText.encode(name.bytes), words: Array(words.dropFirst()), verb: verb)
         request.nameFollowsDashes = hasDashes
-        for (option, value) in line.given {
+        try apply(to: &request)
+        return request
+    }
+
+    /// The request of a line with `--lease`, which has no name.
+    private func step(_ words: [ByteString], _ hasDashes: Bool) throws -> Invocation {
+        if let other = given.first(where: { given in !RunOption.ofStep.contains { $0.name == given.option.name } }) {
+            throw ValidationError("--lease and --\(other.option.name) contradict each other: the lock is held already")
+        }
+        guard hasDashes || words.dropFirst().first != "--" else {
+            throw ValidationError("--lease takes the place of the name: dlock run --lease LEASE -- COMMAND")
+        }
+        var request = Invocation(name: "", words: (hasDashes && !words.isEmpty ? ["--"] : []) + words, verb: verb)
+        try apply(to: &request)
+        request.leases = LeaseArgument.unique(request.leases)
+        request.name = ForeignText.encode(request.leases.first?.name.bytes ?? [])
+        return request
+    }
+
+    private func apply(to request: inout Invocation) throws {
+        for (option, value) in given {
             do {
                 try option.take(value, &request)
             } catch let error as ValidationError {
                 throw ValidationError(
-                    "the value '\(printable(value))' is invalid for \(text(option)): \(error.message)"
+                    "the value '\(printable(value))' is invalid for \(Self.text(option)): \(error.message)"
                 )
             }
         }
-        try request.validate()
-        return request
     }
 
     /// Takes a word with one option, or with several letters.

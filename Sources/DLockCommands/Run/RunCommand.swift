@@ -8,12 +8,13 @@ struct RunCommand: ParsableCommand {
         usage: """
             dlock run [<options>] <name> [--] <command> ...
             dlock run [<options>] <name> -c <line>
+            dlock run [<options>] --lease <lease> <command> ...
             """,
         discussion: """
             Examples:
               dlock run backup -- pg_dump mydb
               dlock run --wait 30s --store redis://db1 backup -- ./job
-              dlock run --once-per 1d report -- ./report.sh
+              dlock run --once-each day report -- ./report.sh
 
             dlock waits in a queue for the lock. Then it runs the command with the same terminal, signals and exit code as without dlock. \
             If the lock is lost, dlock ends the command before another one can have the lock, and exits with 80.
@@ -26,6 +27,8 @@ struct RunCommand: ParsableCommand {
 
     @Option(.store) var store: String?
     @Option(.also) var also: [String] = []
+    @Option(.oneOf) var oneOf: [String] = []
+    @Option(.lease) var lease: [String] = []
     @Option(.wait) var wait: String?
     @Flag(.noWait) var noWait = false
     @Flag(.shared) var shared = false
@@ -35,6 +38,8 @@ struct RunCommand: ParsableCommand {
     @Option(.holdAtMost) var holdAtMost: String?
     @Option(.yieldSignal) var yieldSignal: String?
     @Option(.conflictExitCode) var conflictExitCode: String?
+    @Option(.onceEach) var onceEach: String?
+    @Option(.zone) var zone: String?
     @Option(.oncePer) var oncePer: String?
     @Option(.slot) var slot: String?
     @Flag(.atLeastOnce) var atLeastOnce = false

@@ -33,9 +33,12 @@ struct RunOption: Sendable {
 extension RunOption {
     /// The options of `dlock run`.
     static let ofRun = [
-        store, also, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost, yieldSignal, conflictExitCode,
-        oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, rerun, ttl, killAfter, label, quiet, command,
+        store, also, oneOf, lease, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost, yieldSignal,
+        conflictExitCode, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, rerun, ttl,
+        killAfter, label, quiet, command,
     ]
+    /// The options of `dlock run --lease`.
+    static let ofStep = [store, lease, holdAtMost, yieldSignal, ttl, killAfter, quiet, command]
     /// The options of `dlock lead`.
     static let ofLead = [store, restart, ttl, killAfter, label, quiet, command]
 
@@ -44,7 +47,27 @@ extension RunOption {
         "also",
         value: "name",
         help: "Hold this lock too: dlock takes all locks or none. Can be given several times."
-    ) { $1.also.append($0) }
+    ) {
+        $1.also.append($0)
+    }
+    static let oneOf = RunOption(
+        "one-of",
+        value: "a,b,...",
+        help: "Hold one resource of this pool, the first that is free. The command finds it in DLOCK_RESOURCE."
+    ) { text, request in
+        guard let list = String(validating: ForeignText.decode(text), as: UTF8.self) else {
+            throw ValidationError("resources are UTF-8 text")
+        }
+        request.resources += list.unicodeScalars.split(separator: ",", omittingEmptySubsequences: false)
+            .map { String($0).withoutUnseenEnds }
+    }
+    static let lease = RunOption(
+        "lease",
+        value: "lease",
+        help: "Run under leases from 'dlock acquire', in place of a name. They are renewed, and stay held afterwards."
+    ) {
+        $1.leases += try LeaseArgument.read($0)
+    }
     static let wait = RunOption("wait", "w", value: "duration", help: WaitOptions.waitHelp) {
         $1.wait = try DurationArgument.read($0)
     }
@@ -82,33 +105,50 @@ extension RunOption {
         value: "code",
         help: "\(WaitOptions.conflictHelp) (default: 75)"
     ) { $1.conflictExitCode = try number($0) }
+    static let onceEach = RunOption(
+        "once-each",
+        value: "period",
+        help: "Run only once each hour, day, week (from Monday) or month, on all machines together."
+    ) { text, request in
+        guard let period = CalendarPeriod(rawValue: text.withoutUnseenEnds) else {
+            throw ValidationError("it is hour, day, week or month; --once-per takes a duration")
+        }
+        request.onceEach = period
+    }
+    static let zone = RunOption(
+        "zone",
+        value: "zone",
+        help: "The time zone of --once-each, such as Europe/Berlin (default: UTC)."
+    ) {
+        $1.zone = $0.withoutUnseenEnds
+    }
     static let oncePer = RunOption(
         "once-per",
         value: "duration",
         help:
-            "Run the command only once in each period, for example 1d, on all machines together. Days begin at 00:00 UTC, weeks on Thursday."
+            "Run only once in each period of this length. Days begin at 00:00 UTC, weeks on Thursday."
     ) { $1.oncePer = try DurationArgument.read($0) }
     static let slot = RunOption(
         "slot",
         value: "text",
-        help: "Run the command only once for this text, for example a version, on all machines together."
+        help: "Run only once for this text, such as a version."
     ) { $1.slot = $0 }
     static let atLeastOnce = RunOption(
         "at-least-once",
-        help: "With --once-per or --slot: run the command again if it has failed or was interrupted."
+        help: "When running once: repeat a run that has failed or was interrupted."
     ) { $1.atLeastOnce = true }
     static let alreadyDoneExitCode = RunOption(
         "already-done-exit-code",
         value: "code",
-        help: "With --once-per or --slot: exit with this code if the command has already run. (default: 0)"
+        help: "Exit with this code if the command has already run. (default: 0)"
     ) { $1.alreadyDoneExitCode = try number($0) }
     static let waitForEnd = RunOption(
         "wait-for-end",
-        help: "With --once-per or --slot: if the command is running elsewhere, wait for its end and exit with its code."
+        help: "When running once: wait for a run on another machine, and exit with its code."
     ) { $1.waitForEnd = true }
     static let rerun = RunOption(
         "rerun",
-        help: "With --once-per or --slot: run the command even if it has already run."
+        help: "Run the command even if it has already run."
     ) { $1.rerun = true }
     static let restart = RunOption(
         "restart",

@@ -6,7 +6,10 @@ struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show who holds a lock, and who waits for it.",
-        usage: "dlock status [<options>] <name>",
+        usage: """
+            dlock status [<options>] <name>
+            dlock status --format prometheus <name> ...
+            """,
         discussion: """
             Example:
               dlock status backup
@@ -19,8 +22,12 @@ struct StatusCommand: AsyncParsableCommand {
 
     @OptionGroup var store: StoreOptions
     @OptionGroup var lock: NameArgument
-    @Flag(help: "Print JSON.")
-    var json = false
+    /// As ``ForeignText``.
+    @Argument(help: "More names, with --format prometheus.")
+    var more: [String] = []
+    @OptionGroup var output: FormatOptions
+    @Flag(help: "Print nothing. Exit with 0 if a holder has the host name of this machine, and else with 1.")
+    var heldHere = false
     @Flag(
         help:
             "Print nothing. Exit with 0 if this command runs under a 'dlock run' that still holds the lock, and else with 1."
@@ -28,21 +35,35 @@ struct StatusCommand: AsyncParsableCommand {
     var inside = false
 
     func validate() throws {
-        guard !(inside && json) else {
-            throw ValidationError("--inside and --json contradict each other: --inside prints nothing")
+        let checks = (inside ? ["--inside"] : []) + (heldHere ? ["--held-here"] : [])
+        guard checks.count <= 1 else { throw ValidationError("--inside and --held-here contradict each other") }
+        if let check = checks.first, let format = output.given {
+            throw ValidationError("\(check) and \(format) contradict each other: \(check) prints nothing")
         }
+        try NameArgument.check(more)
     }
 
     func run() async throws {
+        // Not in `validate`: the parser reports a misspelt option, which may look like a name, only after that.
+        if let word = more.first, output.format != .prometheus {
+            let advice = word.contains("/") ? "a store is named with --store" : "several names need --format prometheus"
+            throw UsageError(message: "unexpected argument '\(printable(word))'; \(advice)", command: Self.self)
+        }
         try SignalSource.obeyDefaults()
         if inside { return try await checkInside() }
         let service = try store.openForLooking()
+        if output.format == .prometheus {
+            let text = try await service.prometheusText(of: ([lock.name] + more).map(NameArgument.lockName))
+            await service.close()
+            return Console.output(text)
+        }
         let name = try lock.lockName
         let status = try await service.status(of: name)
-        let run = await lastRun(service.lock(name))
+        let run = heldHere ? nil : await lastRun(service.lock(name))
         await service.close()
+        if heldHere { throw status.isHeldHere ? ExitCode.success : ExitCode(DLockExit.notHeld) }
         let now = WallClock.system.now
-        if json {
+        if output.format == .json {
             Console.line(JSONValue(status, now: now, lastRun: run).document)
         } else {
             let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)

@@ -95,7 +95,8 @@ struct WatchSession: Sendable {
             ]).line
         }
         let participant = printable(event.participant.holder.description)
-        return "\(now.localLogText) \(printable(name.text)): \(event.kind.words) \(participant)"
+        let resource = event.participant.resource.map { "\(printable($0)): " } ?? ""
+        return "\(now.localLogText) \(printable(name.text)): \(resource)\(event.kind.words) \(participant)"
     }
 }
 

@@ -43,6 +43,8 @@ public struct LeaseClock: Clock {
     private let readOffset: @Sendable () -> Duration
     private let sleepUntil: @Sendable (Duration, Duration?) async throws -> Void
     private let resolution: Duration
+    /// The wall-clock time at offset zero, for a test's clock that moves the calendar, too.
+    package var startTime: UnixTime?
     private static let longestSleep = Duration.seconds(365 * 86_400)
 
     /// Wraps a clock.
@@ -97,6 +99,16 @@ public struct LeaseClock: Clock {
 
     /// The present instant.
     public var now: Instant { Instant(offset: readOffset()) }
+
+    /// The wall clock that moves with this clock: the system's, unless it has a ``startTime``.
+    package var wallClock: WallClock {
+        guard let startTime else { return .system }
+        return WallClock {
+            UnixTime(
+                microseconds: Int64(clamping: Int128(startTime.microseconds) + Int128(now.offset.wholeMicroseconds))
+            )
+        }
+    }
 
     /// The smallest step this clock can tell apart.
     public var minimumResolution: Duration { resolution }

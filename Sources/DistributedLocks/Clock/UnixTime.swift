@@ -31,17 +31,8 @@ extension UnixTime: CustomStringConvertible {
     public var description: String {
         let milliseconds = microseconds.floored(by: 1_000)
         let (days, ofDay) = (milliseconds.floored(by: 86_400_000), milliseconds.remainder(by: 86_400_000))
-        // Days to a date of the Gregorian calendar, in years that begin in March: H. Hinnant, "chrono-compatible
-        // low-level date algorithms", https://howardhinnant.github.io/date_algorithms.html (civil_from_days).
-        let shifted = days + 719_468
-        let era = shifted.floored(by: 146_097)
-        let dayOfEra = shifted.remainder(by: 146_097)
-        let yearOfEra = (dayOfEra - dayOfEra / 1_460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let month = (5 * dayOfYear + 2) / 153
-        let day = dayOfYear - (153 * month + 2) / 5 + 1
-        let year = yearOfEra + era * 400 + (month >= 10 ? 1 : 0)
-        let date = "\(padded(year, 4))-\(padded(month >= 10 ? month - 9 : month + 3, 2))-\(padded(day, 2))"
+        let civil = CivilDate(days: days)
+        let date = "\(padded(civil.year, 4))-\(padded(civil.month, 2))-\(padded(civil.day, 2))"
         let (hours, minutes) = (ofDay / 3_600_000, ofDay / 60_000 % 60)
         let seconds = "\(padded(ofDay / 1_000 % 60, 2)).\(padded(ofDay % 1_000, 3))"
         return "\(date)T\(padded(hours, 2)):\(padded(minutes, 2)):\(seconds)Z"
@@ -50,17 +41,5 @@ extension UnixTime: CustomStringConvertible {
     private func padded(_ number: Int64, _ width: Int) -> String {
         let digits = String(number)
         return String(repeating: "0", count: max(0, width - digits.count)) + digits
-    }
-}
-
-extension Int64 {
-    /// The quotient, rounded down.
-    fileprivate func floored(by divisor: Int64) -> Int64 {
-        self / divisor - (self % divisor < 0 ? 1 : 0)
-    }
-
-    /// The remainder of ``floored(by:)``; never negative.
-    fileprivate func remainder(by divisor: Int64) -> Int64 {
-        self - floored(by: divisor) * divisor
     }
 }

@@ -33,6 +33,11 @@ public struct DetachedLease: Hashable, Sendable {
 
     /// The owner, as a status shows it.
     package var owner: OwnerID { claim.owner }
+
+    /// The same lease with another time to live for its renewals.
+    package func lasting(_ ttl: Duration) -> DetachedLease {
+        DetachedLease(claim: claim, fencingToken: fencingToken, ttl: ttl)
+    }
 }
 
 extension DetachedLease: LosslessStringConvertible {
@@ -69,4 +74,23 @@ extension DetachedLease: LosslessStringConvertible {
     package static func isNewer(_ description: String) -> Bool {
         format.isOlder(than: description.prefix { $0 != ":" }) && description.contains(":")
     }
+}
+
+/// A lease is encoded as its ``description``.
+extension DetachedLease: Codable {
+    /// Decodes a lease.
+    ///
+    /// - Throws: `DecodingError` for a text that is no lease.
+    public init(from decoder: any Decoder) throws {
+        let text = try String(from: decoder)
+        guard let lease = DetachedLease(text) else {
+            throw decoder.corrupted(
+                Self.isNewer(text) ? "a newer version wrote the lease; upgrade this program" : "the text is not a lease"
+            )
+        }
+        self = lease
+    }
+
+    /// Encodes the lease.
+    public func encode(to encoder: any Encoder) throws { try description.encode(to: encoder) }
 }

@@ -52,8 +52,17 @@ extension LeaseKeeper {
     }
 
     private func giveBackDetached(_ record: LeaseRecord) async {
-        await withdraw(record.claim, ttl: record.ttl, until: clock.now.advanced(by: configuration.cleanupTimeout))
+        if record.isBorrowed {
+            store.detach(record.claim)
+        } else {
+            await giveBack(detached: record.claim, ttl: record.ttl)
+        }
         ended(record, .released)
+    }
+
+    /// Releases a claim that no user has got as a detached lease, also in a cancelled task.
+    func giveBack(detached claim: LockClaim, ttl: Duration) async {
+        await withdraw(claim, ttl: ttl, until: clock.now.advanced(by: configuration.cleanupTimeout))
     }
 
     /// Renews one lease, and retries during an outage.

@@ -33,7 +33,21 @@ extension LockService {
         try await release(lease, outages.limit(after: configuration.releaseTimeout))
     }
 
-    /// The same with another limit.
+    /// Releases a detached lease unless it has ended already: for clean-up steps.
+    ///
+    /// - Returns: Whether the lease was still held.
+    /// - Throws: ``LockError`` if the outcome is not known.
+    @discardableResult
+    public func releaseIfHeld(_ lease: DetachedLease) async throws -> Bool {
+        do {
+            try await release(lease)
+            return true
+        } catch LockError.lost {
+            return false
+        }
+    }
+
+    /// The same as ``release(_:)``, with another limit.
     package func release(_ lease: DetachedLease, _ limit: WaitLimit) async throws {
         try checkDetaching()
         try await outages.retrying(lease.name, limit) { mayBeReleased in
@@ -65,21 +79,24 @@ extension LockService {
     /// - Returns: The lease, with the same fencing token.
     /// - Throws: As ``renew(_:ttl:)``.
     public func attach(_ lease: DetachedLease) async throws -> Lease {
+        let attached = try await attach(lease, isBorrowed: false)
+        if let loss = attached.handOut() { throw loss }
+        return attached
+    }
+
+    /// Attaches a lease without handing it out.
+    func attach(_ lease: DetachedLease, isBorrowed: Bool) async throws -> Lease {
         try checkOpen()
         try checkDetaching()
+        try check(ttl: lease.ttl)
         let request = RenewalRequest(claim: lease.claim, ttl: lease.ttl)
         let token = lease.fencingToken.lowered(by: configuration.tokenOffset)
         let grant = try await outages.retrying(lease.name, outages.requestLimit) { _ in
             try await store.attach(request, token: token)
         }
         guard let grant else { throw LockError.lost(lease.name, .ended) }
-        let attached = adopt(
-            grant,
-            request: LockRequest(claim: lease.claim, holder: configuration.holder, ttl: lease.ttl, waitLimit: .none),
-            options: LockOptions(ttl: lease.ttl),
-            at: clock.now
-        )
-        if let loss = attached.handOut() { throw loss }
-        return attached
+        var adopted = LockRequest(claim: lease.claim, holder: configuration.holder, ttl: lease.ttl, waitLimit: .none)
+        adopted.isBorrowed = isBorrowed
+        return adopt(grant, request: adopted, options: LockOptions(ttl: lease.ttl), at: clock.now)
     }
 }

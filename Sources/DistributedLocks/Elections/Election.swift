@@ -1,4 +1,5 @@
 import Logging
+import ServiceLifecycle
 
 /// The election of one leader among all processes that campaign for a name.
 ///
@@ -31,6 +32,9 @@ public struct Election: Sendable {
     /// ``Leadership/resign()``. While the store fails or cannot be reached, the campaign goes on, with pauses of up to
     /// a second.
     ///
+    /// Graceful shutdown (swift-service-lifecycle) ends a campaign with `CancellationError`. It does not cancel a
+    /// leader's body, which sees `Task.isShuttingDownGracefully`, and can finish its work.
+    ///
     /// - Parameter body: Runs while this process leads, more than once if the leadership is lost.
     /// - Returns: The result of a body that has ended while this process was leading; the next candidate leads then.
     /// - Throws: The error of such a body; `CancellationError` when the caller is cancelled, after the leadership has
@@ -39,18 +43,27 @@ public struct Election: Sendable {
     public func lead<Result: Sendable>(
         _ body: @escaping @isolated(any) @Sendable (Leadership) async throws -> Result
     ) async throws -> Result {
+        while true {
+            guard !Task.isShuttingDownGracefully else { throw CancellationError() }
+            let lease = try await cancelWhenGracefulShutdown { try await campaign() }
+            // The grant may have crossed the shutdown.
+            guard !Task.isShuttingDownGracefully else {
+                await lease.release()
+                throw CancellationError()
+            }
+            if let result = try await run(body, under: lease) { return result }
+        }
+    }
+
+    private func campaign() async throws -> Lease {
         var backoff = Backoff(random: lock.service.configuration.random)
         while true {
-            let lease: Lease
             do {
-                lease = try await lock.acquire()
+                return try await lock.acquire()
             } catch let error as LockError where error.isTemporary {
                 log(error, "The store cannot be asked for the leadership now; the campaign goes on")
                 try await lock.service.clock.sleep(for: backoff.next())
-                continue
             }
-            backoff.reset()
-            if let result = try await run(body, under: lease) { return result }
         }
     }
 

@@ -58,7 +58,7 @@ extension LockGroup {
     ///   lease was lost and the body returned all the same.
     public func withLockInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: (LeaseGroup) async throws -> Result
+        _ body: @concurrent (LeaseGroup) async throws -> Result
     ) async throws -> Result {
         let (covering, rest) = covered()
         return try await hold(rest.acquire(timeout: timeout), besides: covering).runInCurrentTask(body)

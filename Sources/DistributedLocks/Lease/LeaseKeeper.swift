@@ -31,6 +31,9 @@ final class LeaseKeeper: Sendable {
 
     /// How long a lease is young at most.
     private static let youth = Duration.milliseconds(100)
+    /// A borrowed lease is renewed as often as one of this length. It may last for weeks, and only a renewal is sure to
+    /// find that another process has released it.
+    private static let borrowedPace = Duration.seconds(6)
 
     let store: any LockStore
     let capabilities: StoreCapabilities
@@ -86,7 +89,7 @@ final class LeaseKeeper: Sendable {
         span: LockSpan?,
         at now: LeaseClock.Instant
     ) -> Lease {
-        let ttl = capabilities.lifetime.renewed(request.ttl)
+        let ttl = request.isBorrowed ? min(request.ttl, Self.borrowedPace) : capabilities.lifetime.renewed(request.ttl)
         let pace = ttl == configuration.ttl ? standardPace : RenewalPace(ttl: ttl)
         let machine = LeaseMachine(
             validity: grant.validity,
@@ -296,6 +299,10 @@ extension LeaseKeeper {
     }
 
     private func giveBack(_ record: LeaseRecord, _ change: LeaseRecord.Change, onCallersThread: Bool) {
+        guard !record.isBorrowed else {
+            store.detach(record.claim)
+            return ended(record, .released)
+        }
         let end = change.now.advanced(by: configuration.releaseTimeout)
         extendClosing(to: end)
         guard let promptStore, onCallersThread, change.keptUntil == nil else {

@@ -40,6 +40,7 @@ final class LeaseRecord: Sendable {
     let owner: OwnerID
     let holder: Holder
     let ttl: Duration
+    let isBorrowed: Bool
     let start: LeaseClock.Instant
     let contentionSignal: ContentionSignal?
     let span: LockSpan?
@@ -59,6 +60,7 @@ final class LeaseRecord: Sendable {
         owner = grant.claim.owner
         holder = request.holder
         ttl = request.ttl
+        isBorrowed = request.isBorrowed
         contentionSignal = grant.contentionSignal
         self.start = start
         self.span = span

@@ -1,3 +1,5 @@
+// The bodies of all forms in the current task are `@concurrent`. Otherwise a package without
+// NonisolatedNonsendingByDefault could not call an async method of a non-Sendable object there.
 extension DistributedLock {
     /// Runs `body` in the caller's own task while holding the lock.
     ///
@@ -16,7 +18,7 @@ extension DistributedLock {
     ///   lease was lost and the body returned all the same.
     public func withLockInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: (Lease) async throws -> Result
+        _ body: @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         if options.reentrant, let lease = HeldLeases.current.covering(self) {
             return try await body(lease)

@@ -17,7 +17,7 @@ public struct DistributedSemaphore: Sendable {
     }
 
     /// Runs `body` while holding one permit, which it waits for until an instant; see
-    /// ``DistributedLock/withLock(until:_:)``.
+    /// ``DistributedLock/withLock(timeout:_:)``.
     public func withPermit<Result: Sendable>(
         until deadline: LeaseClock.Instant,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
@@ -30,5 +30,14 @@ public struct DistributedSemaphore: Sendable {
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result? {
         try await permit.withLockIfAvailable(body)
+    }
+
+    /// Runs `body` in the caller's own task while holding one permit; see
+    /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
+    public func withPermitInCurrentTask<Result>(
+        timeout: Duration? = nil,
+        _ body: @concurrent (Lease) async throws -> Result
+    ) async throws -> Result {
+        try await permit.withLockInCurrentTask(timeout: timeout, body)
     }
 }

@@ -26,7 +26,7 @@ extension LockService {
         defer { watch?.end() }
         var request = makeRequest(lock, waitLimit: waitLimit, inside: held, onQueued: queuedAction(watch, onQueued))
         request.beginsLater = !isHandedOut
-        let span = spans?.startAcquire(request.claim)
+        let span = spans?.startAcquire(lock.name, lock.mode)
         if !held.isEmpty, waitLimit != .none, held.blocks(lock), let hold = held.hold(of: lock) {
             configuration.logger.warning(
                 "This task waits for itself: \(hold.description)",
@@ -43,11 +43,34 @@ extension LockService {
             span?.end(.acquired)
             return lease
         } catch {
-            let outcome = AcquireOutcome(error)
-            keeper.metrics?.acquireEnded(outcome, after: start.duration(to: store.clock.now))
-            span?.end(outcome, error: error)
+            acquireEnded(AcquireOutcome(error), since: start, span, error: error)
             throw error
         }
+    }
+
+    /// Acquires one of the locks that a larger request consists of. That request checks the options, and is the one
+    /// that metrics and traces show. The lease is not handed out.
+    func acquirePart(
+        _ lock: DistributedLock,
+        _ waitLimit: WaitLimit,
+        _ onQueued: (@Sendable (Contention) -> Void)? = nil
+    ) async throws -> Lease {
+        try checkOpen()
+        try Task.checkCancellation()
+        var request = makeRequest(lock, waitLimit: waitLimit, inside: .current, onQueued: queuedAction(nil, onQueued))
+        request.beginsLater = true
+        return try await obtain(request, lock: lock, start: clock.now, nil)
+    }
+
+    /// Records the end of a request in the metrics and its span.
+    func acquireEnded(
+        _ outcome: AcquireOutcome,
+        since start: LeaseClock.Instant,
+        _ span: LockSpan?,
+        error: (any Error)? = nil
+    ) {
+        keeper.metrics?.acquireEnded(outcome, after: start.duration(to: clock.now))
+        span?.end(outcome, error: error)
     }
 
     /// Sends the request to the store; a request that fails is withdrawn.

@@ -10,7 +10,9 @@ extension LockService {
     ///
     /// - Throws: ``LockError``.
     public func status(of name: LockName) async throws -> LockStatus {
-        raised(try await store.status(of: name))
+        let status = try await store.status(of: name)
+        guard let queue = status.poolQueue else { return raised(status) }
+        return raised(status.asPool(queue: try await store.status(of: queue)))
     }
 
     /// The same status, with a signal for the next change if `signal` is not `nil`.
@@ -26,7 +28,7 @@ extension LockService {
         guard store.capabilities.listsNames else {
             throw LockError.unsupported(store: store.label, feature: "listing names")
         }
-        return try await store.list().map(raised)
+        return LockStatus.mergingPools(try await store.list()).map(raised)
     }
 
     /// The status with the offset added to its tokens.
@@ -54,11 +56,37 @@ extension LockService {
         var condition = condition
         if case .token(let token) = condition { condition = .token(token.lowered(by: configuration.tokenOffset)) }
         do {
-            return try await store.forceRelease(name, from: condition)
+            let holders = try await take(name, from: condition)
+            for entry in holders.compactMap(PoolLayout.Entry.init(of:)) {
+                do {
+                    _ = try await store.forceRelease(
+                        PoolLayout(name: name).lock(of: entry.resource),
+                        from: .token(entry.token)
+                    )
+                } catch LockError.busy {
+                    // The resource has its next holder already.
+                }
+            }
+            return holders.map(\.withoutPoolEntry)
         } catch LockError.busy(let name, var contention) {
+            contention.holders = contention.holders.map(\.withoutPoolEntry)
             contention.observedAt = configuration.wallClock.now
             throw LockError.busy(name, contention)
         }
+    }
+
+    /// Removes the claims on a name. The holder of a pool is known by the token of its resource, not that of its entry.
+    private func take(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
+        guard case .token(let token) = condition else { return try await store.forceRelease(name, from: condition) }
+        let holders = try await store.status(of: name).holders
+        let entries = holders.filter { $0.poolEntry != nil }
+        guard !entries.isEmpty else { return try await store.forceRelease(name, from: condition) }
+        let owners = entries.filter { $0.poolEntry?.token == token }.compactMap(\.owner)
+        guard owners.count <= 1 else {
+            throw LockError.invalid("several resources of \"\(name)\" have this token; name the holder by its owner id")
+        }
+        guard let owner = owners.first else { throw LockError.busy(name, Contention(holders: holders.map(\.holder))) }
+        return try await store.forceRelease(name, from: .owner(owner))
     }
 
     /// Takes a name away from its holders, and hands it to the next waiters.

@@ -29,7 +29,7 @@ public struct ReadWriteLock: Sendable {
     }
 
     /// Runs `body` while holding the read lock, which it waits for until an instant; see
-    /// ``DistributedLock/withLock(until:_:)``.
+    /// ``DistributedLock/withLock(timeout:_:)``.
     public func withReadLock<Result: Sendable>(
         until deadline: LeaseClock.Instant,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
@@ -45,7 +45,7 @@ public struct ReadWriteLock: Sendable {
     }
 
     /// Runs `body` while holding the write lock, which it waits for until an instant; see
-    /// ``DistributedLock/withLock(until:_:)``.
+    /// ``DistributedLock/withLock(timeout:_:)``.
     public func withWriteLock<Result: Sendable>(
         until deadline: LeaseClock.Instant,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
@@ -58,5 +58,23 @@ public struct ReadWriteLock: Sendable {
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result? {
         try await write.withLockIfAvailable(body)
+    }
+
+    /// Runs `body` in the caller's own task while holding the read lock; see
+    /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
+    public func withReadLockInCurrentTask<Result>(
+        timeout: Duration? = nil,
+        _ body: @concurrent (Lease) async throws -> Result
+    ) async throws -> Result {
+        try await read.withLockInCurrentTask(timeout: timeout, body)
+    }
+
+    /// Runs `body` in the caller's own task while holding the write lock; see
+    /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
+    public func withWriteLockInCurrentTask<Result>(
+        timeout: Duration? = nil,
+        _ body: @concurrent (Lease) async throws -> Result
+    ) async throws -> Result {
+        try await write.withLockInCurrentTask(timeout: timeout, body)
     }
 }

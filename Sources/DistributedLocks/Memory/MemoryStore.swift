@@ -76,14 +76,15 @@ public final class MemoryStore: LockStore, PromptReleasing {
     /// - Parameters:
     ///   - clock: The clock of deadlines.
     ///   - lifetime: Whether claims expire unless they are renewed.
-    ///   - wallClock: The clock of ``LockNote/storeTime``.
+    ///   - wallClock: The clock of ``LockNote/storeTime``, which decides the periods of `once`. By default it is the
+    ///     system's, or that of a `ManualClock` in `clock`.
     public init(
         clock: LeaseClock = .continuous,
         lifetime: StoreCapabilities.Lifetime = .process,
-        wallClock: WallClock = .system
+        wallClock: WallClock? = nil
     ) {
         self.clock = clock
-        self.wallClock = wallClock
+        self.wallClock = wallClock ?? clock.wallClock
         capabilities = StoreCapabilities(
             modes: Set(LockMode.Kind.allCases),
             ordering: .fifo,

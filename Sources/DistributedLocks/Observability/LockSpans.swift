@@ -12,19 +12,21 @@ final class LockSpans: Sendable {
         (self.store, self.tracer) = (store, tracer)
     }
 
-    func startAcquire(_ claim: LockClaim) -> LockSpan { LockSpan(start("lock.acquire", claim, kind: .client)) }
+    func startAcquire(_ name: LockName, _ mode: LockMode) -> LockSpan {
+        LockSpan(start("lock.acquire", name, mode, kind: .client))
+    }
 
     func startHold(_ claim: LockClaim, token: FencingToken) -> LockSpan {
-        let span = start("lock.hold", claim, kind: .internal)
+        let span = start("lock.hold", claim.name, claim.mode, kind: .internal)
         if span.isRecording { span.attributes[LockMetadata.token] = "\(token)" }
         return LockSpan(span)
     }
 
-    private func start(_ operation: String, _ claim: LockClaim, kind: SpanKind) -> any Span {
+    private func start(_ operation: String, _ name: LockName, _ mode: LockMode, kind: SpanKind) -> any Span {
         let span = tracer.startSpan(operation, context: .current ?? .topLevel, ofKind: kind)
         guard span.isRecording else { return span }
-        span.attributes[LockMetadata.name] = claim.name.text
-        span.attributes[LockMetadata.mode] = claim.mode.kind.rawValue
+        span.attributes[LockMetadata.name] = name.text
+        span.attributes[LockMetadata.mode] = mode.kind.rawValue
         span.attributes[LockMetadata.store] = store
         return span
     }

@@ -42,6 +42,35 @@ extension DistributedLock {
         try await once(OnceSchedule(every: period, from: start), guarantee, timeout: timeout, body)
     }
 
+    /// Runs `body` once in each hour, day, week or month of a time zone, over all machines; see
+    /// ``once(per:from:guarantee:timeout:_:)``.
+    ///
+    /// ```swift
+    /// try await locks.lock("report").once(each: .month, zone: "Europe/Berlin") { lease in … }
+    /// ```
+    ///
+    /// The store's clock decides which period it is. A call up to 30 s before a period counts for that period. In UTC,
+    /// hours and days are the same periods as those of `once(per:)`, so machines may use either form.
+    ///
+    /// - Parameters:
+    ///   - period: The period of the calendar.
+    ///   - zone: A name in the system's time zone database, which each call reads.
+    ///   - guarantee: As for ``once(per:from:guarantee:timeout:_:)``.
+    ///   - timeout: As for ``once(per:from:guarantee:timeout:_:)``.
+    ///   - body: Receives the lease, with its fencing token.
+    /// - Returns: As ``once(per:from:guarantee:timeout:_:)``.
+    /// - Throws: As ``once(per:from:guarantee:timeout:_:)``; ``LockError/invalid(_:)`` for an unknown zone.
+    @discardableResult
+    public func once<Value: Sendable>(
+        each period: CalendarPeriod,
+        zone: String = "UTC",
+        guarantee: OnceGuarantee = .atMostOnce,
+        timeout: Duration? = .zero,
+        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
+    ) async throws -> OnceResult<Value> {
+        try await once(OnceSchedule(each: period, zone: zone), guarantee, timeout: timeout, body)
+    }
+
     /// Runs `body` once in a slot that the caller names, over all machines; see
     /// ``once(per:from:guarantee:timeout:_:)``.
     ///

@@ -3,6 +3,7 @@ package struct OnceSchedule: Hashable, Sendable {
     private enum Slots: Hashable, Sendable {
         /// Periods of equal length, in microseconds. One of them begins at `start`.
         case periods(length: Int64, start: UnixTime)
+        case calendar(CalendarPeriod, ZoneRules)
         case named(String)
     }
 
@@ -51,6 +52,14 @@ package struct OnceSchedule: Hashable, Sendable {
         noteLifetime = max(period * 2, Self.shortestLifetime)
     }
 
+    /// The periods of the calendar in a time zone of the system's database.
+    ///
+    /// - Throws: ``LockError/invalid(_:)`` for a zone that is not known.
+    package init(each period: CalendarPeriod, zone: String) throws(LockError) {
+        slots = .calendar(period, try ZoneDatabase.system.rules(of: zone))
+        noteLifetime = max(period.length * 2, Self.shortestLifetime)
+    }
+
     /// The slot of this name.
     ///
     /// - Throws: ``LockError/invalid(_:)`` for a name that is empty, longer than 256 bytes, or has more than one line.
@@ -73,6 +82,10 @@ package struct OnceSchedule: Hashable, Sendable {
             let elapsed = counted - Int128(start.microseconds)
             let sinceBeginning = (elapsed % Int128(length) + Int128(length)) % Int128(length)
             return .period(UnixTime(microseconds: Int64(clamping: counted - sinceBeginning)))
+        case .calendar(let period, let zone):
+            let counted = time.microseconds.floored(by: 1_000_000) + Self.longestLead / 1_000_000
+            let start = Int128(period.start(around: counted, in: zone)) * 1_000_000
+            return .period(UnixTime(microseconds: Int64(clamping: start)))
         }
     }
 

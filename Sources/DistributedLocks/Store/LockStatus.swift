@@ -12,6 +12,8 @@ public struct LockStatus: Hashable, Sendable {
         public var token: FencingToken?
         /// How long the lease lasts if it is not renewed; `nil` if it does not expire.
         public var remaining: Duration?
+        /// The resource that a holder of a ``ResourcePool`` has.
+        public var resource: String?
 
         /// Describes a participant.
         public init(
@@ -48,4 +50,10 @@ public struct LockStatus: Hashable, Sendable {
 
     /// Whether the name has neither holders nor waiters.
     public var isIdle: Bool { holders.isEmpty && waiters.isEmpty }
+
+    /// Whether a holder has this machine's host name: for a probe that asks whether the leader runs here.
+    public var isHeldHere: Bool {
+        guard let host = Holder.currentProcess.host else { return false }
+        return holders.contains { $0.holder.host == host }
+    }
 }

@@ -30,3 +30,6 @@ public struct FencingToken: RawRepresentable, Hashable, Comparable, Sendable, Cu
     /// The number in decimal.
     public var description: String { String(rawValue) }
 }
+
+/// A token is encoded as its number.
+extension FencingToken: Codable {}

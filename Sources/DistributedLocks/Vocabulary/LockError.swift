@@ -21,6 +21,14 @@ public enum LockError: Error, Hashable, Sendable {
     case invalid(String)
     /// The store, or the lock service, has been closed.
     case closed(store: String)
+
+    /// Whether the error only means that another client holds the lock.
+    package var isConflict: Bool {
+        switch self {
+        case .busy, .timedOut: true
+        default: false
+        }
+    }
 }
 
 extension LockError: CustomStringConvertible {

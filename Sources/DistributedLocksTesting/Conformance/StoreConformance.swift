@@ -16,7 +16,7 @@ public enum StoreConformance {
     public static let checks: [ConformanceCheck] =
         exclusion + order + handOver + tokens + repetition + cancellation + deadlines + release + deferredRelease
         + modes + modeChanges
-        + names + status + notes + forcedRelease + expiry + renewal + late + session + closing + services
+        + names + status + notes + forcedRelease + expiry + renewal + late + session + closing + services + pools
 
     /// Runs all checks, one after the other.
     ///

@@ -62,6 +62,7 @@ public final class ManualClock: Clock, Sendable {
     }
 
     private let state = Mutex(State())
+    private let startTime: UnixTime
 
     /// How many sleepers have been resumed and have not run yet.
     var wokenCount: Int { state.withLock { $0.woken.count } }
@@ -69,8 +70,16 @@ public final class ManualClock: Clock, Sendable {
     /// The number of events so far.
     var eventCount: UInt64 { state.withLock { $0.events } }
 
-    /// Makes a clock that stands at zero.
-    public init() {}
+    /// Makes a clock that stands at zero. Its ``wallClock`` shows Monday, 1 January 2024, 00:00 UTC: the start of an
+    /// hour, a day, a week and a month.
+    public convenience init() {
+        self.init(startingAt: UnixTime(microseconds: 1_704_067_200_000_000))
+    }
+
+    /// Makes a clock that stands at zero, and whose ``wallClock`` shows `time`.
+    public init(startingAt time: UnixTime) {
+        startTime = time
+    }
 
     /// The present instant.
     public var now: Instant { state.withLock { $0.now } }
@@ -79,7 +88,15 @@ public final class ManualClock: Clock, Sendable {
     public var minimumResolution: Duration { .nanoseconds(1) }
 
     /// The clock as stores and services take it. Its instants are the same.
-    public var leaseClock: LeaseClock { LeaseClock(self, origin: Instant(offset: .zero)) }
+    public var leaseClock: LeaseClock {
+        var clock = LeaseClock(self, origin: Instant(offset: .zero))
+        clock.startTime = startTime
+        return clock
+    }
+
+    /// The date and time, which move with this clock. A `MemoryStore` on ``leaseClock`` takes the periods of `once`
+    /// from it.
+    public var wallClock: WallClock { leaseClock.wallClock }
 
     /// How many tasks sleep now.
     public var sleeperCount: Int { state.withLock { $0.sleepers.count } }

@@ -1,19 +1,26 @@
 package import DistributedLocks
 package import Logging
+package import NIOCore
+import NIOPosix
 
 extension ClientPlatform {
-    /// The next event loop of this process, and the network of this machine.
+    /// The next event loop of a group, by default of the shared one, and the network of this machine.
     ///
     /// - Throws: `LockError.invalid` for a configuration that cannot work.
     package init(
         for configuration: some ServerConfiguration,
         _ clock: LeaseClock,
         _ random: RandomSource,
-        _ logger: Logger
+        _ logger: Logger,
+        group: (any EventLoopGroup)? = nil
     ) throws(LockError) {
         try configuration.validate()
-        let eventLoop = EventLoops.next()
+        let eventLoop = group?.next() ?? EventLoops.next()
+        guard ClientBootstrap(validatingGroup: eventLoop) != nil else {
+            throw .invalid("a store needs the event loops of NIOPosix: pass a MultiThreadedEventLoopGroup, or no group")
+        }
         let dialer = try ChannelDialer(configuration, eventLoop: eventLoop)
-        self.init(clock: clock, random: random, logger: logger, executor: EventLoopExecutor(eventLoop), dialer: dialer)
+        let executor = EventLoopExecutor(eventLoop, mayShutDown: group != nil)
+        self.init(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer)
     }
 }

@@ -1,11 +1,11 @@
 package import DistributedLocks
 
 extension StoreCapabilities {
-    /// All modes, in order, with leases from 100 ms to a day.
+    /// All modes, in order, with leases from 100 ms to 30 days.
     package static let leasedQueue = StoreCapabilities(
         modes: [.exclusive, .shared, .permit],
         ordering: .fifo,
-        lifetime: .expiring(.milliseconds(100) ... .seconds(86_400)),
+        lifetime: .expiring(.milliseconds(100) ... .seconds(30 * 86_400)),
         listsNames: true,
         forcesRelease: true,
         signalsLoss: true,

@@ -17,6 +17,7 @@ final class Connector<Ready: Sendable>: Sendable {
     let gate: ConnectionGate<Ready>
     private let loop: NIOLoopBoundBox<ConnectorLoop<Ready>?>
     private let mayStart = Atomic(true)
+    private let isClosed = Atomic(false)
 
     init(_ configuration: PostgresConfiguration, on platform: ClientPlatform, timers: Timers, _ handlers: Handlers) {
         let owner = ConnectorLoop(configuration, platform, timers, handlers)
@@ -34,8 +35,12 @@ final class Connector<Ready: Sendable>: Sendable {
     }
 
     /// The future is complete when the server has been sent a goodbye; it would log the end of TLS without one.
+    ///
+    /// - Returns: `nil` after the first call, since the event loop may have shut down by then.
     @discardableResult
-    func close() -> EventLoopFuture<Void> {
+    func close() -> EventLoopFuture<Void>? {
+        guard !isClosed.exchange(true, ordering: .relaxed) else { return nil }
+        mayStart.store(false, ordering: .relaxed)
         gate.close()
         return loop.eventLoop.submit { [loop] in loop.value.take()?.stop() }
     }

@@ -1,6 +1,6 @@
 public import DistributedLocks
 public import Logging
-import NIOCore
+public import NIOCore
 import NetworkSupport
 import Synchronization
 
@@ -15,10 +15,11 @@ public final class PostgresStore: LockStore {
     public let label: String
     /// The clock of deadlines.
     public let clock: LeaseClock
-    /// All modes, in order, with leases from 100 ms to a day.
+    /// All modes, in order, with leases from 100 ms to 30 days.
     public let capabilities = StoreCapabilities.leasedQueue
     /// The event loop of the connection. Tasks that run there must not block.
-    public let executor: (any TaskExecutor)?
+    public var executor: (any TaskExecutor)? { loop }
+    private let loop: EventLoopExecutor
 
     let client: PostgresClient
     let waiters: QueueClient
@@ -32,23 +33,26 @@ public final class PostgresStore: LockStore {
     ///
     /// - Parameters:
     ///   - configuration: The servers, and how to talk to them.
+    ///   - eventLoopGroup: The application's `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared
+    ///     group by default. Close the store before the group shuts down.
     ///   - clock: The clock of deadlines. It has to run as real time does: the server's leases end by its own.
     ///   - random: The source of identifiers, nonces and jitter.
     ///   - logger: Gets what an operator has to know, and the rest at the debug level.
-    /// - Throws: `LockError.invalid` for a configuration that cannot work.
+    /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
     public init(
         _ configuration: PostgresConfiguration,
+        eventLoopGroup: (any EventLoopGroup)? = nil,
         clock: LeaseClock = .continuous,
         random: RandomSource = .system,
         logger: Logger = .current
     ) throws(LockError) {
-        let platform = try ClientPlatform(for: configuration, clock, random, logger)
+        let platform = try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
         let (tasks, receiver) = (BackgroundTasks(executor: platform.executor), Receiver())
         let client = try PostgresClient(configuration, on: platform) { event in
             receiver.reference.withLock { $0.store }?.handle(event)
         }
         (label, self.clock, self.random, self.client) = (configuration.label, clock, random, client)
-        executor = platform.executor
+        loop = platform.executor
         waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers, tasks: tasks)
         holders = PostgresHolders(client, tasks: tasks)
         poller = MailPoller(client, waiters: waiters, holders: holders, tasks: tasks)
@@ -80,7 +84,8 @@ public final class PostgresStore: LockStore {
             await Task { for call in calls { _ = try? await call.reply() } }.value
             await repeater.finish(until: deadline)
         }
-        try? await client.connector.close().get()
+        try? await client.connector.close()?.get()
+        loop.storeClosed()
         client.timers.close()
         observers.raiseAll()
     }

@@ -30,6 +30,7 @@ final class RedisClient: Sendable {
     private let gate: ConnectionGate<RedisConnection>
     private let loop: NIOLoopBoundBox<ConnectionLoop?>
     private let mayStart = Atomic(true)
+    private let isClosed = Atomic(false)
 
     /// Makes a client that is not connected. The names are those of the servers to try, in their order.
     /// `former` is the last connection of a client that this one replaces: the server is made to end it.
@@ -86,6 +87,8 @@ final class RedisClient: Sendable {
 
     /// Ends the connection, and everything that waits for a reply.
     func close() {
+        // After the first call the event loop may shut down.
+        guard !isClosed.exchange(true, ordering: .relaxed) else { return }
         mayStart.store(false, ordering: .relaxed)
         gate.close()
         eventLoop.execute { [loop] in

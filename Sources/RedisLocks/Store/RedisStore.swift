@@ -1,5 +1,6 @@
 public import DistributedLocks
 public import Logging
+public import NIOCore
 import NetworkSupport
 
 /// Locks on Redis or Valkey: on one server, on the primary that sentinels name, or on a cluster (``RedisTopology``).
@@ -15,12 +16,13 @@ public final class RedisStore: LockStore {
     public let label: String
     /// The clock of deadlines.
     public let clock: LeaseClock
-    /// All modes, in order, with leases from 100 ms to a day.
+    /// All modes, in order, with leases from 100 ms to 30 days.
     public let capabilities = StoreCapabilities.leasedQueue
 
     /// The event loop of the connection. Tasks that run there (`withTaskExecutorPreference(store.executor) { … }`)
     /// reach the server without switching threads; they must not block.
-    public let executor: (any TaskExecutor)?
+    public var executor: (any TaskExecutor)? { loop }
+    private let loop: EventLoopExecutor
 
     let configuration: RedisConfiguration
     private let routers: RouterFactory
@@ -41,17 +43,20 @@ public final class RedisStore: LockStore {
     ///
     /// - Parameters:
     ///   - configuration: The address of the server, and how to talk to it.
+    ///   - eventLoopGroup: The application's `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared
+    ///     group by default. Close the store before the group shuts down.
     ///   - clock: The clock of deadlines. It has to run as real time does: the server's leases end by its own.
     ///   - random: The source of identifiers and jitter.
     ///   - logger: Gets what an operator has to know, and the rest at the debug level.
-    /// - Throws: `LockError.invalid` for a configuration that cannot work.
+    /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
     public convenience init(
         _ configuration: RedisConfiguration,
+        eventLoopGroup: (any EventLoopGroup)? = nil,
         clock: LeaseClock = .continuous,
         random: RandomSource = .system,
         logger: Logger = .current
     ) throws(LockError) {
-        let platform = try ClientPlatform(for: configuration, clock, random, logger)
+        let platform = try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
         self.init(configuration, on: platform, sentinelDialer: try configuration.sentinelDialer(on: platform))
     }
 
@@ -71,7 +76,7 @@ public final class RedisStore: LockStore {
         clock = platform.clock
         logger = platform.logger
         random = platform.random
-        executor = platform.executor
+        loop = platform.executor
         texts = ClientTextWriter(client: OwnerID(from: random), prefix: configuration.keyPrefix)
         tasks = BackgroundTasks(executor: platform.executor)
         timers = Timers(clock: clock, executor: platform.executor)
@@ -109,6 +114,7 @@ public final class RedisStore: LockStore {
         }
         let extended = await awaitFailover { routers.sentinelConnections }
         await repeater?.finish(until: extended ?? deadline)
+        loop.storeClosed()
         disconnect()
     }
 

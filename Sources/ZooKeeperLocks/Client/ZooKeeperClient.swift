@@ -141,7 +141,9 @@ final class ZooKeeperClient: Sendable {
     /// Ends the session like ``close()``, without a caller that waits for the end.
     deinit {
         let (loop, timers) = (loop, timers)
-        let isOpen = state.withLock { $0.isStarted && !$0.isClosed }
+        let (isOpen, isClosed) = state.withLock { ($0.isStarted, $0.isClosed) }
+        // The event loop may have shut down since.
+        guard !isClosed else { return }
         executor.eventLoop.execute {
             let end = {
                 loop.value = nil

@@ -1,5 +1,6 @@
 public import DistributedLocks
 public import Logging
+public import NIOCore
 import NetworkSupport
 import Synchronization
 
@@ -19,7 +20,8 @@ public final class ZooKeeperStore: LockStore {
     public let clock: LeaseClock
     /// The event loop of the connection. Tasks that run there (`withTaskExecutorPreference(store.executor) { … }`)
     /// reach the server without switching threads; they must not block.
-    public let executor: (any TaskExecutor)?
+    public var executor: (any TaskExecutor)? { loop }
+    private let loop: EventLoopExecutor
 
     let configuration: ZooKeeperConfiguration
     let client: ZooKeeperClient
@@ -37,27 +39,33 @@ public final class ZooKeeperStore: LockStore {
     ///
     /// - Parameters:
     ///   - configuration: Where the servers are, and how to talk to them.
+    ///   - eventLoopGroup: The application's `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared
+    ///     group by default. Close the store before the group shuts down.
     ///   - clock: What deadlines are measured on. It has to run as real time does: the servers end sessions by their
     ///     own.
     ///   - random: What jitter, and the order of the servers, are drawn from.
     ///   - logger: Where to log; debug level, but for what an operator has to know.
-    /// - Throws: `LockError.invalid` for a configuration that cannot work.
+    /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
     public convenience init(
         _ configuration: ZooKeeperConfiguration,
+        eventLoopGroup: (any EventLoopGroup)? = nil,
         clock: LeaseClock = .continuous,
         random: RandomSource = .system,
         logger: Logger = .current
     ) throws(LockError) {
-        self.init(configuration, on: try ClientPlatform(for: configuration, clock, random, logger))
+        self.init(
+            configuration,
+            on: try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
+        )
     }
 
     /// Makes a store on a platform.
     init(_ configuration: ZooKeeperConfiguration, on platform: ClientPlatform) {
         self.configuration = configuration
-        (label, clock, logger, executor) = (configuration.label, platform.clock, platform.logger, platform.executor)
+        (label, clock, logger, loop) = (configuration.label, platform.clock, platform.logger, platform.executor)
         paths = LockPaths(mapping: configuration.pathMapping, chroot: configuration.chroot)
-        tasks = BackgroundTasks(executor: executor)
-        timers = Timers(clock: clock, executor: executor)
+        tasks = BackgroundTasks(executor: loop)
+        timers = Timers(clock: clock, executor: loop)
         claims = ZooKeeperClaims(label: label)
         let handlers = ZooKeeperClient.Handlers(onExpired: claims.sessionEnded, onDenied: claims.failWaiters)
         client = ZooKeeperClient(configuration, on: platform, handlers: handlers)
@@ -99,6 +107,7 @@ public final class ZooKeeperStore: LockStore {
     public func close() async {
         guard claims.close() else { return }
         await client.close()
+        loop.storeClosed()
         timers.close()
     }
 

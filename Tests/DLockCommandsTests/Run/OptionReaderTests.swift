@@ -78,7 +78,10 @@ import Testing
 
     @Test(arguments: RunOption.ofRun + [.restart])
     func `Every option has an effect`(_ option: RunOption) throws {
-        let values = ["duration": "7m", "number": "7", "code": "7", "signal": "usr1", "policy": "always"]
+        let values = [
+            "duration": "7m", "number": "7", "code": "7", "signal": "usr1", "policy": "always", "period": "day",
+            "lease": "lease1:\(String(repeating: "a", count: 32)):7:1000:x:deploy",
+        ]
         let plain = Invocation(name: "x", words: ["true"])
         var changed = plain
         try option.take(option.value.map { values[$0] ?? "a" } ?? "", &changed)

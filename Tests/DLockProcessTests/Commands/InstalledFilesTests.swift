@@ -40,7 +40,7 @@ import Testing
             unit="$folder/dlock@report.service"
             sed "s,/usr/bin/dlock,$folder/usr/bin/dlock," "$folder/usr/lib/systemd/system/dlock@.service" >"$unit"
             ! command -v systemd-analyze >/dev/null || systemd-analyze --man=no verify "$unit"
-            OPTIONS='--label daily --once-per 1d' COMMAND='printenv DLOCK_NAME'
+            OPTIONS='--label daily --once-each day' COMMAND='printenv DLOCK_NAME'
             $(eval "echo $(sed -n 's/%i/report/; s/^ExecStart=//p' "$unit")")
             """
         let finished = try await CommandLineTool().shell(Self.preparation + script)

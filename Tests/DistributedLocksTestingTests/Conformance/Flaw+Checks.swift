@@ -2,7 +2,8 @@ extension Flaw {
     /// The checks that must see the flaw.
     var seenBy: [String] {
         switch self {
-        case .grantsTwice: ["exclusion.refusesOthers", "exclusion.manyTasks", "modes.shared", "services.crowd"]
+        case .grantsTwice:
+            ["exclusion.refusesOthers", "exclusion.manyTasks", "modes.shared", "services.crowd", "pools.crowd"]
         case .onePermitTooMany: ["modes.permits", "modes.permitsInACrowd", "repetition.permit", "handOver.permits"]
         case .ignoresPermitLimit: ["modes.permitLimit"]
         case .mixesModes: ["modes.excludeEachOther", "order.mixedModes", "expiry.readers"]
@@ -11,7 +12,7 @@ extension Flaw {
         case .upgradesBeforeWaiters: ["modeChanges.waiters"]
         case .upgradeKeepsToken: ["modeChanges.upgrade"]
         case .changesModeOfStrangers: ["modeChanges.wrongOwner"]
-        case .servesLastFirst: ["order.fifo", "order.withdrawal", "deadlines.ahead", "status.waiters"]
+        case .servesLastFirst: ["order.fifo", "order.withdrawal", "deadlines.ahead", "status.waiters", "pools.order"]
         case .triesBarge: ["order.noBarging"]
         case .starvesWriters: ["modes.writerIsNotStarved", "release.queued", "deadlines.passesTurn"]
         case .wakesReadersOneByOne, .losesWakeUps, .ignoresCancellation, .ignoresDeadlines: []

@@ -1,4 +1,6 @@
 import DistributedLocks
+import ServiceLifecycle
+import ServiceLifecycleTestKit
 import Testing
 
 /// The Swift code of the articles is here once more, line by line; a test compares the two.
@@ -16,6 +18,8 @@ import Testing
     private func printOrder() async throws -> String { "printed" }
     private func runScheduler(term: FencingToken) async throws {}
     private func runNightlyJob() async throws {}
+    private func sendReport() async throws {}
+    private func train(on gpu: Int, token: FencingToken) async throws { #expect(gpu == 0) }
     private func upload() async throws {}
     private func refresh(_ catalog: String, _ token: FencingToken) async throws {}
     private func publish(_ catalog: String) async throws {}
@@ -35,11 +39,28 @@ import Testing
         #expect(receipt == "printed")
     }
 
+    @Test func `A holder gets a resource`() async throws {
+        let gpus = try locks.pool("gpu", of: [0, 1, 2, 3])
+        try await gpus.withResource { gpu, lease in
+            try await train(on: gpu, token: lease.fencingToken)
+        }
+    }
+
     @Test func `A leader is elected, and others see it`() async throws {
         let client = Client()
         let scheduler = try locks.election("scheduler", value: "10.0.0.3:8080")
         try await scheduler.lead { leadership in
             try await runScheduler(term: leadership.term)
+        }
+        try await testGracefulShutdown { trigger in
+            trigger.triggerGracefulShutdown()
+            do {
+                try await scheduler.lead { leadership in
+                    while !Task.isShuttingDownGracefully { try await runScheduler(term: leadership.term) }
+                }
+            } catch is CancellationError {
+                // A service that throws would cancel the rest of its group.
+            }
         }
         for await leader in scheduler.leaders {
             client.connect(to: leader?.value)
@@ -55,6 +76,7 @@ import Testing
         case .alreadyDone(let run): print(run.isUnderWay ? "still running: \(run)" : "done by \(run)")
         case .busy(let contention): print("still running: \(contention.holders)")
         }
+        try await locks.lock("report").once(each: .month, zone: "Europe/Berlin") { _ in try await sendReport() }
         guard case .ran = result else {
             Issue.record("\(result)")
             return
@@ -71,8 +93,8 @@ import Testing
             text = lease.description
         }
         guard let lease = DetachedLease(text) else { throw NoLease() }
+        try await locks.withLease(lease) { _ in try await upload() }
         try await locks.renew(lease)  // ten minutes from now; throws LockError.lost if they have passed already
-        try await upload()
         try await locks.release(lease)
         #expect(try await locks.status(of: "deploy").isIdle)
     }
@@ -101,6 +123,7 @@ import Testing
 
     @Test(arguments: [
         "SeveralLocks", "Elections", "OncePerPeriod", "WorkInSteps", "ReadersAndWriters", "FencingTokens",
+        "ResourcePools",
     ])
     func `An article has the code of these tests`(_ name: String) throws {
         let folder = "Sources/DistributedLocks/DistributedLocks.docc/Articles"

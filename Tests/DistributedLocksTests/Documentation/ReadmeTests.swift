@@ -37,6 +37,9 @@ import Testing
             try await db.save(order, ifNewerThan: lease.fencingToken)
         }  // released: on return, on throw, on cancellation
 
+        // the short form; the body may also take the lease
+        try await locks.withLock("orders/42") { _ = try await report() }
+
         // nil: another client holds the lock, or waits for it
         let done = try await locks.lock("nightly").withLockIfAvailable { _ in try await report() }
 
@@ -79,7 +82,7 @@ import Testing
         try await scheduler.lead { leadership in try await schedule(term: leadership.term) }
 
         // once a day over all machines, by the clock of the store
-        let result = try await locks.lock("daily").once(per: .seconds(86_400)) { _ in try await report() }
+        let result = try await locks.lock("daily").once(each: .day) { _ in try await report() }
         if case .alreadyDone(let run) = result { print("sent by \(run)") }
 
         let migration = try locks.lock("migration", options: LockOptions(holdAtMost: .seconds(600)))

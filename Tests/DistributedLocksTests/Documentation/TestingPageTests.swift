@@ -21,6 +21,14 @@ import Testing
         #expect(try await sendReport(mine))
     }
 
+    @Test func `The job runs again tomorrow`() async throws {
+        let clock = ManualClock()
+        let lock = try LockService(MemoryStore(clock: clock.leaseClock)).lock("report")
+        #expect(try await lock.once(each: .day) { _ in "today" } == .ran("today"))
+        await clock.advance(by: .seconds(86_400))
+        #expect(try await lock.once(each: .day) { _ in "tomorrow" } == .ran("tomorrow"))
+    }
+
     @Test func `Work loses its lock when renewals fail`() async throws {
         let clock = ManualClock()
         let leases = StoreCapabilities.Lifetime.expiring(.seconds(1)...(.seconds(60)))

@@ -1,0 +1,69 @@
+# promtool test rules alerts.test.yml
+rule_files: [alerts.yml]
+evaluation_interval: 5m
+tests:
+  - name: a daily job succeeds at 0 s, and its next run fails
+    interval: 5m
+    input_series:
+      - {series: 'dlock_holders{name="report",instance="a"}', values: 0x400}
+      - {series: 'dlock_holders{name="report",instance="b"}', values: 0x400}
+      - {series: 'dlock_last_success_timestamp_seconds{name="report",instance="a"}', values: 0x287 stale}
+      - {series: 'dlock_last_run_exit_code{name="report",instance="a"}', values: 0x287 3x100}
+    alert_rule_test:
+      - {alertname: JobFailed, eval_time: 23h}
+      - alertname: JobFailed
+        eval_time: 24h
+        exp_alerts:
+          - exp_labels: {name: report}
+            exp_annotations: {summary: the last run of report failed or was interrupted}
+      - {alertname: DailyJobNotSucceeding, eval_time: 24h55m}
+      - alertname: DailyJobNotSucceeding
+        eval_time: 25h20m
+        exp_alerts:
+          - exp_labels: {name: report}
+            exp_annotations: {summary: report has not succeeded for a day}
+
+  - name: a monthly job succeeded 31 days before the start, and a daily one has never run
+    interval: 5m
+    input_series:
+      - {series: 'dlock_holders{name="monthly-report"}', values: 0x400}
+      - {series: 'dlock_last_success_timestamp_seconds{name="monthly-report"}', values: -2678400x400}
+      - {series: 'dlock_holders{name="report"}', values: 0x400}
+    alert_rule_test:
+      - {alertname: MonthlyJobNotSucceeding, eval_time: 23h}
+      - alertname: MonthlyJobNotSucceeding
+        eval_time: 25h
+        exp_alerts:
+          - exp_labels: {name: monthly-report}
+            exp_annotations: {summary: monthly-report has not succeeded for a month}
+      - alertname: DailyJobNotSucceeding
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {name: report}
+            exp_annotations: {summary: report has not succeeded for a day}
+
+  - name: a lock stays held, the leader goes after 3 h, and the file is not written after 4 h
+    interval: 5m
+    input_series:
+      - {series: 'dlock_oldest_holder_age_seconds{name="deploy"}', values: 0+300x60}
+      - {series: 'dlock_oldest_holder_age_seconds{name="scheduler"}', values: 0+300x35 0x24}
+      - {series: 'dlock_holders{name="scheduler"}', values: 1x35 0x24}
+      - {series: 'node_textfile_mtime_seconds{file="/var/lib/dlock.prom"}', values: 0+300x48 14400x12}
+    alert_rule_test:
+      - {alertname: LockHeldTooLong, eval_time: 2h}
+      - alertname: LockHeldTooLong
+        eval_time: 2h30m
+        exp_alerts:
+          - exp_labels: {name: deploy}
+            exp_annotations: {summary: deploy has been held for more than two hours}
+      - {alertname: NoLeader, eval_time: 3h}
+      - alertname: NoLeader
+        eval_time: 3h10m
+        exp_alerts:
+          - exp_labels: {name: scheduler}
+            exp_annotations: {summary: scheduler has no leader}
+      - {alertname: LockMetricsStale, eval_time: 4h}
+      - alertname: LockMetricsStale
+        eval_time: 4h30m
+        exp_alerts:
+          - exp_annotations: {summary: the metrics of dlock are old or missing}

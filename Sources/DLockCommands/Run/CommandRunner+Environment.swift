@@ -1,0 +1,42 @@
+import DistributedLocks
+
+/// What the command finds in its environment.
+extension CommandRunner {
+    func environment(_ leases: LeaseGroup) throws -> ChildEnvironment {
+        var environment = ChildEnvironment.inherited
+        var fenced = leases[name]
+        var others = try request.also.compactMap { try leases[NameArgument.lockName($0)] }
+        switch target {
+        case .locks: break
+        case .pool(let pool):
+            let held = pool.resource(in: leases)
+            fenced = held?.lease
+            environment["DLOCK_RESOURCE"] = held.map { ByteString($0.name) }
+        case .leases:
+            others = Array(leases.leases.dropFirst())
+            environment["DLOCK_STEP"] = ByteString(step.description)
+        }
+        environment["DLOCK_NAME"] = ByteString(name.bytes)
+        environment["DLOCK_TOKEN"] = fenced.map { ByteString($0.fencingToken.description) }
+        environment["DLOCK_GUARD_TOKEN"] = fenced.map { ByteString($0.storeToken.description) }
+        let otherTokens = others.map(\.fencingToken.description).joined(separator: " ")
+        environment["DLOCK_ALSO_TOKENS"] = others.isEmpty ? nil : ByteString(otherTokens)
+        // Not DLOCK_STORE, which stays as the user has set it: a `dlock` in the command reads it, and has to find the
+        // same store as without the lock around it.
+        environment["DLOCK_HELD_STORE"] = ByteString(storeURL)
+        environment["DLOCK_HELD_OWNER"] = leases[name].map { ByteString($0.owner.description) }
+        var surroundings = surroundings
+        surroundings.add(leases, first: name, in: storeURL)
+        environment[SurroundingHolds.variable] = ByteString(surroundings.text)
+        // But the command must not see the password of this store.
+        if hidesStore { environment["DLOCK_STORE"] = ByteString(storeURL) }
+        for variable in passwordVariables { environment[variable] = nil }
+        return environment
+    }
+
+    /// A text that only the command and its descendants have in their environment; see ``CommandEnding/mark``.
+    func mark(_ leases: LeaseGroup) -> String? {
+        // The owner is a part of a lease, which the pipeline and its other steps have, too.
+        if case .leases = target { step.description } else { leases[name]?.owner.description }
+    }
+}

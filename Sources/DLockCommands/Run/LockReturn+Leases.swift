@@ -1,0 +1,21 @@
+import DistributedLocks
+
+extension LockReturn {
+    /// How leases are released when this process has died; `nil` if its end releases them.
+    ///
+    /// - Parameters:
+    ///   - leases: The leases.
+    ///   - store: The store as the command line has it.
+    ///   - time: How long to retry.
+    init?(_ leases: LeaseGroup, store: ByteString?, retryingFor time: Duration) {
+        guard leases.validUntil != nil else { return nil }
+        var environment = ChildEnvironment.inherited
+        if let store { environment["DLOCK_STORE"] = store }
+        let owners = leases.leases.flatMap { ["--owner", $0.owner.description] }
+        let arguments = ["dlock", "release", "--force", "--retry-for=\(time.writtenText)"] + owners + ["--"]
+        self.init(
+            arguments: arguments.map { ByteString($0) } + leases.leases.map { ByteString($0.name.bytes) },
+            environment: environment
+        )
+    }
+}

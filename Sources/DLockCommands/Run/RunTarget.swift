@@ -1,0 +1,27 @@
+import DistributedLocks
+
+/// What a command runs under.
+enum RunTarget: Sendable {
+    /// The named lock and those of `--also`.
+    case locks(LockGroup)
+    /// A resource of `--one-of`.
+    case pool(PoolLocks)
+    /// The leases of `--lease`, which stay held.
+    case leases([DetachedLease])
+
+    init(_ request: Invocation, _ service: LockService) throws {
+        // Not holdAtMost: the lock must not go to another holder before the command has ended, however late that is.
+        let options = LockOptions(holdAtLeast: request.holdAtLeast)
+        if !request.leases.isEmpty {
+            self = .leases(request.leases.map { $0.lasting(request.ttl ?? $0.ttl) })
+        } else if !request.resources.isEmpty {
+            let name = try NameArgument.lockName(request.name)
+            self = .pool(try PoolLocks(service, name, resources: request.resources, options: options))
+        } else {
+            let names = [request.name] + request.also
+            self = .locks(
+                try service.group(names, permits: request.permits, isShared: request.shared, options: options)
+            )
+        }
+    }
+}

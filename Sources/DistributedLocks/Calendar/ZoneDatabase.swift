@@ -1,0 +1,55 @@
+import SystemCLibrary
+
+/// The system's time zone database.
+struct ZoneDatabase: Sendable {
+    let directory: String
+
+    /// The folder that `TZDIR` names, as for the C library; by default that of Linux and macOS.
+    static var system: ZoneDatabase {
+        let named = getenv("TZDIR").map { String(cString: $0) } ?? ""
+        return ZoneDatabase(directory: named.isEmpty ? "/usr/share/zoneinfo" : named)
+    }
+
+    /// The files of real zones have a few kilobytes.
+    private static let longestFile = 65_536
+
+    /// Reads a zone, such as `Europe/Berlin`. `UTC` needs no database.
+    ///
+    /// - Throws: ``LockError/invalid(_:)``.
+    func rules(of zone: String) throws(LockError) -> ZoneRules {
+        if zone == "UTC" { return .utc }
+        let quoted = "\"\(excerpt(zone))\""
+        let advice = "name a zone of the IANA database, such as Europe/Berlin, or UTC"
+        guard Self.isName(zone) else { throw .invalid("\(quoted) is not a time zone; \(advice)") }
+        let path = "\(directory)/\(zone)"
+        var bytes = [UInt8](repeating: 0, count: Self.longestFile)
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        let count = descriptor < 0 ? -1 : read(descriptor, &bytes, Self.longestFile)
+        let error = errno
+        if descriptor >= 0 { close(descriptor) }
+        guard count >= 0 else {
+            guard [ENOENT, ENOTDIR, EISDIR].contains(error) else {
+                throw .invalid(
+                    "cannot read the time zone \(quoted) in \(directory): \(String(cString: strerror(error)))"
+                )
+            }
+            guard access("\(directory)/UTC", F_OK) == 0 else {
+                throw .invalid("the time zone \(quoted) needs the time zone database in \(directory); install tzdata")
+            }
+            throw .invalid("unknown time zone \(quoted); \(advice)")
+        }
+        guard let rules = ZoneRules(tzif: Array(bytes.prefix(count))) else {
+            throw .invalid("\(excerpt(path)) is damaged, counts leap seconds, or is no time zone; \(advice)")
+        }
+        return rules
+    }
+
+    /// Whether a text stays inside the database, and means the same on every machine.
+    private static func isName(_ zone: String) -> Bool {
+        let isPlain = zone.unicodeScalars.allSatisfy { scalar in
+            scalar.isASCII && (scalar.properties.isAlphabetic || "0123456789/_+-".unicodeScalars.contains(scalar))
+        }
+        return isPlain && zone.utf8.count <= 128 && !zone.allPathParts.contains("")
+            && !["localtime", "posixrules"].contains(zone.lowercased())
+    }
+}

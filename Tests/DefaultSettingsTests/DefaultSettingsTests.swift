@@ -1,0 +1,70 @@
+import DistributedLocks
+import Testing
+
+/// Compiled without upcoming features, as most packages are. There an async method leaves the caller's actor.
+@Suite struct DefaultSettingsTests {
+    /// Not `Sendable`.
+    final class Account {
+        var saves = 0
+
+        func save() async throws { saves += 1 }
+
+        func save(under lock: DistributedLock) async throws {
+            try await lock.withLockInCurrentTask { _ in try await save() }
+        }
+    }
+
+    actor Bank {
+        private let account = Account()
+
+        func deposit(_ locks: LockService) async throws -> Int {
+            try await locks.lock("a").withLockInCurrentTask { _ in
+                await Task.yield()
+                self.preconditionIsolated()
+                account.saves += 1
+            }
+            try await locks.withLock("a") {
+                await Task.yield()
+                self.preconditionIsolated()
+                self.account.saves += 1
+            }
+            return account.saves
+        }
+    }
+
+    private let locks = LockService(MemoryStore())
+
+    @Test func `Every form in the current task takes an async method of a non-Sendable object`() async throws {
+        let (account, catalog) = (Account(), try locks.readWriteLock("catalog"))
+        var modes: [LockMode] = []
+        func work(_ lease: Lease) async throws {
+            try await account.save()
+            modes.append(lease.mode)
+        }
+        try await locks.lock("a").withLockInCurrentTask { _ in try await account.save() }
+        try await account.save(under: locks.lock("a"))
+        try await catalog.withReadLockInCurrentTask { try await work($0) }
+        try await catalog.withWriteLockInCurrentTask { try await work($0) }
+        try await locks.semaphore("s", permits: 2).withPermitInCurrentTask { try await work($0) }
+        try await locks.lock(all: ["a", "b"]).withLockInCurrentTask { _ in try await account.save() }
+        try await locks.pool("p", of: [1]).withResourceInCurrentTask { _, _ in try await account.save() }
+        #expect(account.saves == 7 && modes == [.shared, .exclusive, .permit(of: 2)])
+        #expect(try await locks.list().isEmpty)
+    }
+
+    @Test func `A body that is written in an actor runs on it`() async throws {
+        #expect(try await Bank().deposit(locks) == 2)
+    }
+
+    @Test func `The short form holds the lock, with or without its lease`() async throws {
+        let locks = locks
+        let name = try await locks.withLock("a") { lease in lease.name.text }
+        let holders = try await locks.withLock("a", options: LockOptions(label: "me")) {
+            try await locks.status(of: "a").holders.map(\.holder.label)
+        }
+        #expect(name == "a" && holders == ["me"])
+        let lease = try await locks.lock("a").acquire()
+        await #expect(throws: LockError.self) { try await locks.withLock("a", timeout: .zero) {} }
+        await lease.release()
+    }
+}
