@@ -89,7 +89,9 @@ public struct DLock: AsyncParsableCommand {
         }
         try checkCommand(arguments.prefix(mostArguments).map(\.text))
         // The parser is slow with many arguments, and needs only a few to report that there are too many.
-        let takesMany = ["release", "renew", "check", "acquire", "status"].contains(arguments.first?.text)
+        let takesMany =
+            ["release", "renew", "check", "acquire"].contains(arguments.first?.text)
+            || arguments.first == "status" && arguments.contains { $0 == "prometheus" || $0 == "--format=prometheus" }
         let count = takesMany ? arguments.count : mostArguments
         try await run(arguments.prefix(count).map { ForeignText.encode($0.bytes) })
     }
