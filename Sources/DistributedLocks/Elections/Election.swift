@@ -45,7 +45,9 @@ public struct Election: Sendable {
     ) async throws -> Result {
         while true {
             guard !Task.isShuttingDownGracefully else { throw CancellationError() }
-            let lease = try await cancelWhenGracefulShutdown { try await campaign() }
+            // A simulation has no shutdown, and its runs would not repeat: the watch for one uses other threads.
+            let isSimulated = lock.service.configuration.bodyExecutor != nil
+            let lease = try await isSimulated ? campaign() : cancelWhenGracefulShutdown { try await campaign() }
             // The grant may have crossed the shutdown.
             guard !Task.isShuttingDownGracefully else {
                 await lease.release()

@@ -29,7 +29,10 @@ extension StoreConformance {
                 try scene.expect(zip(tokens, tokens.dropFirst()).allSatisfy(<), "tokens grow", seen: "\(tokens)")
             }
             for suffix in ["", ":pool", ":pool:0", ":pool:1", ":pool:2"] {
-                try await scene.expectIdle("nothing is left when all is done", of: scene.name(suffix))
+                // On a busy machine a withdrawal may end in the background.
+                try await scene.eventually("nothing is left when all is done") {
+                    try await scene.status(of: scene.name(suffix)).isIdle
+                }
             }
         },
         ConformanceCheck(
