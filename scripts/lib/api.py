@@ -29,6 +29,8 @@ REQUIRED = re.compile(r"^(?P<type>[^:]+): required ")
 CASE = re.compile(r"^(?P<type>[^:]+): case ")
 EXHAUSTIVE = re.compile(r"^(?:(?P<outer>[^:]+): )?(?:indirect )?enum (?P<name>\w+)")
 PROTOCOL = re.compile(r"^protocol (?P<name>\w+)")
+TYPE = re.compile(r"^(?:final )?(?:struct|class|enum|protocol) (?P<name>\w+)")
+ALIAS = re.compile(r"typealias (?P<old>\w+) = (?P<new>\w+)")
 ADVICE = """\
 A program that was written against these declarations does not compile any more. For each of them:
 * keep the old spelling beside the new one, in the folder Deprecated of its module, marked with
@@ -89,8 +91,16 @@ def harmless(path: pathlib.Path) -> dict[str, str]:
     return changes
 
 
+def respelled(promised: set[str], today: set[str]) -> set[str]:
+    """The promised declarations, with the new name of each promised type whose old name is a typealias now."""
+    aliases = {match["old"]: match["new"] for match in map(ALIAS.fullmatch, today) if match}
+    renamed = {match["name"] for match in map(TYPE.match, promised) if match} & aliases.keys()
+    return {re.sub(r"\w+", lambda word: aliases[word[0]] if word[0] in renamed else word[0], line) for line in promised}
+
+
 def broken(promised: set[str], today: set[str], changes: dict[str, str]) -> Iterator[str]:
     """What a program that was written against the promised declarations would stumble over."""
+    promised = respelled(promised, today)
     for line in sorted(promised):
         kept = {line, changes.get(line, line), REQUIRED.sub(r"\g<type>: ", line)}
         if not kept & today:

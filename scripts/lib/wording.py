@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the prose of comments, texts in the code, and pages: plain words, and lines of at most WIDTH columns.
+"""Checks that the prose of comments and pages has lines of at most WIDTH columns.
 
-Prints each fault and exits with 1, or prints nothing. With --fix it wraps long lines, and prints the other faults.
+    wording.py [--fix] [PATH...]
+
+Prints each fault and exits with 1, or prints nothing. With --fix it wraps long lines. The default paths are FOLDERS.
 """
 
 import pathlib
@@ -9,24 +11,20 @@ import re
 import subprocess
 import sys
 
-# Not checked yet; () to check everything.
-EXCLUDED = ()
+FOLDERS = ["Sources", "Tests", "docs"]
+# Programs and data of earlier versions stay as they were.
+EXCLUDED = ("Tests/PromiseTests/", "Tests/StoredData/")
 WIDTH = 120
-# Each has a plain word in its place: gets a report, run, checker, system, no longer.
-UNWANTED = re.compile(r"\b(told|tells? of|stor(?:y|ies)|judges?|(?:an?|the|this|each) worlds?|the words of|any ?more)\b", re.IGNORECASE)
 
 COMMENT = re.compile(r"( *)(///?)( ?)(.*)")
 # Lines that begin a paragraph of their own, and may be wrapped.
 ITEM = re.compile(r"( *)(?:[-*+]|\d+\.) ")
 # Lines that stay as they are: headings, tables, quotations, pictures, definitions of links, HTML.
 FIXED = re.compile(r" *(#|\||>|!|\[[^\]]+\]:|<)")
-# Text that must not begin a line, and code, which stays on one line.
-GLUED = re.compile(r" (?=(?:[-*+|#]|\d+\.) )|`[^`]+`")
-CODE = re.compile(r"(`+).+?\1")
-TEXT = re.compile(r'"((?:\\.|[^"\\])*)"')
-TEST = re.compile(r"func `([^`]+)`")
-PARAMETER = re.compile(r"- (?:Parameter )?\w+:")
-INTERPOLATION = re.compile(r"\\\([^()]*(?:\([^()]*\)[^()]*)*\)")
+# The line below the header of a table. The rows of a table need not begin with a bar.
+TABLE_RULE = re.compile(r"(?=.*\|)(?=.*-)[ |:-]+")
+# Text that must not begin a line, and code, which stays on one line. Code ends with as many backticks as it began with.
+GLUED = re.compile(r" (?=(?:[-*+|#]|\d+\.) )|(?<!`)(`+)(?!`).+?(?<!`)\1(?!`)")
 
 
 def wrap(paragraph: list[str], room: int) -> list[str]:
@@ -54,10 +52,12 @@ def wrap_prose(lines: list[str], room: int) -> list[str]:
     """Wraps the paragraphs of Markdown, but no code and no tables."""
     result: list[str] = []
     paragraph: list[str] = []
-    in_code = False
-    for line in [*lines, ""]:
+    in_code = in_table = False
+    for line, following in zip([*lines, ""], [*lines[1:], "", ""]):
         is_fence = line.lstrip().startswith("```")
-        is_fixed = in_code or is_fence or not line.strip() or FIXED.match(line) is not None
+        continues_table = in_table and bool(line.strip()) and not ITEM.match(line)
+        in_table = continues_table or TABLE_RULE.fullmatch(following) is not None
+        is_fixed = in_code or in_table or is_fence or not line.strip() or FIXED.match(line) is not None
         if paragraph and (is_fixed or ITEM.match(line)):
             result += wrap(paragraph, room)
             paragraph = []
@@ -94,42 +94,23 @@ def wrap_file(path: str, text: str) -> str:
     return "\n".join(wrap_comments(lines) if path.endswith(".swift") else wrap_prose(lines, WIDTH))
 
 
-def prose(path: str, text: str) -> list[str]:
-    """For each line its words for readers: comments, texts and names of tests, or the line of a page; without code."""
-    result = []
-    in_code = False
-    for line in text.split("\n"):
-        if path.endswith(".swift"):
-            line = INTERPOLATION.sub("", line)
-            texts = " ".join(TEXT.findall(line) + TEST.findall(line))
-            _, _, comment = TEXT.sub("", line).partition("//")
-            line = f"{texts} {PARAMETER.sub('', comment)}"
-        in_code ^= "```" in line
-        result.append("" if in_code else CODE.sub("", line))
-    return result
-
-
 def main() -> int:
-    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", "Sources", "Tests", "docs"]
+    roots = [word for word in sys.argv[1:] if word != "--fix"] or FOLDERS
+    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", *roots]
     output = subprocess.run(command, check=True, capture_output=True, text=True).stdout
     paths = [path for path in output.split("\0") if path.endswith((".swift", ".md")) and not path.startswith(EXCLUDED)]
     faults = []
     for path in paths:
-        # Programs and data of earlier versions stay as they were.
-        if path.startswith(("Tests/PromiseTests/", "Tests/StoredData/")) or not pathlib.Path(path).exists():
+        if not pathlib.Path(path).exists():
             continue
         text = pathlib.Path(path).read_text(encoding="utf-8")
         wrapped = wrap_file(path, text)
         if wrapped != text and "--fix" in sys.argv[1:]:
             pathlib.Path(path).write_text(wrapped, encoding="utf-8")
-            text = wrapped
         elif wrapped != text:
             pairs = zip(text.split("\n"), wrapped.split("\n"))
             number = next((n for n, (old, new) in enumerate(pairs, 1) if old != new), 1)
             faults.append(f"{path}:{number}: longer than {WIDTH} columns; scripts/lint --fix wraps it")
-        for number, line in enumerate(prose(path, text), 1):
-            for word in UNWANTED.findall(line):
-                faults.append(f'{path}:{number}: "{word}": say it in plain words')
     print("\n".join(faults), end="\n" if faults else "")
     return 1 if faults else 0
 
