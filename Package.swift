@@ -217,7 +217,9 @@ let integrationTests: [Target] = [
     tests(
         "LinuxTestSupport",
         ["StoreProbe", "TestSupport", "dlock"],
-        exclude: ["Chaos/dlock.py", "Preloading/clock.c", "Preloading/no-linux-extras.c"]
+        exclude: [
+            "Chaos/dlock.py", "Preloading/clock.c", "Preloading/no-linux-extras.c", "Preloading/stop-at-launch.c",
+        ]
     ),
     tests("DLockTestSupport", ["DLockCommands", "LinuxTestSupport", "PostgresServerSupport"]),
     tests("PostgresServerSupport", ["LinuxTestSupport", "PostgresLocks"]),

@@ -179,6 +179,8 @@ static int start_child(
         return errno;
     }
     setpgid(child->pid, child->pid);
+    // A SIGSTOP to this process group may have reached the child. The SIGCONT that follows would miss it now.
+    kill(child->pid, SIGCONT);
     child->leader = dlock_process_open(child->pid);
     int error = start_guard(plan, child, pipes);
     if (error != 0) {

@@ -1,4 +1,4 @@
-"""Checks the Markdown pages: their links lead somewhere, and error texts that they quote exist.
+"""Checks the Markdown pages: their links lead somewhere, they are short, and error texts that they quote exist.
 
 Prints each fault, and exits with 1 if there is one.
 """
@@ -10,6 +10,8 @@ import sys
 
 # The longest that the first page may be.
 README_LINES = 120
+# The most words, as `wc -w` counts them, that a page in docs/ or in the root may have.
+PAGE_WORDS = 2_600
 
 
 def tracked(*patterns: str) -> list[str]:
@@ -51,9 +53,14 @@ def unknown_errors(page: str) -> list[str]:
     return [f"docs/troubleshooting.md: no error says \"{text}\"" for text in quoted if text not in sources]
 
 
+def long_pages(pages: dict[str, str]) -> list[str]:
+    counts = {path: len(text.split()) for path, text in pages.items() if os.path.dirname(path) in ("", "docs")}
+    return [f"{path}: {count} words; {PAGE_WORDS} are allowed" for path, count in counts.items() if count > PAGE_WORDS]
+
+
 def main() -> int:
     pages = {path: read(path) for path in tracked("*.md") if ".docc/" not in path}
-    faults = broken_links(pages) + unknown_errors(pages["docs/troubleshooting.md"])
+    faults = broken_links(pages) + long_pages(pages) + unknown_errors(pages["docs/troubleshooting.md"])
     length = len(pages["README.md"].splitlines())
     if length > README_LINES:
         faults.append(f"README.md: {length} lines; {README_LINES} are allowed")

@@ -1,3 +1,4 @@
+import LinuxTestSupport
 import SystemCLibrary
 import TestSupport
 import Testing
@@ -23,6 +24,12 @@ import Testing
             scratch.create("go")
         }
         #expect(result.output == "after\n")
+    }
+
+    @Test func `A command that is stopped before it has its own process group still starts`() async throws {
+        let stop = try await blocking { try StopAtLaunch() }
+        let result = try await tool.run(["run", "name", "--", "echo", "started"], environment: stop.environment)
+        withExtendedLifetime(stop) { #expect(result.output == "started\n") }
     }
 
     @Test func `A waiter that is asked to stop stops alone`() async throws {

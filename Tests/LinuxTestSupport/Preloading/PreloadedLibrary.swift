@@ -1,7 +1,7 @@
 import Glibc
 import TestSupport
 
-/// A C file of this folder, as a library that a program loads before all others. The library reads a time from the
+/// A C file of this folder, as a library that a program loads before all others. The library may read a time from the
 /// file that `DLOCK_CLOCK` names, and the test can change that time while the program runs.
 final class PreloadedLibrary: Sendable {
     let folder: TemporaryFolder
