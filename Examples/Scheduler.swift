@@ -33,7 +33,7 @@ public func runScheduler(
     }
 }
 
-/// A worker. It obeys the latest leader that it has heard of: a former leader that was paused may still send orders when it goes on.
+/// A worker. It obeys the latest leader that it has heard of: a former leader that was paused may still send orders when it resumes.
 public final class Worker: Sendable {
     private let latestTerm = Mutex(FencingToken(rawValue: 0))
 

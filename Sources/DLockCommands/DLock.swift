@@ -17,13 +17,13 @@ public struct DLock: AsyncParsableCommand {
               dlock run --wait 30s backup -- pg_dump mydb
               dlock status backup
 
-            Locks are kept in a folder of your user on this machine. To share them between machines, name a server with --store or \
+            By default locks are kept in a folder of your user on this machine. To share them between machines, name a server with --store or \
             DLOCK_STORE, or in the file \(StoreFile.system.path): \(StoreList.servers).
 
             Exit codes ('run' has that of the command, or 128+n if signal n ended it):
               1         'release --force', 'status': the lock is not held
               1, 2      'doctor': there are warnings; the store is not fit
-              64        the command line has a mistake
+              64        usage error
               69        the store cannot be reached, or has failed
               71        the system has no process or thread left
               74        standard output cannot be written
@@ -57,7 +57,7 @@ public struct DLock: AsyncParsableCommand {
 
     /// Runs the command line of this process, and ends the process with its exit code.
     ///
-    /// To be called first thing on the main thread: signals have to be blocked before any other thread exists.
+    /// To be called first thing on the main thread: signals must be blocked before any other thread exists.
     public static func runAndExit() -> Never {
         SignalSource.blockAll()
         dlock_executor_install()

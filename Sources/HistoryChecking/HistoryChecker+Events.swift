@@ -11,7 +11,7 @@ extension HistoryChecker {
     }
 
     mutating func ask(_ id: LockEvent.RequestID, _ request: OpenRequest, at time: Duration) {
-        if open[id] != nil || held[id] != nil { violate(.answers, "#\(id) is asked for twice", of: [id], at: time) }
+        if open[id] != nil || held[id] != nil { violate(.answers, "#\(id) is requested twice", of: [id], at: time) }
         asked += 1
         open[id] = request
         open[id]?.number = asked

@@ -3,14 +3,14 @@ public import DistributedLocks
 /// Checks the promises of a store on a history, event by event.
 ///
 /// It is a value without I/O. Simulations, schedules on real servers and benchmarks pass it what their users saw, in
-/// that order. The order of events of different processes has to be true as far as promises depend on it: a user
-/// records `releasing` before it releases, and `granted` after it has been granted.
+/// that order. The order of events of different processes must be true as far as promises depend on it: a user records
+/// `releasing` before it releases, and `granted` after it has been granted.
 ///
 /// It checks everything that needs no knowledge of a store: exclusion by mode and permits at every moment, tokens that
 /// increase from holder to holder, order among claims that exclude each other, loss before the server forgets the
-/// holder, one answer for each request, an end of all waits once faults have ended, the time that the dead cost a
-/// waiter, and that nothing remains. It does not search for a linearization, since the fencing tokens show the order of
-/// the grants.
+/// holder, one answer for each request, an end of all waits once faults have ended, the delay that crashed clients
+/// cause a waiter, and that nothing remains. It does not search for a linearization, since the fencing tokens show the
+/// order of the grants.
 public struct HistoryChecker: Sendable {
     /// The promises that are checked.
     public let promises: LockPromises
@@ -75,7 +75,7 @@ public struct HistoryChecker: Sendable {
 
     /// Ends the history: requests without an answer are violations now.
     ///
-    /// - Parameter time: The present, since the history began.
+    /// - Parameter time: The current time, since the history began.
     public mutating func finish(at time: Duration) {
         checkLiveness(at: time)
         for (id, request) in open.sorted(by: { $0.key < $1.key }) {
@@ -83,9 +83,9 @@ public struct HistoryChecker: Sendable {
         }
     }
 
-    /// Looks for waiters that should have been granted their locks by now.
+    /// Checks for waiters that should have been granted their locks by now.
     ///
-    /// - Parameter time: The present, since the history began.
+    /// - Parameter time: The current time, since the history began.
     public mutating func checkLiveness(at time: Duration) {
         for name in Set(open.values.map(\.name)).sorted() { checkVacancy(of: name, at: time) }
         guard let limit = promises.livenessLimit, let ended = faultsEnded else { return }

@@ -9,7 +9,7 @@ public struct LockEvent: Hashable, Sendable {
     public enum Wait: Hashable, Sendable {
         /// Not at all.
         case none
-        /// For a limited time.
+        /// Until a timeout.
         case limited
         /// Until it is granted or cancelled.
         case unlimited
@@ -17,7 +17,7 @@ public struct LockEvent: Hashable, Sendable {
 
     /// The kind of an event.
     public enum Kind: Hashable, Sendable {
-        /// A user is about to ask for a lock.
+        /// A user is about to request a lock.
         case asked(RequestID, process: String, name: String, mode: LockMode, Wait)
         /// The store has reported that the request waits in its queue.
         case queued(RequestID)
@@ -30,7 +30,7 @@ public struct LockEvent: Hashable, Sendable {
         case upgraded(RequestID, FencingToken)
         /// The user is about to end the wait of the request.
         case cancelling(RequestID)
-        /// The user has got no lock: it is busy, the time has expired, the wait was cancelled, or there was an error.
+        /// The user has got no lock: it is busy, the wait timed out, the wait was cancelled, or there was an error.
         case denied(RequestID, reason: String)
         /// The user has learnt that the lock is lost, and no longer relies on it.
         case lost(RequestID, reason: String)
@@ -76,10 +76,10 @@ extension LockEvent.Kind: CustomStringConvertible {
     public var description: String {
         switch self {
         case .asked(let id, let process, let name, let mode, let wait):
-            "#\(id): \(process) asks for \(name), \(mode), \(wait.words)"
+            "#\(id): \(process) requests \(name), \(mode), \(wait.words)"
         case .queued(let id): "#\(id) waits in the queue"
         case .granted(let id, let token): "#\(id) is granted, \(token.map { "with token \($0)" } ?? "without a token")"
-        case .downgrading(let id): "#\(id) goes on as a reader"
+        case .downgrading(let id): "#\(id) continues as a reader"
         case .upgraded(let id, let token): "#\(id) is the writer now, with token \(token)"
         case .cancelling(let id): "#\(id) is about to be cancelled"
         case .denied(let id, let reason): "#\(id) is denied: \(reason)"
@@ -100,8 +100,8 @@ extension LockEvent.Wait {
     fileprivate var words: String {
         switch self {
         case .none: "without waiting"
-        case .limited: "for a limited time"
-        case .unlimited: "without a time limit"
+        case .limited: "with a timeout"
+        case .unlimited: "without a timeout"
         }
     }
 }

@@ -44,7 +44,7 @@ public final class LockHistory: Sendable {
         state = Mutex(State(checker: HistoryChecker(promises)))
     }
 
-    /// Records that a user is about to ask for a lock.
+    /// Records that a user is about to request a lock.
     ///
     /// - Parameters:
     ///   - process: The process of the user.
@@ -72,7 +72,7 @@ public final class LockHistory: Sendable {
     }
 
     /// Records that a user has a lease, and checks the lease from now on: it counts as lost as soon as its state says
-    /// so, even if its user has not looked.
+    /// so, even if its user has not checked.
     ///
     /// A lease that has ended when it arrives counts as denied.
     ///

@@ -4,7 +4,7 @@
     import NetworkSupport
 
     extension LockService {
-        /// Makes a service as a reader of swift-configuration says; it connects when it is first used.
+        /// Makes a service from a reader of swift-configuration; it connects when it is first used.
         ///
         /// It needs the trait `ConfigurationSupport`. With `reader.scoped(to: "dlock")` and the environment, the key
         /// `store` is `DLOCK_STORE`, as for the command.
@@ -19,9 +19,9 @@
         ///
         /// - Parameters:
         ///   - reader: The reader. Each key is read once.
-        ///   - configuration: What holds where the reader has no value.
+        ///   - configuration: The defaults for keys that the reader lacks.
         ///   - registry: The kinds of stores that the URL can name.
-        /// - Throws: `LockError.invalid` without a store, and for a value that makes no sense.
+        /// - Throws: `LockError.invalid` without a store, and for an invalid value.
         public convenience init(
             reader: ConfigReader,
             configuration: LockConfiguration = LockConfiguration(),
@@ -76,7 +76,7 @@
         fileprivate func wholeNumber(_ key: ConfigKey) throws(LockError) -> UInt64? {
             guard let text = text(key) else { return nil }
             guard let number = UInt64(text.withoutUnseenEnds) else {
-                throw .invalid("the key \(key) of the locks is \"\(text)\"; write a whole number from 0 on")
+                throw .invalid("the key \(key) of the locks is \"\(text)\"; write a non-negative integer")
             }
             return number
         }

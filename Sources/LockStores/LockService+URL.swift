@@ -7,7 +7,7 @@ extension LockService {
     ///   - url: A URL, or the path of a folder with a slash in it: see ``StoreRegistry/store(at:environment:)``.
     ///   - configuration: How the service behaves. The store logs where the service does.
     ///   - registry: The kinds of stores that the URL can name.
-    /// - Throws: `LockError.invalid` for a URL that makes no sense.
+    /// - Throws: `LockError.invalid` for an invalid URL.
     public convenience init(
         url: String,
         configuration: LockConfiguration = LockConfiguration(),

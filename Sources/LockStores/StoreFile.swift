@@ -29,7 +29,7 @@ package struct StoreFile: Sendable {
         if access(path, F_OK) != 0, errno == ENOENT {
             // A local lock in place of the store that was meant would exclude no other machine.
             guard let link = brokenLink else { return nil }
-            throw .invalid("cannot open \(what) \(path): \(link) is a link to nothing; repair the link, or remove it")
+            throw .invalid("cannot open \(what) \(path): \(link) is a dangling link; repair the link, or remove it")
         }
         let bytes = try SmallFile(path, what: what, protection: .unchanged).read(atMost: Self.maximumLength)
         guard bytes.count <= Self.maximumLength, let text = String(validating: bytes, as: UTF8.self) else {

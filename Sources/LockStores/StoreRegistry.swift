@@ -61,7 +61,7 @@ public struct StoreRegistry: Sendable {
     ///
     /// - Parameters:
     ///   - text: A URL, or the path of a folder with a slash in it.
-    ///   - environment: Looks environment variables up, for passwords; those of this process if `nil`.
+    ///   - environment: Looks up environment variables, for passwords; the environment of this process if `nil`.
     /// - Returns: The store.
     /// - Throws: `LockError.invalid` with the mistake and a valid form. It never contains a password.
     public func store(

@@ -40,7 +40,7 @@ struct NetworkErrorText: Sendable {
     /// The texts of TLS errors.
     private func describe(tls text: String) -> String {
         if text.contains("CERTIFICATE_VERIFY_FAILED") {
-            return "its certificate is not trusted, or not valid now; if it is your own authority's, name that (ca=…)"
+            return "its certificate is not trusted, or not valid now; if you have a private CA, name it (ca=…)"
         }
         if text.contains("failedToValidateHostname") {
             return "its certificate is for another name; say which one to expect (server-name=…) if that is right"
@@ -48,7 +48,8 @@ struct NetworkErrorText: Sendable {
         if text.contains("WRONG_VERSION_NUMBER") || text.contains("uncleanShutdown") || Self.isEndOfStream(text) {
             return "it does not speak TLS there, or ended the connection; is it the port for TLS (\(tlsScheme)://)?"
         }
-        return "the TLS handshake failed; does it want a client certificate (cert=…, key=…)? (\(Self.reason(in: text)))"
+        return
+            "the TLS handshake failed; does it require a client certificate (cert=…, key=…)? (\(Self.reason(in: text)))"
     }
 
     /// The reason that the TLS library gives, without its place in the library's source.

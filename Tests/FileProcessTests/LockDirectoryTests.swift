@@ -84,7 +84,7 @@ import Testing
         mkdir(temporary.path + "/open", 0o700)
         chmod(temporary.path + "/open", mode)
         let reason = try await denial("open")
-        #expect(reason.contains("writable for others") && reason.contains("chmod go-w"))
+        #expect(reason.contains("writable by other users") && reason.contains("chmod go-w"))
     }
 
     @Test(.enabled(if: isRoot, "needs root, to make another user's directory"))

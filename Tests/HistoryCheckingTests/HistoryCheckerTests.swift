@@ -151,7 +151,7 @@ import Testing
             check([ask(1), grant(1, 1), .denied(1, reason: "busy")]) == ["answers: #1 is denied, and was not open"]
         )
         #expect(check([grant(1, 1)]) == ["answers: #1 is granted, and was not open"])
-        #expect(check([ask(1), ask(1), grant(1, 1)]) == ["answers: #1 is asked for twice"])
+        #expect(check([ask(1), ask(1), grant(1, 1)]) == ["answers: #1 is requested twice"])
         #expect(check([.releasing(1)]) == ["answers: #1 ends, and was not held"])
         #expect(check([.released(1)]) == ["answers: #1 has been released, and was not held"])
     }

@@ -99,8 +99,8 @@ extension CertificateCase {
         ),
         refused("a common name is not looked at", .commonNameOnly, "it has no subject alternative names"),
         refused("an expired certificate is refused", .expired, "it expired at 20"),
-        refused("a certificate for clients is refused", .forClients, "not made for servers"),
-        refused("a certificate that was issued by itself is refused", .selfSigned, "it was issued by itself"),
+        refused("a certificate for clients is refused", .forClients, "not a server certificate"),
+        refused("a certificate that was issued by itself is refused", .selfSigned, "it is self-signed"),
     ]
 
     private static func refused(

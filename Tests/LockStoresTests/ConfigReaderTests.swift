@@ -56,7 +56,7 @@ import TestSupport
                 ([:], "names no store"), (["DLOCK_STORE": ""], "must not be empty"),
                 (["DLOCK_STORE": "memory:", "DLOCK_TTL": "soon"], "ttl of the locks is \"soon\""),
                 (["DLOCK_STORE": "memory:", "DLOCK_RELEASE_TIMEOUT": "0"], "releaseTimeout"),
-                (["DLOCK_STORE": "memory:", "DLOCK_TOKEN_OFFSET": "-1"], "whole number"),
+                (["DLOCK_STORE": "memory:", "DLOCK_TOKEN_OFFSET": "-1"], "non-negative integer"),
                 (["DLOCK_STORE": "redis://127.0.0.1", "DLOCK_TTL": "5ms"], "takes leases from 100 ms"),
             ] as [([String: String], String)]
         )

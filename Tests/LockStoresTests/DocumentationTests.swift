@@ -6,33 +6,38 @@ import Testing
 
 /// The tables of options in the documentation are the tables that URLs are read by.
 @Suite struct DocumentationTests {
-    private static func table(_ kind: StoreKind) -> String {
-        let rows = kind.options.map { option in
-            "| `\(option.name)=\(option.example)` | \(option.takes) | \(option.usual ?? "") | \(option.meaning) |"
-        }
-        return (["| option, for example | takes | if not given | meaning |", "|---|---|---|---|"] + rows)
-            .joined(separator: "\n")
+    private static let servers = ["redis", "postgres", "zookeeper"]
+
+    private static func page(_ path: String) throws -> String {
+        try String(contentsOfFile: "\(PackageRoot.path)/\(path)", encoding: .utf8)
     }
 
-    @Test(arguments: [
-        ("redis", "docs/redis.md"), ("zookeeper", "docs/zookeeper.md"), ("postgres", "docs/postgres-connection.md"),
-    ])
-    func `The table of options in a page is the one that URLs are read by`(_ scheme: String, _ page: String) throws {
-        let text = try String(contentsOfFile: "\(PackageRoot.path)/\(page)", encoding: .utf8)
-        let kind = try #require(StoreRegistry.standard.kind(of: "\(scheme):"))
-        let table = Self.table(kind)
-        let hasTable = text.contains(table + "\n\n")
-        #expect(hasTable, "\(page) should have this table:\n\(table)")
+    private static func rows(of scheme: String) throws -> [String] {
+        try #require(StoreRegistry.standard.kind(of: "\(scheme):")).options.map { option in
+            "| `\(option.name)=\(option.example)` | \(option.takes) | \(option.usual ?? "") | \(option.meaning) |"
+        }
+    }
+
+    @Test func `The tables of options are those that URLs are read by, with common rows once`() throws {
+        let text = try Self.page("docs/urls.md")
+        let all = try Self.servers.map(Self.rows)
+        let common = all[0].filter { row in all.allSatisfy { $0.contains(row) } }
+        for rows in [common] + all.map({ $0.filter { !common.contains($0) } }) {
+            let table = (["| option, for example | takes | default | meaning |", "|---|---|---|---|"] + rows)
+                .joined(separator: "\n")
+            let hasTable = (text + "\n").contains(table + "\n\n")
+            #expect(hasTable, "docs/urls.md should have this table:\n\(table)")
+        }
     }
 
     @Test func `The manual page names every kind of store, and the command that lists their options`() throws {
-        let page = try String(contentsOfFile: "\(PackageRoot.path)/docs/man/dlock.1", encoding: .utf8)
+        let page = try Self.page("docs/man/dlock.1")
         let schemes = StoreRegistry.standard.kinds.compactMap(\.schemes.first).map { ".It Pa \($0):" }
         #expect((schemes + ["dlock stores"]).filter { !page.contains($0) } == [])
     }
 
-    @Test func `The command's page names every scheme and every password variable`() throws {
-        let text = try String(contentsOfFile: "\(PackageRoot.path)/docs/dlock.md", encoding: .utf8)
+    @Test func `The manual names every scheme and every password variable`() throws {
+        let text = try Self.page("docs/urls.md") + Self.page("docs/tls.md")
         let kinds = StoreRegistry.standard.kinds
         let words = kinds.flatMap(\.schemes).map { "`\($0):" } + StoreRegistry.standard.passwordVariables
         #expect(words.filter { !text.contains($0) } == [])

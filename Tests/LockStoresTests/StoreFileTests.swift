@@ -36,7 +36,7 @@ import Testing
         try FileManager.default.createSymbolicLink(atPath: folder.file("chain"), withDestinationPath: "link")
         try folder.write("redis://db1", to: "plain")
         let error = #expect(throws: LockError.self) { try StoreFile(path: folder.file(name)).read() }
-        #expect(error?.description.contains(name == "plain/store" ? "Not a directory" : "a link to nothing") == true)
+        #expect(error?.description.contains(name == "plain/store" ? "Not a directory" : "a dangling link") == true)
     }
 
     @Test func `A link to a folder without the file names no default store`() throws {

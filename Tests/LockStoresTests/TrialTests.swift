@@ -81,7 +81,7 @@ import Testing
 
     @Test(arguments: [
         (Flaw.grantsAll, "two claims held one lock"), (.stray(client: 1), "two claims held one lock"),
-        (.stray(client: 10), "two claims held one lock"), (.repeatsToken, "token did not grow"),
+        (.stray(client: 10), "two claims held one lock"), (.repeatsToken, "token did not increase"),
         (.renewsOneAtATime, "cannot be renewed together"),
     ])
     func `A store that breaks a promise is not fit`(_ flaw: Flaw, _ words: String) async throws {

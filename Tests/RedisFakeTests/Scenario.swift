@@ -50,7 +50,7 @@ final class Scenario {
         configure(&conditions.configuration)
         var plan = SimulationPlan(conditions)
         // One of the seeds whose users ask for locks only.
-        (plan.story.seed, plan.story.requests, plan.story.faults) = (0, 0, 0)
+        (plan.plannedRun.seed, plan.plannedRun.requests, plan.plannedRun.faults) = (0, 0, 0)
         simulation = RedisSimulation(plan, isTraced: true)
     }
 

@@ -11,7 +11,7 @@ import Testing
         let found = await RedisSimulation.first(of: flaw.firstSeed..<1_000, with: flaw) { _ in true }
         let failed = try #require(found, "the flaw was not found")
         print("\(flaw) is found with seed \(failed.seed); the search began with \(flaw.firstSeed)")
-        #expect(RedisSimulation.failure(in: failed.toldStory, flaw)?.violation == failed.violation)
+        #expect(RedisSimulation.failure(in: failed.executedRun, flaw)?.violation == failed.violation)
     }
 
     @Test func `A run that fails is made smaller, and the report says how to repeat it`() async throws {

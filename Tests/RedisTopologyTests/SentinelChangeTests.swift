@@ -89,7 +89,7 @@ import Testing
                 try await withClient([sentinels[0].address]) { client in
                     try await waitUntil("one vote for one sentinel", within: .seconds(60)) {
                         await expectError("unreachable") { try await client.lock("job").tryAcquire() }
-                            .contains("2 of 3 have to agree")
+                            .contains("2 of 3 must agree")
                     }
                 }
             }

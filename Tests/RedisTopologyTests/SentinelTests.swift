@@ -89,7 +89,7 @@ import Testing
                 try await group.sentinels[1].pause()
                 try await clients[1].warmUp()
                 try await group.sentinels[2].kill()
-                await expectError("unreachable", saying: "2 of 3 have to agree", group.sentinels[2].address) {
+                await expectError("unreachable", saying: "2 of 3 must agree", group.sentinels[2].address) {
                     try await clients[2].lock("job").acquire(timeout: .seconds(6))
                 }
                 try await group.sentinels[0].kill()
@@ -103,7 +103,7 @@ import Testing
             let (sentinel, server) = (group.sentinels[0].address, group.servers[0].address)
             for (url, kind, words) in [
                 (group.url + "s", "unreachable", "no sentinel watches a primary of this name"),
-                ("redis+sentinel://\(server)/main", "unsupported", "the server is no sentinel"),
+                ("redis+sentinel://\(server)/main", "unsupported", "the server is not a sentinel"),
                 ("redis://\(sentinel)", "unsupported", "write redis+sentinel://"),
                 ("redis+cluster://\(server)", "unsupported", "not part of a cluster"),
             ] {

@@ -41,7 +41,7 @@ import Testing
             careless.expect(.warning, "min-replicas")
             let stranger = "127.0.0.1:\(try Descriptors.freePort())"
             let stale = try await diagnose(group.url.replacing("://", with: "://\(stranger),")).remedy("sentinels")
-            #expect(stale.contains("take it out of the URL") && !stale.contains("RESET"))
+            #expect(stale.contains("remove it from the URL") && !stale.contains("RESET"))
             try await RedisProxy.with(ports: group.sentinels.map(\.port)) { balancer in
                 try await diagnose("redis+sentinel://\(balancer.address)/main").expect(
                     .ok,
@@ -65,8 +65,8 @@ import Testing
             for sentinel in group.sentinels[1...] { try await sentinel.kill() }
             let lonely = try await diagnose(group.url)
             lonely.expect(.warning, "sentinels", saying: "\(group.sentinels[1].address) does not answer")
-            #expect(lonely.remedy("sentinels").contains("take it out of the URL, and send SENTINEL RESET"))
-            lonely.expect(.unfit, "connection", saying: "2 of 3 have to agree")
+            #expect(lonely.remedy("sentinels").contains("remove it from the URL, and send SENTINEL RESET"))
+            lonely.expect(.unfit, "connection", saying: "2 of 3 must agree")
             try await group.sentinels[0].must("SENTINEL", "RESET", TestSentinels.name)
             let reset = try await diagnose(group.url(of: [group.sentinels[0]]))
             #expect(reset.isFit && !reset.has(.warning, "sentinels", saying: "does not answer"), "\(reset.text)")
@@ -173,7 +173,7 @@ import Testing
     @Test func `Each primary of a cluster is looked at, and one that is down hides no other`() async throws {
         try await TestCluster.with { cluster in
             let fit = try await waitUntilFit(cluster, except: ["warning replicas"])
-            fit.expect(.warning, "replicas", saying: "has 1, and the URL asks for 1")
+            fit.expect(.warning, "replicas", saying: "has 1, and the URL requires 1")
             try await checkReplicas(of: cluster)
             #expect(fit.servers(with: "trial") == cluster.servers.prefix(3).map(\.address).sorted())
             let tagged = try await diagnose(cluster.url, "&prefix=%7Bapp%7D:")

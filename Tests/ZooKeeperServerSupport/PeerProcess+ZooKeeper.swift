@@ -74,8 +74,8 @@ extension PeerProcess {
         )
     }
 
-    /// Starts one that takes a lock and keeps it: it writes `held` and the token, waits for
-    /// ``send(_:)``, gives the lock back, and writes `released` with the time.
+    /// Starts one that takes a lock and keeps it: it writes `held` and the token, waits for ``send(_:)``, gives the
+    /// lock back, and writes `released` with the time.
     ///
     /// - Parameters:
     ///   - client: Which client.

@@ -10,8 +10,8 @@ import TestSupport
 /// }
 /// ```
 ///
-/// Servers are killed, paused and started again one by one, with the methods of
-/// ``TestZooKeeperServer``. One that is alone is to be started with `launch()`, since it does not serve.
+/// Servers are killed, paused and started again one by one, with the methods of ``TestZooKeeperServer``. One that is
+/// alone is to be started with `launch()`, since it does not serve.
 final class TestEnsemble: Sendable {
     let servers: [TestZooKeeperServer]
     private let links: EnsembleLinks

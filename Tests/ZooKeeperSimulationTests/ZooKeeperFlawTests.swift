@@ -15,7 +15,7 @@ import Testing
         let failed = try #require(found, "the flaw was not found")
         print("\(flaw) is found with seed \(failed.seed); the search began with \(flaw.firstSeed)")
         guard !flaw.showsInTheEnd else { return }
-        #expect(ZooKeeperSimulation.failure(in: failed.toldStory, flaw)?.violation == failed.violation)
+        #expect(ZooKeeperSimulation.failure(in: failed.executedRun, flaw)?.violation == failed.violation)
     }
 
     @Test func `A run that fails is made smaller, and the report says how to repeat it`() async throws {

@@ -12,17 +12,17 @@ struct BenchCommand: AsyncParsableCommand {
               dlock bench --store redis://db1 --scenario handoff
 
             Scenarios:
-              cycle     one task takes and releases one lock
+              cycle     one task acquires and releases one lock
               parallel  many tasks do so, each with its own lock
               scoped    the same, with withLock
               fresh     the same, with a new name for each lock
               handoff   many clients take turns with one lock
               readers   many tasks share one lock as readers
               permits   many tasks share one lock with permits
-              pair      one task takes and releases two locks
+              pair      one task acquires and releases two locks
               leaders   many clients take turns as the leader
 
-            The exit code is 1 if a lock had two holders at once, or a fencing token did not grow.
+            The exit code is 1 if a lock had two holders at once, or a fencing token did not increase.
             """
     )
 
@@ -70,7 +70,7 @@ struct BenchCommand: AsyncParsableCommand {
         }
         if violations > 0 {
             Console.error(
-                "the store failed: \(violations) times a lock had two holders, or a fencing token did not grow"
+                "the store failed: \(violations) times a lock had two holders, or a fencing token did not increase"
             )
             throw ExitCode(1)
         }
@@ -79,7 +79,7 @@ struct BenchCommand: AsyncParsableCommand {
     /// Refuses a number of clients that the named scenario, or no scenario at all, can have.
     private func check(_ clients: Int) throws {
         guard !scenarios.contains(where: { $0.possibleClients.contains(clients) }) else { return }
-        guard let scenario else { throw ValidationError("--clients is between 1 and 10000, not \(clients)") }
+        guard let scenario else { throw ValidationError("--clients must be between 1 and 10000, not \(clients)") }
         let possible = scenario.possibleClients
         let range =
             possible.count == 1 ? "has one task" : "takes \(possible.lowerBound) to \(possible.upperBound) clients"

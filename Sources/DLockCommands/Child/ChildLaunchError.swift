@@ -31,17 +31,17 @@ extension ChildLaunchError: CustomStringConvertible {
     var description: String {
         switch self {
         case .notFound(let command) where command.contains { " =|;&".contains($0) }:
-            "\(command): command not found; a line for the shell is written: dlock run NAME -c 'LINE'"
+            "\(command): command not found; for a shell command line, use: dlock run NAME -c 'LINE'"
         case .notFound(let command): "\(command): command not found"
         case .notExecutable(let command, let errno): "\(command): cannot be executed: \(Self.text(of: errno))"
         case .noInterpreter(let command, let interpreter): "\(command): cannot be executed: \(interpreter)"
-        case .system(let errno): "no child process can be started: \(Self.text(of: errno))"
+        case .system(let errno): "cannot start a child process: \(Self.text(of: errno))"
         case .thread(EPERM):
             """
-            no thread can be started: \(Self.text(of: EPERM)); a container engine that is older than the C library forbids it \
+            cannot start a thread: \(Self.text(of: EPERM)); a container engine that is older than the C library forbids it \
             (its seccomp profile does not know clone3): update the engine
             """
-        case .thread(let errno): "no thread can be started: \(Self.text(of: errno))"
+        case .thread(let errno): "cannot start a thread: \(Self.text(of: errno))"
         }
     }
 }

@@ -1,7 +1,7 @@
 /// An order of the lock's holder to a running child.
 ///
-/// The supervisor has no timer of its own: a caller that wants to give the child a grace period orders
-/// ``terminate`` first, and ``kill`` at the end of the period.
+/// The supervisor has no timer of its own: a caller that wants to give the child a grace period orders ``terminate``
+/// first, and ``kill`` at the end of the period.
 enum ChildOrder: Sendable, Hashable {
     /// Ask every process of the child's group to end, with `SIGTERM`; stopped ones are continued, so that they can.
     case terminate

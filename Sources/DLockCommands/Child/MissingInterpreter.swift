@@ -42,9 +42,9 @@ extension MissingInterpreter: CustomStringConvertible {
     var description: String {
         switch self {
         case .ofScript(let program) where program.bytes.last == UInt8(ascii: "\r"):
-            "its lines end as on Windows, so that its interpreter would be \"\(program.text)\""
+            "it has Windows line endings (CRLF), so its interpreter would be \"\(program.text)\""
         case .ofScript(let program): "its interpreter \"\(program.text)\" was not found"
-        case .loader: "it was made for another system, whose loader was not found"
+        case .loader: "it was built for another system, whose loader was not found"
         }
     }
 }

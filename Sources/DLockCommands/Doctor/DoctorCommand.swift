@@ -13,22 +13,22 @@ struct DoctorCommand: AsyncParsableCommand {
             Example:
               dlock doctor --store redis://db1
 
-            Looks at how the store is set up, and tries a lock of its own. It touches no other lock, and leaves nothing behind.
+            Checks the store's configuration, and acquires a test lock. It touches no other lock, and leaves nothing behind.
 
-            The exit code is 0 if the store is fit, 1 if it is fit with warnings, and 2 if it is not fit. What the store does not \
-            show to this user changes no exit code. With --fail-on unfit, warnings give 0.
+            The exit code is 0 if the store is fit, 1 if it is fit with warnings, and 2 if it is not fit. Settings that are hidden \
+            from this user do not change the exit code. With --fail-on unfit, warnings give 0.
             """
     )
 
     @OptionGroup var store: StoreOptions
     @Option(
-        help: ArgumentHelp("The lease that your locks have (default: 30s).", valueName: "duration"),
+        help: ArgumentHelp("The lease TTL of your locks (default: 30s).", valueName: "duration"),
         transform: DurationArgument.read
     )
     var ttl = Checkup().ttl
     @Flag(help: "Print JSON.")
     var json = false
-    @Option(help: ArgumentHelp("The mildest verdict that makes the exit code non-zero.", valueName: "verdict"))
+    @Option(help: ArgumentHelp("The least severe verdict that makes the exit code non-zero.", valueName: "verdict"))
     var failOn = DoctorReport.Threshold.warning
     /// Only read to be refused: the parser's own message would print a URL with its password.
     @Argument(help: .private)

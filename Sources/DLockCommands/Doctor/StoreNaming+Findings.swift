@@ -10,7 +10,7 @@ extension StoreNaming {
         let remedy = "Name one store for all processes, in \(file.path) or in DLOCK_STORE."
         var problems = warnings(about: choice).map { check.warning($0, remedy: remedy) }
         if choice.kind?.isWithinProcess == true {
-            problems.append(check.warning("the locks are seen by this process alone", remedy: remedy))
+            problems.append(check.warning("the locks are visible only to this process", remedy: remedy))
         }
         if choice.source == .variable, let text = try? file.read(),
             let other = try? StoreRegistry.standard.store(at: text, environment: environment),

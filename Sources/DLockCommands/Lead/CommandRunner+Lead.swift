@@ -25,7 +25,7 @@ extension CommandRunner {
                         if end.exitCode != 0 { report(failure: end.exitCode, until: nextStart) }
                     }
                 } catch let error as LockError where error.isTemporary {
-                    if lastError != error.description { Console.error("\(error); trying again") }
+                    if lastError != error.description { Console.error("\(error); retrying") }
                     lastError = error.description
                 }
                 let (_, signal) = await signals.interrupting { [clock] in try await clock.sleep(until: nextStart) }

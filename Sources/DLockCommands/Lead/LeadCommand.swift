@@ -14,9 +14,9 @@ struct LeadCommand: ParsableCommand {
               dlock lead --store redis://db1 scheduler -- ./scheduler
 
             One machine leads, and runs the command as 'dlock run' does. The others stand by. If the leader loses the lock, its \
-            command is ended before another machine leads and runs it. DLOCK_TOKEN has the number of the term.
+            command is terminated before another machine takes over. DLOCK_TOKEN has the term number.
 
-            If the command ends by itself, dlock ends with its exit code, and the next machine leads.
+            If the command exits by itself, dlock exits with its code, and the next machine leads.
             """
     )
 

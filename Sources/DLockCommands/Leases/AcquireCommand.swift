@@ -5,7 +5,7 @@ import DistributedLocks
 struct AcquireCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "acquire",
-        abstract: "Take a lock for some time, without a process that holds it.",
+        abstract: "Acquire a lock for a TTL, without a process that holds it.",
         usage: "dlock acquire [<options>] --ttl <duration> <name>",
         discussion: """
             Example:
@@ -13,8 +13,8 @@ struct AcquireCommand: AsyncParsableCommand {
               dlock run --lease "$lease" -- ./step1
               dlock release --if-held "$lease"
 
-            Prints a lease for each lock, one a line. With it any machine can run steps under the lock, and renew, check and release \
-            it. The lock is free --ttl after its last renewal: choose a time that is longer than any pause between steps, at most 30d.
+            Prints a lease for each lock, one per line. With it any machine can run steps under the lock, and renew, check and release \
+            it. The lock expires --ttl after its last renewal: choose a TTL longer than any pause between steps, at most 30d.
 
             Works with Redis, Valkey and PostgreSQL. With the other stores a lock ends with its process.
             """
@@ -22,7 +22,7 @@ struct AcquireCommand: AsyncParsableCommand {
 
     @OptionGroup var store: StoreOptions
     @Option(
-        help: ArgumentHelp("Hold the lock for this long, unless it is renewed.", valueName: "duration"),
+        help: ArgumentHelp("The lock expires after this long, unless it is renewed.", valueName: "duration"),
         transform: DurationArgument.read
     )
     var ttl: Duration
@@ -30,9 +30,9 @@ struct AcquireCommand: AsyncParsableCommand {
     @OptionGroup var waiting: WaitOptions
     @Flag(help: "Share the lock with other commands that use --shared.")
     var shared = false
-    @Option(help: ArgumentHelp("Share the lock between at most this many holders.", valueName: "number"))
+    @Option(help: ArgumentHelp("Use a semaphore: allow at most this many holders.", valueName: "number"))
     var permits: Int?
-    @Option(help: ArgumentHelp("The name of this holder for other users.", valueName: "text"))
+    @Option(help: ArgumentHelp("The holder label that other users see.", valueName: "text"))
     var label: String?
     @Flag(help: "Print JSON, a document for each lock.")
     var json = false
@@ -69,7 +69,7 @@ struct AcquireCommand: AsyncParsableCommand {
 
     /// The leases, in the order of the command line.
     private func acquire(_ service: LockService) async throws -> [DetachedLease] {
-        let names = [lock.name] + also
+        let names = try ([lock.name] + also).map(NameArgument.lockName)
         let group = try service.group(names, permits: permits, isShared: shared, options: LockOptions(ttl: ttl))
         let (line, heir) = (WaitingLine(isEnabled: !waiting.quiet), LockHeir())
         defer { heir.dismiss() }
@@ -80,9 +80,8 @@ struct AcquireCommand: AsyncParsableCommand {
                 }
             }
         }
-        let order = try names.map(NameArgument.lockName)
         let leases = try await held.detach()
-        return LeaseArgument.unique(order.compactMap { name in leases.first { $0.name == name } })
+        return LeaseArgument.unique(names.compactMap { name in leases.first { $0.name == name } })
     }
 
     /// Prints the leases. If that fails, releases the locks, since no user knows their leases.

@@ -5,7 +5,7 @@ import DistributedLocks
 struct ListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "List all locks that are held or waited for.",
+        abstract: "List all locks that have holders or waiters.",
         usage: "dlock list [<options>]"
     )
 

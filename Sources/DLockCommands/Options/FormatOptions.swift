@@ -8,7 +8,7 @@ struct FormatOptions: ParsableArguments {
 
     @Flag(help: "Print JSON: short for --format json.")
     private var json = false
-    @Option(name: .customLong("format"), help: ArgumentHelp("The format of the output.", valueName: "format"))
+    @Option(name: .customLong("format"), help: ArgumentHelp("The output format.", valueName: "format"))
     private var named: Format?
 
     var format: Format { named ?? (json ? .json : .text) }

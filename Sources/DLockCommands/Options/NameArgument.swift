@@ -31,13 +31,15 @@ struct NameArgument: ParsableArguments {
     ///
     /// - Parameter names: The names as the parser has them.
     static func warn(of names: [String]) {
-        for name in names {
-            let text = String(decoding: ForeignText.decode(name), as: UTF8.self)
-            guard let sign = text.unseenSign else { continue }
-            Console.error(
-                "warning: the name \(text.debugDescription) begins or ends with \(sign), which is a part of the name"
-            )
-        }
+        for name in names { warn(ofDecoded: String(decoding: ForeignText.decode(name), as: UTF8.self)) }
+    }
+
+    /// The same for the text of one name.
+    static func warn(ofDecoded text: String) {
+        guard let sign = text.unseenSign else { return }
+        Console.error(
+            "warning: the name \(text.debugDescription) begins or ends with \(sign), which is a part of the name"
+        )
     }
 
     func validate() throws {

@@ -30,7 +30,7 @@ extension StoreNaming {
         get throws(LockError) {
             guard let text = EnvironmentVariable.text(of: "DLOCK_TOKEN_OFFSET") else { return 0 }
             guard let offset = UInt64(text), offset < 1 << 62 else {
-                throw .invalid("DLOCK_TOKEN_OFFSET is \(text.debugDescription); it has to be a number below 2^62")
+                throw .invalid("DLOCK_TOKEN_OFFSET is \(text.debugDescription); it must be a number below 2^62")
             }
             return offset
         }
@@ -95,7 +95,7 @@ extension StoreNaming {
         }
         if store != nil, choice.store.hasWrittenPassword, let variable = choice.kind?.passwordVariable {
             texts.append(
-                "the password in --store can be seen in the list of processes; use \(variable) or ?password-file="
+                "the password in --store is visible in the process list; use \(variable) or ?password-file="
             )
         }
         return texts

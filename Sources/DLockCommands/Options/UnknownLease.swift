@@ -8,7 +8,7 @@ struct UnknownLease: ExitingError {
 
     var exitCode: Int32 { DLockExit.lost }
 
-    var description: String { "\(loss); or it is of another store than \(store)" }
+    var description: String { "\(loss); or it belongs to a store other than \(store)" }
 }
 
 extension StoreNaming {

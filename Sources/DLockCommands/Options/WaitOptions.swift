@@ -3,7 +3,7 @@ import DistributedLocks
 
 /// The options of commands that wait for a lock, but for `dlock run`, which reads its own.
 struct WaitOptions: ParsableArguments {
-    static let waitHelp = "Wait at most this long (default: for ever)."
+    static let waitHelp = "Wait at most this long (default: no timeout)."
     static let noWaitHelp = "Do not wait: exit with 75 if the lock is held."
     static let conflictHelp = "Exit with this code if the lock is still held."
     static let quietHelp = "Print only errors."
@@ -33,7 +33,7 @@ struct WaitOptions: ParsableArguments {
     func validate() throws {
         guard !(noWait && wait != nil) else { throw ValidationError("--wait and --no-wait contradict each other") }
         guard (0...255).contains(conflictExitCode) else {
-            throw ValidationError("--conflict-exit-code is between 0 and 255")
+            throw ValidationError("--conflict-exit-code must be between 0 and 255")
         }
     }
 }

@@ -5,7 +5,7 @@ import DistributedLocks
 struct ReleaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "release",
-        abstract: "Release a lease, or take a lock away from its holder.",
+        abstract: "Release a lease, or force the release of a lock.",
         usage: """
             dlock release [<options>] <lease> ...
             dlock release --force [<options>] <name> ...
@@ -16,7 +16,7 @@ struct ReleaseCommand: AsyncParsableCommand {
               dlock release --if-held "$lease"
               dlock release --force backup
 
-            With --force a command under 'dlock run' is ended. Other programs may go on without the lock.
+            With --force a command under 'dlock run' is terminated. Other programs may continue without the lock.
 
             The exit code is 80 if a lease no longer held its lock. With --force it is 1 if the lock was not held, and 75 if its holder \
             is not the one that --token or --owner names.
@@ -24,9 +24,9 @@ struct ReleaseCommand: AsyncParsableCommand {
     )
 
     @OptionGroup var store: StoreOptions
-    @Flag(help: "Take the locks away from their holders.")
+    @Flag(help: "Release the locks, whichever client holds them.")
     var force = false
-    @Flag(help: "Exit with 0 also if a lease has ended or is empty: for clean-up steps.")
+    @Flag(help: "Exit with 0 even if a lease has ended or is empty: for cleanup steps.")
     var ifHeld = false
     @Option(help: ArgumentHelp("With --force: only if the holder has this fencing token.", valueName: "number"))
     var token: UInt64?

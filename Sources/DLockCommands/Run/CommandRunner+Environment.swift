@@ -5,7 +5,7 @@ extension CommandRunner {
     func environment(_ leases: LeaseGroup) throws -> ChildEnvironment {
         var environment = ChildEnvironment.inherited
         var fenced = leases[name]
-        var others = try request.also.compactMap { try leases[NameArgument.lockName($0)] }
+        var others = request.also.compactMap { leases[$0] }
         switch target {
         case .locks: break
         case .pool(let pool):

@@ -9,7 +9,7 @@ extension CommandRunner {
         let outer = surroundings.locks(in: storeURL)
         for lock in group.locks where outer.contains(where: { $0.name == lock.name }) {
             guard await statusAtHand(of: lock.name)?.isHeld(by: outer) == true else { continue }
-            Console.error("the dlock around this one holds \"\(lock.name)\"; waiting for it to end")
+            Console.error("an enclosing dlock holds \"\(lock.name)\"; waiting for it to end")
         }
     }
 

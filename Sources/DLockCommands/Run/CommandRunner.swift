@@ -49,19 +49,19 @@ struct CommandRunner {
                     Console.error(
                         """
                         a deadlock: this dlock waits for \"\(name)\", whose holder \(deadlock.holder) waits for \"\(deadlock.name)\", \
-                        which is held around this one
+                        which an enclosing dlock holds
                         """
                     )
                 }
             }
         }
-        if let signal = request.yieldSignal, !request.quiet, !service.tellsOfContention {
-            Console.error("this store does not tell that others wait: --yield-signal \(signal) will never be sent")
+        if let signal = request.yieldSignal, !request.quiet, !service.signalsContention {
+            Console.error("this store does not report waiters: --yield-signal \(signal) will never be sent")
         }
         storeURL = choice.store.url
         hidesStore = request.store == nil && choice.store.hasWrittenPassword
         passwordVariables = try request.passwordVariables
-        name = try NameArgument.lockName(request.name)
+        name = request.name
         target = try RunTarget(request, service)
         let lock = service.lock(name)
         marker = try request.onceSchedule.map { schedule in

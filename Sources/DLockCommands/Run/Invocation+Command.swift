@@ -1,4 +1,5 @@
 import ArgumentParser
+import DistributedLocks
 import SystemCLibrary
 
 /// The command of `dlock run`, which is in the words after the name (`[--] COMMAND [ARGUMENT ...]`, or `-c LINE`), or
@@ -35,7 +36,7 @@ extension Invocation {
         guard nameFollowsDashes, let first = words.first, first != "--", !Self.shellOptions.contains(first) else {
             return false
         }
-        return ExecutableSearch.candidates(for: ByteString(name), path: ChildEnvironment.inherited["PATH"])
+        return ExecutableSearch.candidates(for: ByteString(name.bytes), path: ChildEnvironment.inherited["PATH"])
             .contains { access($0.text, X_OK) == 0 }
     }
 
@@ -48,7 +49,7 @@ extension Invocation {
             )
         }
         guard let first = words.first, first != "--" || words.count > 1 else {
-            let lock = leases.isEmpty ? name : "--lease LEASE"
+            let lock = leases.isEmpty ? name.text : "--lease LEASE"
             throw ValidationError("no command was given: dlock \(verb.rawValue) \(lock) -- COMMAND")
         }
         guard first != "--", first.bytes.first == UInt8(ascii: "-"), first.bytes.count > 1 else { return }

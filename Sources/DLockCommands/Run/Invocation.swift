@@ -4,10 +4,9 @@ import DistributedLocks
 /// A command line of `dlock run` or `dlock lead`, as ``OptionReader`` reads it. Each ``RunOption`` sets a property.
 struct Invocation: StoreNaming, Sendable {
     var store: String?
-    /// The name of the lock, as ``ForeignText``.
-    var name: String
-    /// More names, as ``ForeignText``.
-    var also: [String] = []
+    var name: LockName
+    /// The names of `--also`.
+    var also: [LockName] = []
     /// The resources of `--one-of`.
     var resources: [String] = []
     /// The leases of `--lease`. The first one gives the name.
@@ -49,13 +48,12 @@ struct Invocation: StoreNaming, Sendable {
     /// - Throws: `ValidationError`.
     func validate() throws {
         try checkCommand()
-        try NameArgument.check([name] + also)
         guard !(exclusive && (shared || permits != nil)) else {
             throw ValidationError("--exclusive contradicts --shared and --permits")
         }
         guard !(noWait && wait != nil) else { throw ValidationError("--wait and --no-wait contradict each other") }
         guard !(shared && permits != nil) else { throw ValidationError("--shared and --permits contradict each other") }
-        guard permits.map({ $0 >= 1 }) ?? true else { throw ValidationError("--permits is at least 1") }
+        guard permits.map({ $0 >= 1 }) ?? true else { throw ValidationError("--permits must be at least 1") }
         guard ttl.map({ $0 > .zero }) ?? true, holdAtMost.map({ $0 > .zero }) ?? true else {
             throw ValidationError("--ttl and --hold-at-most must be longer than 0")
         }
@@ -63,7 +61,7 @@ struct Invocation: StoreNaming, Sendable {
             throw ValidationError("--hold-at-least is longer than --hold-at-most")
         }
         guard (0...255).contains(conflictExitCode), (0...255).contains(alreadyDoneExitCode) else {
-            throw ValidationError("--conflict-exit-code and --already-done-exit-code are between 0 and 255")
+            throw ValidationError("--conflict-exit-code and --already-done-exit-code must be between 0 and 255")
         }
         try checkOnce()
         try checkPool()
@@ -90,7 +88,8 @@ struct Invocation: StoreNaming, Sendable {
             )
         }
         if verb == .lead { try? warnOfDefaultStore() }
-        NameArgument.warn(of: [name] + also + (slot.map { [$0] } ?? []))
+        for name in [name] + also { NameArgument.warn(ofDecoded: name.text) }
+        if let slot { NameArgument.warn(of: [slot]) }
         if runsOnce { try warnOfDefaultStore() }
     }
 
@@ -131,11 +130,11 @@ struct Invocation: StoreNaming, Sendable {
         guard !resources.isEmpty else { return }
         guard also.isEmpty, !shared, permits == nil, !runsOnce else {
             throw ValidationError(
-                "--one-of does not go with --also, --shared, --permits or running once; use a second dlock run for those"
+                "--one-of cannot be combined with --also, --shared, --permits or running once; use a second dlock run for those"
             )
         }
         do {
-            try PoolLocks.check(resources, of: NameArgument.lockName(name))
+            try PoolLocks.check(resources, of: name)
         } catch {
             throw ValidationError("--one-of: \(error)")
         }
@@ -163,7 +162,7 @@ struct Invocation: StoreNaming, Sendable {
             throw ValidationError("--wait-for-end and --rerun contradict each other")
         }
         if let option = onceOptions.first, shared || permits != nil {
-            throw ValidationError("\(option) needs the lock alone: remove --shared or --permits")
+            throw ValidationError("\(option) needs an exclusive lock: remove --shared or --permits")
         }
     }
 }

@@ -59,9 +59,13 @@ struct OptionReader {
             }
         }
         let hasLease = line.given.contains { $0.option.name == RunOption.lease.name }
-        let request = try hasLease ? line.step(Array(words), hasDashes) : line.named(Array(words), hasDashes)
-        try request.validate()
-        return request
+        do {
+            let request = try hasLease ? line.step(Array(words), hasDashes) : line.named(Array(words), hasDashes)
+            try request.validate()
+            return request
+        } catch let error as LockError {
+            throw ValidationError(error.description)
+        }
     }
 
     /// The request of a line whose words after the options begin with the name of the lock.
@@ -69,7 +73,7 @@ struct OptionReader {
         guard let name = words.first else {
             throw ValidationError("no lock was named: dlock \(verb.rawValue) NAME -- COMMAND")
         }
-        var request = Invocation(name: ForeignText.encode(name.bytes), words: Array(words.dropFirst()), verb: verb)
+        var request = try Invocation(name: LockName(bytes: name.bytes), words: Array(words.dropFirst()), verb: verb)
         request.nameFollowsDashes = hasDashes
         try apply(to: &request)
         return request
@@ -81,12 +85,14 @@ struct OptionReader {
             throw ValidationError("--lease and --\(other.option.name) contradict each other: the lock is held already")
         }
         guard hasDashes || words.dropFirst().first != "--" else {
-            throw ValidationError("--lease takes the place of the name: dlock run --lease LEASE -- COMMAND")
+            throw ValidationError("--lease replaces the name: dlock run --lease LEASE -- COMMAND")
         }
-        var request = Invocation(name: "", words: (hasDashes && !words.isEmpty ? ["--"] : []) + words, verb: verb)
+        let command = (hasDashes && !words.isEmpty ? ["--"] : []) + words
+        // The name is a placeholder until the options have been read.
+        var request = try Invocation(name: LockName("lease"), words: command, verb: verb)
         try apply(to: &request)
         request.leases = LeaseArgument.unique(request.leases)
-        request.name = ForeignText.encode(request.leases.first?.name.bytes ?? [])
+        if let first = request.leases.first { request.name = first.name }
         return request
     }
 

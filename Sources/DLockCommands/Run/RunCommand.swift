@@ -17,7 +17,7 @@ struct RunCommand: ParsableCommand {
               dlock run --once-each day report -- ./report.sh
 
             dlock waits in a queue for the lock. Then it runs the command with the same terminal, signals and exit code as without dlock. \
-            If the lock is lost, dlock ends the command before another one can have the lock, and exits with 80.
+            If the lock is lost, dlock terminates the command before another client can acquire it, and exits with 80.
 
             The command finds the name of the lock in DLOCK_NAME, and its fencing token in DLOCK_TOKEN.
 

@@ -13,7 +13,8 @@ struct RunOption: Sendable {
     let value: String?
     /// The help, in whole sentences.
     let help: String
-    /// Puts the value, as ``ForeignText``, into the request; throws `ValidationError` if it is not valid.
+    /// Puts the value, as ``ForeignText``, into the request; throws `ValidationError` if it is not valid, or
+    /// `LockError` for a bad name.
     let take: @Sendable (_ value: String, _ request: inout Invocation) throws -> Void
 
     private init(
@@ -46,9 +47,9 @@ extension RunOption {
     static let also = RunOption(
         "also",
         value: "name",
-        help: "Hold this lock too: dlock takes all locks or none. Can be given several times."
+        help: "Hold this lock too: dlock acquires all locks or none. Repeatable."
     ) {
-        $1.also.append($0)
+        $1.also.append(try NameArgument.lockName($0))
     }
     static let oneOf = RunOption(
         "one-of",
@@ -75,13 +76,13 @@ extension RunOption {
     static let shared = RunOption("shared", "s", help: "Share the lock with other commands that use --shared.") {
         $1.shared = true
     }
-    static let exclusive = RunOption("exclusive", "x", "e", help: "Hold the lock alone (default).") {
+    static let exclusive = RunOption("exclusive", "x", "e", help: "Hold the lock exclusively (default).") {
         $1.exclusive = true
     }
     static let permits = RunOption(
         "permits",
         value: "number",
-        help: "Share the lock between at most this many holders."
+        help: "Use a semaphore: allow at most this many holders."
     ) { $1.permits = try number($0) }
     static let holdAtLeast = RunOption(
         "hold-at-least",
@@ -91,7 +92,7 @@ extension RunOption {
     static let holdAtMost = RunOption(
         "hold-at-most",
         value: "duration",
-        help: "End the command before it has held the lock this long: first with TERM, then with KILL."
+        help: "Terminate the command before it has held the lock this long: first with TERM, then with KILL."
     ) { $1.holdAtMost = try DurationArgument.read($0) }
     static let yieldSignal = RunOption(
         "yield-signal",
@@ -108,7 +109,7 @@ extension RunOption {
     static let onceEach = RunOption(
         "once-each",
         value: "period",
-        help: "Run only once each hour, day, week (from Monday) or month, on all machines together."
+        help: "Run only once each hour, day, week (from Monday) or month, across all machines."
     ) { text, request in
         guard let period = CalendarPeriod(rawValue: text.withoutUnseenEnds) else {
             throw ValidationError("it is hour, day, week or month; --once-per takes a duration")
@@ -135,7 +136,7 @@ extension RunOption {
     ) { $1.slot = $0 }
     static let atLeastOnce = RunOption(
         "at-least-once",
-        help: "When running once: repeat a run that has failed or was interrupted."
+        help: "When running once: retry a run that has failed or was interrupted."
     ) { $1.atLeastOnce = true }
     static let alreadyDoneExitCode = RunOption(
         "already-done-exit-code",
@@ -164,7 +165,7 @@ extension RunOption {
     static let ttl = RunOption(
         "ttl",
         value: "duration",
-        help: "The store frees the lock this long after it has last heard from dlock (Redis, PostgreSQL; default: 30s)."
+        help: "The lease TTL: the lock expires this long after its last renewal (Redis, PostgreSQL; default: 30s)."
     ) { $1.ttl = try DurationArgument.read($0) }
     static let killAfter = RunOption(
         "kill-after",
@@ -172,13 +173,13 @@ extension RunOption {
         value: "duration",
         help: """
             After a signal has ended the command, wait this long for its remaining processes, then kill them (default: 10s). \
-            0 kills them at once; 'never' waits for ever.
+            0 kills them at once; 'never' waits forever.
             """
     ) { $1.killAfter = try DurationArgument.readLimit($0) }
     static let label = RunOption(
         "label",
         value: "text",
-        help: "The name of this holder for other users (default: the name of the command)."
+        help: "The holder label that other users see (default: the name of the command)."
     ) { $1.label = $0 }
     static let quiet = RunOption("quiet", "q", help: WaitOptions.quietHelp) { $1.quiet = true }
     static let command = RunOption(
@@ -189,7 +190,7 @@ extension RunOption {
     ) { $1.shellLine = $0 }
 
     private static func number<Number: FixedWidthInteger>(_ text: String) throws -> Number {
-        guard let number = Number(text) else { throw ValidationError("it has to be a number") }
+        guard let number = Number(text) else { throw ValidationError("it must be a number") }
         return number
     }
 }

@@ -15,8 +15,7 @@ enum RunTarget: Sendable {
         if !request.leases.isEmpty {
             self = .leases(request.leases.map { $0.lasting(request.ttl ?? $0.ttl) })
         } else if !request.resources.isEmpty {
-            let name = try NameArgument.lockName(request.name)
-            self = .pool(try PoolLocks(service, name, resources: request.resources, options: options))
+            self = .pool(try PoolLocks(service, request.name, resources: request.resources, options: options))
         } else {
             let names = [request.name] + request.also
             self = .locks(

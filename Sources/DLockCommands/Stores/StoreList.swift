@@ -14,8 +14,8 @@ struct StoreList {
     /// The whole text.
     var lines: [String] {
         let choice = """
-            Locks are kept in the store that is named first: by --store, by the variable DLOCK_STORE, or in the file /etc/dlock/store. \
-            Otherwise they are in a folder of your user on this machine.
+            The store comes from --store, the variable DLOCK_STORE, or the file /etc/dlock/store, in this order. \
+            The default is a folder of your user on this machine.
             """
         return TextWidth.wrap(choice, to: columns) + kinds.flatMap(forms) + options
     }

@@ -14,7 +14,7 @@ struct StoresCommand: AsyncParsableCommand {
               postgres://app@db1/shop
               /var/lib/dlock
 
-            Do not write a password into the URL: other users can see it in the list of processes. Set \
+            Do not write a password into the URL: other users can see it in the process list. Set \
             \(StoreRegistry.standard.passwordVariables.joined(separator: " or ")), or name a file with password-file.
             """
     )

@@ -5,14 +5,14 @@ import DistributedLocks
 struct WaitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "wait",
-        abstract: "Wait until a lock is free, without taking it.",
+        abstract: "Wait until a lock is free, without acquiring it.",
         usage: "dlock wait [<options>] <name>",
         discussion: """
             Example:
               dlock wait backup && ./next-step
 
-            Another command may take the lock a moment later: use 'dlock run' to hold it. No other command waits longer because of \
-            this one, which is not in the queue.
+            Another command may acquire the lock a moment later: use 'dlock run' to hold it. This command does not join the \
+            queue, so it delays no other waiter.
             """
     )
 

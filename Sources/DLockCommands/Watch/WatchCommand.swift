@@ -5,14 +5,14 @@ import DistributedLocks
 struct WatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
-        abstract: "Show locks live, as they are taken and released.",
+        abstract: "Show locks live, as they are acquired and released.",
         usage: "dlock watch [<options>] [<name>]",
         discussion: """
             Examples:
               dlock watch
               dlock watch --json backup
 
-            A terminal shows the present state until Ctrl-C. In a pipe, in the background and with --json each change is a line. \
+            A terminal shows the current state until Ctrl-C. In a pipe, in the background and with --json each change is a line. \
             Changes that are shorter than --interval may be missing.
             """
     )
@@ -21,18 +21,18 @@ struct WatchCommand: AsyncParsableCommand {
     @Argument(help: "Show only this lock.")
     var name: String?
     @Option(
-        help: ArgumentHelp("Look at the store this often (default: 500ms).", valueName: "duration"),
+        help: ArgumentHelp("Poll the store this often (default: 500ms).", valueName: "duration"),
         transform: DurationArgument.read
     )
     var interval = Duration.milliseconds(500)
-    @Option(help: ArgumentHelp("End after this many changes.", valueName: "number"))
+    @Option(help: ArgumentHelp("Exit after this many changes.", valueName: "number"))
     var changes: Int?
     @Flag(help: "Print a JSON object for each change.")
     var json = false
 
     func validate() throws {
-        guard interval >= .milliseconds(10) else { throw ValidationError("--interval is at least 10ms") }
-        guard changes.map({ $0 >= 1 }) ?? true else { throw ValidationError("--changes is at least 1") }
+        guard interval >= .milliseconds(10) else { throw ValidationError("--interval must be at least 10ms") }
+        guard changes.map({ $0 >= 1 }) ?? true else { throw ValidationError("--changes must be at least 1") }
         if let name { try NameArgument.check([name]) }
     }
 

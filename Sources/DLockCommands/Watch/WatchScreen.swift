@@ -34,7 +34,7 @@ final class WatchScreen: Sendable {
         let text = StatusText(style: style, now: WallClock.system.now, columns: size.columns)
         var lines: [String] = []
         if let outage {
-            lines.append(style.red("\(printable(outage.description)); trying again. The last known state:"))
+            lines.append(style.red("\(printable(outage.description)); retrying. The last known state:"))
         }
         let all = names.isEmpty ? [[style.dim("nothing is locked")]] : names.map(text.lines)
         if lines.count + all.joined().count <= size.rows {

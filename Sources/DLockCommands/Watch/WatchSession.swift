@@ -71,7 +71,7 @@ struct WatchSession: Sendable {
                 if isScreen {
                     screen.show(seen, outage: error)
                 } else if outage == nil {
-                    Console.error("\(error); trying again")
+                    Console.error("\(error); retrying")
                 }
                 outage = error
             }

@@ -39,7 +39,7 @@ struct ZoneDatabase: Sendable {
             throw .invalid("unknown time zone \(quoted); \(advice)")
         }
         guard let rules = ZoneRules(tzif: Array(bytes.prefix(count))) else {
-            throw .invalid("\(excerpt(path)) is damaged, counts leap seconds, or is no time zone; \(advice)")
+            throw .invalid("\(excerpt(path)) is damaged, counts leap seconds, or is not a time zone; \(advice)")
         }
         return rules
     }

@@ -51,7 +51,7 @@ public struct LeaseClock: Clock {
     ///
     /// - Parameters:
     ///   - base: The clock to read and to sleep on.
-    ///   - origin: The instant that becomes offset zero; the present one if `nil`.
+    ///   - origin: The instant that becomes offset zero; the current one if `nil`.
     public init<Base: Clock>(_ base: Base, origin: Base.Instant? = nil) where Base.Duration == Duration {
         let origin = origin ?? base.now
         readOffset = { origin.duration(to: base.now) }
@@ -97,7 +97,7 @@ public struct LeaseClock: Clock {
         substitute.withLock { $0 = LeaseClock(continuous: base) }
     }
 
-    /// The present instant.
+    /// The current instant.
     public var now: Instant { Instant(offset: readOffset()) }
 
     /// The wall clock that moves with this clock: the system's, unless it has a ``startTime``.

@@ -4,12 +4,12 @@ import SystemCLibrary
 public struct WallClock: Sendable {
     private let read: @Sendable () -> UnixTime
 
-    /// Wraps a function that returns the present time.
+    /// Wraps a function that returns the current time.
     public init(_ read: @escaping @Sendable () -> UnixTime) {
         self.read = read
     }
 
-    /// The present time.
+    /// The current time.
     public var now: UnixTime { read() }
 
     /// The system's real-time clock.

@@ -2,7 +2,7 @@ public import Logging
 
 /// What a diagnosis of a store assumes, and what it runs with; see ``NamedStore/diagnose(_:)``.
 public struct Checkup: Sendable {
-    /// The lease that the locks are going to have.
+    /// The lease TTL of the locks.
     public var ttl = Duration.seconds(30)
     /// Measures round trips, and ends waits.
     public var clock = LeaseClock.continuous
@@ -13,7 +13,7 @@ public struct Checkup: Sendable {
     /// Gets the messages of the clients.
     public var logger = Logger.current
 
-    /// The usual lease, and the clocks of this machine.
+    /// The default lease TTL, and the clocks of this machine.
     public init() {}
 }
 

@@ -2,18 +2,18 @@ public import Logging
 public import Metrics
 public import Tracing
 
-/// How a ``LockService`` works, where the defaults do not fit.
+/// The settings of a ``LockService``.
 public struct LockConfiguration: Sendable {
-    /// How long the store keeps a lease that is not renewed; 30 s by default. After a crash of the holder, others wait
-    /// this long. A lease is renewed each time a third of it has passed. Stores whose leases do not expire ignore it.
+    /// The time to live (TTL): a lease that is not renewed expires after this time; 30 s by default. After a crash of
+    /// the holder, others wait this long. A lease is renewed each time a third of it has passed. Stores whose leases do
+    /// not expire ignore it.
     public var ttl: Duration = .seconds(30)
 
-    /// The longest time that ``Lease/release()`` waits for the store; the release then goes on in the background. 5 s
-    /// by default.
+    /// The timeout of ``Lease/release()``; the release then continues in the background. 5 s by default.
     public var releaseTimeout: Duration = .seconds(5)
 
-    /// The longest time that a failed or cancelled acquire, and closing the service, wait for the store to remove their
-    /// claims. After a failed acquire the removal goes on in the background. 1 s by default.
+    /// The timeout for removing claims after a failed or cancelled acquire, and when the service closes. After a failed
+    /// acquire the removal continues in the background. 1 s by default.
     public var cleanupTimeout: Duration = .seconds(1)
 
     /// This process, as other clients see it in a status or while they wait. The host name and process id by default.
@@ -29,8 +29,8 @@ public struct LockConfiguration: Sendable {
     /// Where to record spans.
     public var tracer: any Tracer = InstrumentationSystem.tracer
 
-    /// The source of owner ids and jitter. Services that share a store must not draw the same numbers: owner ids have
-    /// to be unique.
+    /// The source of owner ids and jitter. Services that share a store must not draw the same numbers: owner ids must
+    /// be unique.
     public var random: RandomSource = .system
 
     /// The clock that "held since" is read from.

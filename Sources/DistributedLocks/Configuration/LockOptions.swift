@@ -1,21 +1,21 @@
-/// How one lock is held, where the defaults do not fit.
+/// The options of one lock.
 public struct LockOptions: Hashable, Sendable {
     /// The time to live of the lease; ``LockConfiguration/ttl`` by default.
     public var ttl: Duration?
 
-    /// The shortest time for which the name stays locked, even if the work is done sooner; zero by default.
+    /// The minimum time for which the name stays locked, even if the work is done sooner; zero by default.
     ///
-    /// For jobs that several machines start by the clock: a machine whose clock is late still finds the job taken.
+    /// For jobs that are scheduled on several machines: a machine whose clock is late still finds the job taken.
     ///
-    /// If the store can keep a lock without the client (``StoreCapabilities/releasesLater``), the process may end as
-    /// soon as ``Lease/release()`` has returned ``Lease/ReleaseResult/deferred``, or ``LockService/close()`` has
-    /// returned. With any other store, such as ZooKeeper, this process keeps the name, and has to run until
-    /// ``LockService/drain()`` has returned. `close()` and the end of the process free the name early there.
+    /// If the store supports deferred release (``StoreCapabilities/releasesLater``), the process may end as soon as
+    /// ``Lease/release()`` has returned ``Lease/ReleaseResult/deferred``, or ``LockService/close()`` has returned. With
+    /// any other store, such as ZooKeeper, this process keeps the name, and must run until ``LockService/drain()`` has
+    /// returned. `close()` and the end of the process free the name early there.
     ///
     /// It does not apply to a lost lease, nor to an acquire that failed or was cancelled.
     public var holdAtLeast: Duration?
 
-    /// The longest time for which the name is held; no limit by default. After it the lease is lost
+    /// The maximum time for which the name is held; no limit by default. After it the lease is lost
     /// (``LossReason/heldTooLong``), the body is cancelled, and the lock goes to the next waiter.
     public var holdAtMost: Duration?
 
@@ -24,7 +24,7 @@ public struct LockOptions: Hashable, Sendable {
     /// option a nested acquire waits for itself, until its timeout.
     ///
     /// A read lock does not cover a write lock; see ``Lease/tryUpgrade()``.
-    /// ``DistributedLock/acquire(timeout:onQueued:)`` always asks for a lease of its own.
+    /// ``DistributedLock/acquire(timeout:onQueued:)`` always acquires a new lease.
     ///
     /// Tasks that the body starts run under its lease too, and re-entrancy does not exclude them from each other: two
     /// child tasks that both nest the lock *overlap*. Protect the state that they share with a `Mutex` or an actor. A
@@ -35,11 +35,11 @@ public struct LockOptions: Hashable, Sendable {
     /// bytes; the label of ``LockConfiguration/holder`` by default.
     public var label: String?
 
-    /// Whether a request gives up in a deadlock, in which its task and another holder wait for each other; off by
-    /// default. The younger of the two requests ends with ``LockError/busy(_:_:)``, and the other one goes on once this
-    /// task has released its locks. See ``Contention/deadlock``.
+    /// Whether a request fails in a deadlock, in which its task and another holder wait for each other; off by default.
+    /// The younger of the two requests ends with ``LockError/busy(_:_:)``, and the other one continues once this task
+    /// has released its locks. See ``Contention/deadlock``.
     ///
-    /// A deadlock is found after one or two seconds. Locks that are always acquired in one order, or together
+    /// A deadlock is detected after one or two seconds. Locks that are always acquired in one order, or together
     /// (``LockGroup``), cannot deadlock.
     public var yieldsInDeadlock: Bool
 

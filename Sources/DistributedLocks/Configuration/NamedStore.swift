@@ -7,7 +7,7 @@ public struct NamedStore: Sendable {
     public let url: String
     /// Whether the password is written in the URL, and so visible to every reader of the URL.
     public let hasWrittenPassword: Bool
-    /// Whether the store has not been made yet, so that it holds no locks.
+    /// Whether the store has not been created yet, so that it holds no locks.
     public let isMissing: @Sendable () -> Bool
     /// Opens the store. Each call opens another client of it.
     public let open: @Sendable (Logger) throws(LockError) -> any LockStore

@@ -1,6 +1,6 @@
 /// The user and password for a server. No description of it shows the password.
 ///
-/// A password that comes from a file or an environment variable is read anew for each connection, so that it can be
+/// A password that comes from a file or an environment variable is reread for each connection, so that it can be
 /// changed while a store is in use.
 public struct ServerCredentials: Hashable, Sendable {
     /// The user; `nil` for the server's default user.

@@ -1,7 +1,7 @@
 /// A kind of store, with the URLs that name it. A program that has a list of kinds can open any of their stores by its
 /// URL.
 public struct StoreKind: Sendable {
-    /// Looks environment variables up.
+    /// Looks up environment variables.
     public typealias Environment = (String) -> String?
 
     /// A form of URLs, and the stores that it names.

@@ -2,7 +2,7 @@ extension Holder {
     /// Since when it has held the name, or has waited for it.
     ///
     /// A new value takes the place of both times.
-    @available(*, deprecated, message: "say heldSince for a holder, waitingSince for a waiter")
+    @available(*, deprecated, message: "use heldSince for a holder, waitingSince for a waiter")
     public var since: UnixTime? {
         get { heldSince ?? waitingSince }
         set { (waitingSince, heldSince) = (newValue, nil) }

@@ -1,5 +1,5 @@
 extension LockStore {
-    /// Takes `name` away from all its holders. For callers only: the core never asks a store in this way.
+    /// Forces the release of `name` by all its holders. For callers only: the core never calls it.
     ///
     /// - Throws: As ``forceRelease(_:from:)``.
     @available(*, deprecated, renamed: "forceRelease(_:from:)")

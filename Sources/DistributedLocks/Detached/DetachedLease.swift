@@ -1,6 +1,6 @@
 /// A lock that is held without a process, until its time to live has passed or it is released.
 ///
-/// For work in several steps, each in a process or on a machine of its own: the first step takes the lock and passes
+/// For work in several steps, each in a process or on a machine of its own: the first step acquires the lock and passes
 /// the lease on as text (``description``), the others renew it, and the last one releases it. Only one process at a
 /// time should work under it.
 ///
@@ -41,7 +41,7 @@ public struct DetachedLease: Hashable, Sendable {
 }
 
 extension DetachedLease: LosslessStringConvertible {
-    /// Reads the text of ``description``; `nil` for any other text. Blanks and line ends around it are ignored.
+    /// Reads the text of ``description``; `nil` for any other text. Whitespace and newlines around it are ignored.
     public init?(_ description: String) {
         let fields = description.withoutUnseenEnds.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         guard fields.count == 6, fields[0] == Self.format.description,
@@ -80,7 +80,7 @@ extension DetachedLease: LosslessStringConvertible {
 extension DetachedLease: Codable {
     /// Decodes a lease.
     ///
-    /// - Throws: `DecodingError` for a text that is no lease.
+    /// - Throws: `DecodingError` for a text that is not a lease.
     public init(from decoder: any Decoder) throws {
         let text = try String(from: decoder)
         guard let lease = DetachedLease(text) else {

@@ -2,7 +2,7 @@ extension LockService {
     /// Throws at once the error that ``Lease/detach()`` would throw later.
     package func checkDetaching() throws(LockError) { try keeper.checkDetaching() }
 
-    /// Renews a detached lease: its time to live begins anew.
+    /// Renews a detached lease: its time to live restarts.
     ///
     /// During an outage it retries for the store's `connect-wait`, 30 s by default.
     ///
@@ -10,7 +10,7 @@ extension LockService {
     ///   - lease: The lease, from ``Lease/detach()``.
     ///   - ttl: The new time to live; that of the lease if `nil`.
     /// - Throws: ``LockError/lost(_:_:)`` if the store no longer holds the lease. Another ``LockError`` if the outcome
-    ///   is not known: call again.
+    ///   is not known: retry.
     public func renew(_ lease: DetachedLease, ttl: Duration? = nil) async throws {
         let ttl = ttl ?? lease.ttl
         try checkOpen()
@@ -33,7 +33,7 @@ extension LockService {
         try await release(lease, outages.limit(after: configuration.releaseTimeout))
     }
 
-    /// Releases a detached lease unless it has ended already: for clean-up steps.
+    /// Releases a detached lease unless it has ended already: for cleanup steps.
     ///
     /// - Returns: Whether the lease was still held.
     /// - Throws: ``LockError`` if the outcome is not known.

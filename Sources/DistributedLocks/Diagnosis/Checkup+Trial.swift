@@ -2,7 +2,7 @@ extension Finding.Check {
     /// Whether a lock works.
     package static let trial = Self(
         "trial",
-        why: "A lock has to keep others out, and to reach the next waiter. Each use of it costs the time shown."
+        why: "A lock must exclude other clients, and reach the next waiter. Each use of it costs the time shown."
     )
 }
 

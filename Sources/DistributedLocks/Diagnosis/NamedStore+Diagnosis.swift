@@ -1,10 +1,10 @@
 extension NamedStore {
-    /// Finds out whether the store is fit to hold locks: how it is set up, and whether a trial lock works.
+    /// Checks whether the store is fit to hold locks: how it is configured, and whether a trial lock works.
     ///
-    /// Touches no lock of others, and removes what it has made, also when the task is cancelled. A store without
+    /// Touches no other lock, and removes what it has created, even if the task is cancelled. A store without
     /// ``checks`` gets the trial alone.
     ///
-    /// - Parameter checkup: The lease that the locks are going to have.
+    /// - Parameter checkup: The lease TTL of the locks.
     /// - Returns: The findings. A store that cannot be used is a finding, too.
     /// - Throws: `CancellationError`.
     public func diagnose(_ checkup: Checkup = Checkup()) async throws -> [Finding] {

@@ -7,7 +7,7 @@ struct Trial {
     private static let slowHandOver = Duration.seconds(1)
     private static let check = Finding.Check.trial
     private static let oneServer =
-        "Use an address that leads to one primary or one ensemble only. Look for a balancer, or a name with several addresses."
+        "Use an address that leads to one primary or one ensemble only. Check for a load balancer, or a name with several addresses."
 
     private let checkup: Checkup
     private let name: LockName
@@ -86,14 +86,14 @@ struct Trial {
         }
         await lease.release()
         guard second.fencingToken > first.fencingToken else {
-            return Self.check.unfit("the fencing token did not grow", remedy: Self.oneServer)
+            return Self.check.unfit("the fencing token did not increase", remedy: Self.oneServer)
         }
         let lock = holder.lock(name)
         let cost = try await checkup.medianTime { try await lock.acquire(timeout: Self.waitLimit).release() }
         guard time <= Self.slowHandOver + cost * 4 else {
             return Self.check.warning(
                 "a waiter got the lock \(time.fineText) after its release",
-                remedy: "The store's messages do not reach waiters. See the other findings, or look for a proxy."
+                remedy: "The store's messages do not reach waiters. See the other findings, or check for a proxy."
             )
         }
         return Self.check.ok(

@@ -29,8 +29,8 @@ public struct Election: Sendable {
     ///
     /// The body's task is cancelled when the leadership is lost, before another candidate can lead. The result of the
     /// body after that is discarded (errors are logged), and a new campaign begins; the same happens after
-    /// ``Leadership/resign()``. While the store fails or cannot be reached, the campaign goes on, with pauses of up to
-    /// a second.
+    /// ``Leadership/resign()``. While the store fails or cannot be reached, the campaign continues, with pauses of up
+    /// to a second.
     ///
     /// Graceful shutdown (swift-service-lifecycle) ends a campaign with `CancellationError`. It does not cancel a
     /// leader's body, which sees `Task.isShuttingDownGracefully`, and can finish its work.
@@ -38,7 +38,7 @@ public struct Election: Sendable {
     /// - Parameter body: Runs while this process leads, more than once if the leadership is lost.
     /// - Returns: The result of a body that has ended while this process was leading; the next candidate leads then.
     /// - Throws: The error of such a body; `CancellationError` when the caller is cancelled, after the leadership has
-    ///   been given up; ``LockError/closed(store:)`` when the service is closed; another ``LockError`` if waiting
+    ///   been released; ``LockError/closed(store:)`` when the service is closed; another ``LockError`` if waiting
     ///   cannot solve it (`denied`, `unsupported`, `invalid`).
     public func lead<Result: Sendable>(
         _ body: @escaping @isolated(any) @Sendable (Leadership) async throws -> Result
@@ -63,25 +63,25 @@ public struct Election: Sendable {
             do {
                 return try await lock.acquire()
             } catch let error as LockError where error.isTemporary {
-                log(error, "The store cannot be asked for the leadership now; the campaign goes on")
+                log(error, "The request for the leadership failed; retrying")
                 try await lock.service.clock.sleep(for: backoff.next())
             }
         }
     }
 
-    /// The present leader; `nil` if there is none.
+    /// The current leader; `nil` if there is none.
     ///
     /// - Throws: ``LockError``.
     public var leader: Leader? {
         get async throws { try await lock.service.status(of: name).holders.first.map(Leader.init) }
     }
 
-    /// The present leader, then each change.
+    /// The current leader, then each change.
     ///
     /// If the store reports changes (``StoreCapabilities/signalsChanges``), they arrive at once; otherwise the store is
     /// read once a second (``Leaders/interval``). The sequence may skip a leader that led for a short time, but never
-    /// the latest one. While the store cannot be reached, the last leader stands. The sequence ends when the task is
-    /// cancelled, the service is closed, or the store denies access, which is logged.
+    /// the latest one. While the store cannot be reached, the last known leader remains current. The sequence ends when
+    /// the task is cancelled, the service is closed, or the store denies access, which is logged.
     public var leaders: Leaders { Leaders(service: lock.service, name: name) }
 
     /// Runs `body` as long as the lease is held.
@@ -103,7 +103,7 @@ public struct Election: Sendable {
             }
         } catch  where !Task.isCancelled && isLoss(error, of: lease) {
             if lease.state.lossReason == .closed { throw LockError.closed(store: lock.service.store.label) }
-            log(error, "The leadership was lost; the campaign begins anew")
+            log(error, "The leadership was lost; campaigning again")
             return nil
         }
     }

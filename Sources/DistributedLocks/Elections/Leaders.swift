@@ -2,7 +2,7 @@ import Logging
 
 /// The leaders of an ``Election`` in sequence; `nil` while there is none.
 public struct Leaders: AsyncSequence, Sendable {
-    /// How often a reader asks a store that does not report changes (``StoreCapabilities/signalsChanges``).
+    /// How often a reader polls a store that does not report changes (``StoreCapabilities/signalsChanges``).
     public static let interval = Duration.seconds(1)
     /// How often a reader asks a store that reports changes, in case a report was lost.
     static let longestInterval = Duration.seconds(30)
@@ -12,7 +12,7 @@ public struct Leaders: AsyncSequence, Sendable {
     let service: LockService
     let name: LockName
 
-    /// Begins with the present leader.
+    /// Begins with the current leader.
     public func makeAsyncIterator() -> Iterator { Iterator(service: service, name: name) }
 
     /// The position of one reader.

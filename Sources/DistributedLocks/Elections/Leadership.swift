@@ -3,8 +3,8 @@ public struct Leadership: Sendable {
     /// The lease of the election's lock, for its deadline and its changes.
     public let lease: Lease
 
-    /// The number of the term, higher than that of every earlier leader. Send it with each order of the leader, and
-    /// refuse orders of an older term.
+    /// The number of the term, higher than that of every earlier leader. Send it with each command of the leader, and
+    /// reject commands of an older term.
     public var term: FencingToken { lease.fencingToken }
 
     /// Throws if the leadership has ended. Call it right before a step that only the leader may take.

@@ -7,7 +7,7 @@ extension LockService {
     ///     ``StoreCapabilities/maximumLabelLength`` bytes.
     ///   - ttl: How long the others wait for a leader that has gone silent, if leases of the store expire;
     ///     ``LockConfiguration/ttl`` by default.
-    /// - Returns: The election, to campaign in or to look at.
+    /// - Returns: The election, to campaign in or to observe.
     /// - Throws: ``LockError/invalid(_:)`` for a bad name.
     public func election(_ name: String, value: String? = nil, ttl: Duration? = nil) throws(LockError) -> Election {
         election(try LockName(name), value: value, ttl: ttl)

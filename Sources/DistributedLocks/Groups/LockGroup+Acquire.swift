@@ -5,13 +5,12 @@ extension LockGroup {
     /// no claim in any store.
     ///
     /// - Parameters:
-    ///   - timeout: How long to wait at the most, for all locks together; for ever if `nil`, not at all if zero.
+    ///   - timeout: The timeout for all locks together; none if `nil`. Zero means not to wait.
     ///   - onQueued: Called for each lock that the call has to wait for in the store's queue, on any thread, with the
     ///     holders.
     /// - Returns: The leases; release them.
-    /// - Throws: As
-    ///   ``DistributedLock/acquire(timeout:onQueued:)``, with the name of the lock that was not granted; also ``LockError/lost(_:_:)``
-    ///   if a lock was lost while another one was awaited.
+    /// - Throws: As ``DistributedLock/acquire(timeout:onQueued:)``, with the name of the lock that was not granted;
+    ///   also ``LockError/lost(_:_:)`` if a lock was lost while another one was awaited.
     public func acquire(
         timeout: Duration? = nil,
         onQueued: (@Sendable (LockName, Contention) -> Void)? = nil
@@ -22,7 +21,7 @@ extension LockGroup {
     /// Waits for all locks until an instant, and holds them together; see ``acquire(timeout:onQueued:)``.
     ///
     /// - Parameters:
-    ///   - deadline: When to give up, on the clock of the service (``LockService/clock``).
+    ///   - deadline: The deadline of the wait, on the clock of the service (``LockService/clock``).
     ///   - onQueued: As for ``acquire(timeout:onQueued:)``.
     /// - Returns: The leases; release them.
     /// - Throws: As ``acquire(timeout:onQueued:)``.
@@ -33,7 +32,7 @@ extension LockGroup {
         try await acquire(limits: locks.map { $0.service.waitLimit(until: deadline) }, onQueued: onQueued).handedOut()
     }
 
-    /// Takes the locks if all of them are free.
+    /// Acquires the locks if all of them are free.
     ///
     /// - Returns: The leases; `nil` if another client holds one of the locks or waits for it.
     /// - Throws: ``LockError`` (never `busy`), or `CancellationError`.

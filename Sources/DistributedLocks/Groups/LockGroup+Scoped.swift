@@ -4,12 +4,11 @@ extension LockGroup {
     /// The body's task is cancelled when one of the leases is lost.
     ///
     /// - Parameters:
-    ///   - timeout: How long to wait at the most, for all locks together; for ever if `nil`. Does not limit the body.
+    ///   - timeout: The timeout for all locks together; none if `nil`. Does not limit the body.
     ///   - body: Receives the leases, with their fencing tokens.
     /// - Returns: The result of the body.
-    /// - Throws: The errors of
-    ///   ``acquire(timeout:onQueued:)``; the errors of the body; ``LockError/lost(_:_:)`` if a lease was lost and the body returned all the same, or threw `CancellationError`
-    ///   for that reason.
+    /// - Throws: The errors of ``acquire(timeout:onQueued:)``; the errors of the body; ``LockError/lost(_:_:)`` if a
+    ///   lease was lost and the body returned anyway, or threw `CancellationError` for that reason.
     public func withLock<Result: Sendable>(
         timeout: Duration? = nil,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
@@ -21,7 +20,7 @@ extension LockGroup {
     /// Runs `body` while holding all locks, which it waits for until an instant; see ``withLock(timeout:_:)``.
     ///
     /// - Parameters:
-    ///   - deadline: When to give up waiting, on the clock of the service (``LockService/clock``). Does not limit the
+    ///   - deadline: The deadline of the wait, on the clock of the service (``LockService/clock``). Does not limit the
     ///     body.
     ///   - body: Receives the leases, with their fencing tokens.
     /// - Returns: The result of the body.
@@ -51,11 +50,11 @@ extension LockGroup {
     /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
     ///
     /// - Parameters:
-    ///   - timeout: How long to wait at the most, for all locks together; for ever if `nil`. Does not limit the body.
+    ///   - timeout: The timeout for all locks together; none if `nil`. Does not limit the body.
     ///   - body: Receives the leases, with their fencing tokens.
     /// - Returns: The result of the body.
     /// - Throws: The errors of ``acquire(timeout:onQueued:)``; the errors of the body; ``LockError/lost(_:_:)`` if a
-    ///   lease was lost and the body returned all the same.
+    ///   lease was lost and the body returned anyway.
     public func withLockInCurrentTask<Result>(
         timeout: Duration? = nil,
         _ body: @concurrent (LeaseGroup) async throws -> Result

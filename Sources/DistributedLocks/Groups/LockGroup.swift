@@ -6,7 +6,7 @@
 ///
 /// All clients acquire the locks in one order, by store and name. So two clients that want the same names never wait
 /// for each other, whatever the order in which the names are given. This holds for groups only: a task that already
-/// holds one lock and asks for another one can still deadlock with a task that does so in the opposite order; see
+/// holds one lock and requests another one can still deadlock with a task that does so in the opposite order; see
 /// ``Contention/deadlock``.
 public struct LockGroup: Sendable {
     /// The locks in the order in which they are acquired, each name once.

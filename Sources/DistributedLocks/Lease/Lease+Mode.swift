@@ -1,27 +1,27 @@
 extension Lease {
-    /// Turns a write lock into a read lock: other readers are let in, and no writer comes in between.
+    /// Downgrades a write lock to a read lock atomically: other readers can join, and no writer comes in between.
     ///
     /// The fencing token stays the same. A read lock stays as it is.
     ///
-    /// From the call on the lease counts as a read lock. If the store cannot be reached, the change goes on in the
+    /// From the call on the lease counts as a read lock. If the store cannot be reached, the change continues in the
     /// background, and this method returns after ``LockConfiguration/releaseTimeout``; other readers wait until the
     /// store knows of the change.
     ///
-    /// - Throws:
-    ///   ``LockError/unsupported(store:feature:)`` if the store cannot do that, ``LockError/invalid(_:)`` for the permit of a semaphore; ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has ended. `CancellationError`
-    ///   if the task is cancelled while another change of the same lease is under way.
+    /// - Throws: ``LockError/unsupported(store:feature:)`` if the store cannot do that, ``LockError/invalid(_:)`` for
+    ///   the permit of a semaphore; ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has ended.
+    ///   `CancellationError` if the task is cancelled while another change of the same lease is in progress.
     public func downgrade() async throws {
         try await keeper.downgrade(record)
         try checkHeld()
     }
 
-    /// Turns a read lock into a write lock, if no other client holds the lock or waits for it.
+    /// Upgrades a read lock to a write lock, if no other client holds the lock or waits for it.
     ///
     /// Everything that was read under the lock is still true then. The lease gets a new fencing token. A write lock
     /// stays as it is.
     ///
-    /// No form of it waits: two readers that both waited to become the writer would wait for each other for ever. After
-    /// `false`, release the lease, acquire the write lock, and read again, since another writer may have come in
+    /// An upgrade never waits: two readers that both waited to become the writer would wait for each other forever.
+    /// After `false`, release the lease, acquire the write lock, and read again, since another writer may have come in
     /// between.
     ///
     /// - Returns: Whether the lease is a write lock now.
@@ -74,11 +74,11 @@ extension LeaseKeeper {
     private func checkModeChange(of record: LeaseRecord) throws(LockError) {
         guard record.claim.mode.kind != .permit else {
             throw .invalid(
-                "\"\(record.claim.name)\" is held as a semaphore; only read and write locks turn into each other"
+                "\"\(record.claim.name)\" is held as a semaphore; only read and write locks can be upgraded or downgraded"
             )
         }
         guard store.capabilities.changesModes else {
-            throw .unsupported(store: store.label, feature: "turning a read or write lock into the other")
+            throw .unsupported(store: store.label, feature: "upgrading or downgrading a lock")
         }
     }
 

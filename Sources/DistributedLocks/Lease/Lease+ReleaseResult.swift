@@ -9,7 +9,7 @@ extension Lease {
         /// cannot do that, this process frees it in the background.
         case deferred
         /// The store has not confirmed the release in time, or has refused it; a warning in the log has the reason.
-        /// During an outage the release goes on in the background until the store no longer holds the claim.
+        /// During an outage the release continues in the background until the store no longer holds the claim.
         case pending
     }
 }

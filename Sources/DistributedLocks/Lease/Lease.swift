@@ -62,15 +62,15 @@ public final class Lease: Sendable {
         }
     }
 
-    /// The present state, then each change. A slow reader gets only the latest state. Ends after `released` or `lost`.
+    /// The current state, then each change. A slow reader gets only the latest state. Ends after `released` or `lost`.
     public var states: LeaseStates {
         LeaseStates(record: record, clock: keeper.clock)
     }
 
-    /// Gives the lock back. Only the first call releases; every call waits for the result.
+    /// Releases the lock. Only the first call releases; every call waits for the result.
     ///
-    /// A cancellation of the calling task does not stop the release. The call returns after
-    /// ``LockConfiguration/releaseTimeout`` at the latest.
+    /// A cancellation of the calling task does not stop the release. The call returns within
+    /// ``LockConfiguration/releaseTimeout``.
     @discardableResult
     public func release() async -> Lease.ReleaseResult {
         await keeper.release(record)
@@ -114,7 +114,7 @@ public final class Lease: Sendable {
     /// Calls `action` once when another client waits for the name, at once if one waits already, and never after the
     /// lease has ended.
     ///
-    /// For work that can make way: finish the present step, release the lock, and acquire it again behind the others.
+    /// For work that can yield: finish the current step, release the lock, and acquire it again behind the others.
     /// Stores that do not know of waiters never call it (``StoreCapabilities/signalsContention``). With a server the
     /// call may come up to a third of the time to live after the other client began to wait.
     ///

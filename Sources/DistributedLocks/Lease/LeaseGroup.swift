@@ -42,10 +42,10 @@ public struct LeaseGroup: Sendable {
         }
     }
 
-    /// Gives the locks back, the last one first. Only the first call releases; every call waits for the results.
+    /// Releases the locks, in reverse order. Only the first call releases; every call waits for the results.
     ///
-    /// A cancellation of the calling task does not stop the releases. The call returns after
-    /// ``LockConfiguration/releaseTimeout`` at the latest.
+    /// A cancellation of the calling task does not stop the releases. The call returns within
+    /// ``LockConfiguration/releaseTimeout``.
     ///
     /// - Returns: The results, in the order of ``leases``.
     @discardableResult

@@ -33,12 +33,12 @@ struct LeaseLog: Sendable {
     }
 
     func modeChangeFailed(_ record: LeaseRecord, _ error: LockError) {
-        logger.debug("Letting other readers in failed; trying again", metadata: metadata(record, "error", error))
+        logger.debug("A downgrade failed; retrying", metadata: metadata(record, "error", error))
     }
 
     func releaseFailed(_ claim: LockClaim, _ error: any Error) {
         logger.debug(
-            "A release failed; trying again",
+            "A release failed; retrying",
             metadata: LockMetadata.of(claim).merging(["error": "\(error)"]) { $1 }
         )
     }

@@ -8,7 +8,7 @@ public struct LeaseStates: AsyncSequence, Sendable {
     let record: LeaseRecord
     let clock: LeaseClock
 
-    /// Begins with the present state.
+    /// Begins with the current state.
     public func makeAsyncIterator() -> AsyncStream<LeaseState>.Iterator {
         let (stream, continuation) = AsyncStream.makeStream(of: LeaseState.self, bufferingPolicy: .bufferingNewest(1))
         let turn = Mutex(())

@@ -15,8 +15,11 @@ package struct OutagePolicy: Sendable {
 
     // MARK: Limits
 
+    /// The ``Reconnecting/connectWait`` of a store without that facet.
+    package static let defaultConnectWait = Duration.seconds(30)
+
     /// The limit of a request about a lock that this process does not hold, so that it does not know the lease's end.
-    package var requestLimit: WaitLimit { limit(after: servers?.connectWait ?? .seconds(30)) }
+    package var requestLimit: WaitLimit { limit(after: servers?.connectWait ?? Self.defaultConnectWait) }
 
     /// The limit that is `time` from now.
     package func limit(after time: Duration) -> WaitLimit { .until(store.clock.now.advanced(by: time)) }

@@ -7,15 +7,15 @@ extension DistributedLock {
     /// cancel it, since that would cancel the caller: call ``Lease/checkHeld()`` before each step that must not happen
     /// without the lock. If the body can run in a task of its own, prefer ``withLock(timeout:_:)``, which cancels it.
     ///
-    /// The lock is released when the body returns or throws; the release is awaited, for
-    /// ``LockConfiguration/releaseTimeout`` at the most.
+    /// The lock is released when the body returns or throws; the release is awaited, for at most
+    /// ``LockConfiguration/releaseTimeout``.
     ///
     /// - Parameters:
-    ///   - timeout: How long to wait for the lock at the most; for ever if `nil`. Does not limit the body.
+    ///   - timeout: The timeout for acquiring the lock; none if `nil`. Does not limit the body.
     ///   - body: Receives the lease, with its fencing token.
     /// - Returns: The result of the body.
     /// - Throws: The errors of ``acquire(timeout:onQueued:)``; the errors of the body; ``LockError/lost(_:_:)`` if the
-    ///   lease was lost and the body returned all the same.
+    ///   lease was lost and the body returned anyway.
     public func withLockInCurrentTask<Result>(
         timeout: Duration? = nil,
         _ body: @concurrent (Lease) async throws -> Result

@@ -1,7 +1,7 @@
 /// One lock: a name in a store, in one mode. Cheap to make, free to copy; nothing happens until it is acquired.
 ///
-/// The scoped forms
-/// ``withLock(timeout:_:)`` and ``withLockIfAvailable(_:)`` release in every case and cancel the body when the lease is lost; prefer them to ``acquire(timeout:onQueued:)``.
+/// The scoped forms ``withLock(timeout:_:)`` and ``withLockIfAvailable(_:)`` release in every case and cancel the body
+/// when the lease is lost; prefer them to ``acquire(timeout:onQueued:)``.
 public struct DistributedLock: Sendable {
     let service: LockService
     /// The name that is locked.
@@ -15,7 +15,7 @@ public struct DistributedLock: Sendable {
     /// A cancelled or timed-out call leaves no claim in the store.
     ///
     /// - Parameters:
-    ///   - timeout: How long to wait at the most; for ever if `nil`, not at all if zero.
+    ///   - timeout: The timeout; none if `nil`. Zero means not to wait.
     ///   - onQueued: Called once, on any thread, if the call has to wait in the store's queue, with the holders.
     /// - Returns: The lease; release it.
     /// - Throws: ``LockError/timedOut(_:after:_:)`` (``LockError/busy(_:_:)`` if the timeout is zero), another
@@ -30,8 +30,8 @@ public struct DistributedLock: Sendable {
     /// Waits for the lock until an instant, fairly where the store can, and holds it.
     ///
     /// - Parameters:
-    ///   - deadline: When to give up, on the clock of the service (``LockService/clock``); an instant that has passed
-    ///     means not to wait at all.
+    ///   - deadline: The deadline of the wait, on the clock of the service (``LockService/clock``); an instant that has
+    ///     passed means not to wait at all.
     ///   - onQueued: As for ``acquire(timeout:onQueued:)``.
     /// - Returns: The lease; release it.
     /// - Throws: As ``acquire(timeout:onQueued:)``.
@@ -42,7 +42,7 @@ public struct DistributedLock: Sendable {
         try await service.acquire(self, waitLimit: service.waitLimit(until: deadline), onQueued: onQueued)
     }
 
-    /// Takes the lock if it is free.
+    /// Acquires the lock if it is free.
     ///
     /// - Returns: The lease; `nil` if another client holds the lock or waits for it.
     /// - Throws: ``LockError`` (never `busy`), or `CancellationError`.
@@ -58,15 +58,14 @@ public struct DistributedLock: Sendable {
     ///
     /// The body's task is cancelled when the lease is lost: before the store can give the lock to another holder, or as
     /// soon as the store reports the loss. The lock is released when the body returns or throws, also when the caller
-    /// is cancelled; the release is awaited, for ``LockConfiguration/releaseTimeout`` at the most.
+    /// is cancelled; the release is awaited, for at most ``LockConfiguration/releaseTimeout``.
     ///
     /// - Parameters:
-    ///   - timeout: How long to wait for the lock at the most; for ever if `nil`. Does not limit the body.
+    ///   - timeout: The timeout for acquiring the lock; none if `nil`. Does not limit the body.
     ///   - body: Receives the lease, with its fencing token.
     /// - Returns: The result of the body.
-    /// - Throws: The errors of
-    ///   ``acquire(timeout:onQueued:)``; the errors of the body; ``LockError/lost(_:_:)`` if the lease was lost and the body returned all the same, or threw `CancellationError`
-    ///   for that reason.
+    /// - Throws: The errors of ``acquire(timeout:onQueued:)``; the errors of the body; ``LockError/lost(_:_:)`` if the
+    ///   lease was lost and the body returned anyway, or threw `CancellationError` for that reason.
     public func withLock<Result: Sendable>(
         timeout: Duration? = nil,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
@@ -80,7 +79,7 @@ public struct DistributedLock: Sendable {
     /// Runs `body` while holding the lock, which it waits for until an instant; see ``withLock(timeout:_:)``.
     ///
     /// - Parameters:
-    ///   - deadline: When to give up waiting, on the clock of the service (``LockService/clock``). Does not limit the
+    ///   - deadline: The deadline of the wait, on the clock of the service (``LockService/clock``). Does not limit the
     ///     body.
     ///   - body: Receives the lease, with its fencing token.
     /// - Returns: The result of the body.

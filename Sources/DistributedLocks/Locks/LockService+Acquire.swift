@@ -102,7 +102,7 @@ extension LockService {
             let now = keeper.clock.now
             if case .until(let deadline) = grant.validity, deadline <= now {
                 await withdraw(request)
-                throw LockError.unreachable(store: store.label, reason: "its answer came after the end of the lease")
+                throw LockError.unreachable(store: store.label, reason: "its reply arrived after the lease had expired")
             }
             return adopt(grant, request: request, options: lock.options, at: now)
         case .unavailable(var contention):

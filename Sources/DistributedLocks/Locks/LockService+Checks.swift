@@ -27,7 +27,7 @@ extension LockService {
         if case .expiring(let range) = keeper.capabilities.lifetime, !range.contains(ttl) {
             throw .invalid(
                 "\(store.label) takes leases from \(range.lowerBound.shortText) to \(range.upperBound.shortText); "
-                    + "\(ttl.shortText) was asked for"
+                    + "\(ttl.shortText) was requested"
             )
         }
         guard ttl > .zero else { throw .invalid("a lease must last longer than zero") }

@@ -1,12 +1,12 @@
 extension LockService {
-    /// The present holders and waiters of a name.
+    /// The current holders and waiters of a name.
     ///
     /// - Throws: ``LockError``.
     public func status(of name: String) async throws -> LockStatus {
         try await status(of: LockName(name))
     }
 
-    /// The present holders and waiters of a name.
+    /// The current holders and waiters of a name.
     ///
     /// - Throws: ``LockError``.
     public func status(of name: LockName) async throws -> LockStatus {
@@ -41,14 +41,14 @@ extension LockService {
         return status
     }
 
-    /// Takes a name away from its holders, and hands it to the next waiters.
+    /// Forces the release of a name, and hands it to the next waiters.
     ///
     /// - Parameters:
     ///   - name: The name.
-    ///   - condition: The holders to cut off; all of them by default.
+    ///   - condition: The holders to remove; all of them by default.
     /// - Returns: The holders that lost the name; empty if the name was free.
-    /// - Throws: ``LockError/busy(_:_:)`` if no holder matches the condition; another ``LockError``, also when the
-    ///   store cannot do that.
+    /// - Throws: ``LockError/busy(_:_:)`` if no holder matches the condition; another ``LockError``, also if the store
+    ///   does not support it.
     public func forceRelease(_ name: LockName, from condition: HolderCondition = .any) async throws -> [Holder] {
         guard store.capabilities.forcesRelease else {
             throw LockError.unsupported(store: store.label, feature: "forced release")
@@ -89,10 +89,10 @@ extension LockService {
         return try await store.forceRelease(name, from: .owner(owner))
     }
 
-    /// Takes a name away from its holders, and hands it to the next waiters.
+    /// Forces the release of a name, and hands it to the next waiters.
     ///
     /// - Returns: The holders that lost the name; empty if the name was free.
-    /// - Throws: ``LockError``, also when the store cannot do that.
+    /// - Throws: ``LockError``, also if the store does not support it.
     public func forceRelease(_ name: String) async throws -> [Holder] {
         try await forceRelease(LockName(name))
     }

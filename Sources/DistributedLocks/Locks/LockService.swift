@@ -1,6 +1,6 @@
 /// Makes the locks of one store, and keeps their leases alive.
 ///
-/// Make one for each store and keep it for the life of the program; it needs no set-up and no background task of yours.
+/// Make one for each store and keep it for the life of the program; it needs no setup and no background task of yours.
 ///
 /// ```swift
 /// let locks = LockService(MemoryStore())
@@ -33,7 +33,7 @@ public final class LockService: Sendable {
     package var pendingReleases: Int { keeper.releases.count }
 
     /// Whether the store reports waiters to holders; see ``Lease/onContention(_:)``.
-    public var tellsOfContention: Bool { store.capabilities.signalsContention }
+    public var signalsContention: Bool { store.capabilities.signalsContention }
 
     /// The clock of the store, on which leases are measured.
     public var clock: LeaseClock { keeper.clock }
@@ -87,7 +87,7 @@ public final class LockService: Sendable {
         permits: Int,
         options: LockOptions = LockOptions()
     ) throws(LockError) -> DistributedSemaphore {
-        guard permits >= 1 else { throw .invalid("a semaphore needs at least one permit; \(permits) were asked for") }
+        guard permits >= 1 else { throw .invalid("a semaphore needs at least one permit; \(permits) were requested") }
         let permit = DistributedLock(
             service: self,
             name: name,

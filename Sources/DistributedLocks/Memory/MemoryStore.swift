@@ -104,7 +104,7 @@ public final class MemoryStore: LockStore, PromptReleasing {
         timers.deliver(to: { [weak self] due in self?.reached(due) })
     }
 
-    /// Takes the claim, or waits for it; see ``LockStore/acquire(_:)``.
+    /// Acquires the claim, or waits for it; see ``LockStore/acquire(_:)``.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
         if let grant = holdAlone(request) { return .granted(grant) }
@@ -145,8 +145,7 @@ public final class MemoryStore: LockStore, PromptReleasing {
         return signals.grant(request.claim, token, validity)
     }
 
-    /// Gives back a claim, or withdraws it, which ends its wait with `CancellationError`; see
-    /// ``LockStore/release(_:)``.
+    /// Releases a claim, or withdraws it, which ends its wait with `CancellationError`; see ``LockStore/release(_:)``.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
         try remove(claim)
     }
@@ -165,8 +164,8 @@ public final class MemoryStore: LockStore, PromptReleasing {
         return removal == .absent ? .notFound : .removed
     }
 
-    /// Gives back a held claim once `delay` has passed; see ``LockStore/release(_:after:)``. A kept claim ends with the
-    /// store object.
+    /// A deferred release: releases a held claim after `delay`; see ``LockStore/release(_:after:)``. A kept claim ends
+    /// with the store object.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
         try change(claim.name) { record, step -> ClaimRemoval in
             let expiry = step.now.advanced(by: delay)
@@ -191,7 +190,7 @@ public final class MemoryStore: LockStore, PromptReleasing {
         }
     }
 
-    /// Takes the name away from its holders; see ``LockStore/forceRelease(_:from:)``.
+    /// Forces the release of the name; see ``LockStore/forceRelease(_:from:)``.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         let (holders, signals) = try change(name) { record, step -> ([Holder], [LossSignal]) in
             let entries = try record.queue.removeHolders(meantBy: condition, of: name, step.context, &step.news)
@@ -223,7 +222,7 @@ public final class MemoryStore: LockStore, PromptReleasing {
         return all.filter { !$0.isIdle }
     }
 
-    /// Ends all waits and gives up all claims; see ``LockStore/close()``.
+    /// Ends all waits and releases all claims; see ``LockStore/close()``.
     public func close() async {
         let claims = state.withLock { state in
             for name in state.soleHolders.keys.sorted() { _ = try? makeQueue(of: name, &state) }

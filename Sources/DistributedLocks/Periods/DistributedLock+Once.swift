@@ -12,17 +12,18 @@ extension DistributedLock {
     /// a period, by up to 1 % of its length and at most 30 s, counts for that period. If the clock is set back, no body
     /// runs until the next period that had no run.
     ///
-    /// The body runs like that of
-    /// ``withLock(timeout:_:)``: it is cancelled when the lease is lost, and the lock is released in every case. The lock is never re-entrant here: a task that holds it already gets ``OnceResult/busy(_:)``.
+    /// The body runs like that of ``withLock(timeout:_:)``: it is cancelled when the lease is lost, and the lock is
+    /// released in every case. The lock is never re-entrant here: a task that holds it already gets
+    /// ``OnceResult/busy(_:)``.
     ///
     /// - Parameters:
     ///   - period: How long each period is, from a millisecond to five years. It may be changed: a new period had its
     ///     run if the last run lies in it and the store still remembers that run, which it does for two periods and at
     ///     least a week.
     ///   - start: When one of the periods begins; 1970-01-01 00:00 UTC by default, so that days begin at midnight UTC.
-    ///   - guarantee: Whether interrupted work is left alone (the default) or repeated.
-    ///   - timeout: How long to wait for the lock at the most while another client holds it; not at all by default, for
-    ///     ever if `nil`. Does not limit the body.
+    ///   - guarantee: Whether interrupted work is skipped (the default) or retried.
+    ///   - timeout: How long to wait while another client holds the lock; zero by default, no timeout if `nil`. Does
+    ///     not limit the body.
     ///   - body: Receives the lease, with its fencing token.
     /// - Returns: Whether the body ran, with its result. If not, the run that the period has, or the client that holds
     ///   the lock.

@@ -12,16 +12,16 @@ extension DistributedLock {
             throw LockError.storeFailed(
                 store: service.store.label,
                 reason:
-                    "the last run of \"\(excerpt(name.text))\" was noted by a newer version of this package; upgrade this program"
+                    "the last run of \"\(excerpt(name.text))\" was recorded by a newer version of this package; upgrade this program"
             )
         }
         return OnceNote(note.bytes)?.run.settled(isUnderWay: isUnderWay)
     }
 
-    /// Forgets all runs of work that runs once in a slot, so that the present slot gets another one: for example if the
+    /// Forgets all runs of work that runs once in a slot, so that the current slot gets another one: for example if the
     /// clock of the store was far ahead during the last run.
     ///
-    /// - Parameter timeout: How long to wait for the lock at the most, which a run under way holds; for ever if `nil`.
+    /// - Parameter timeout: The timeout for acquiring the lock, which a run in progress holds; none if `nil`.
     /// - Throws: As ``withLock(timeout:_:)``, and as ``lastRun()``.
     public func forgetRuns(timeout: Duration? = nil) async throws {
         try service.checkNotes()

@@ -6,7 +6,7 @@ public struct OnceMarkError: Error, Hashable, Sendable {
     public let name: LockName
     /// The slot whose work was done.
     public let slot: OnceSlot
-    /// Why the slot is not marked. After ``LockError/unreachable(store:reason:)`` it may be marked all the same.
+    /// Why the slot is not marked. After ``LockError/unreachable(store:reason:)`` it may be marked anyway.
     public let reason: LockError
 }
 

@@ -44,7 +44,7 @@ package struct OnceMarker: Sendable {
         repeats: Bool = false
     ) throws(LockError) {
         guard lock.mode == .exclusive else {
-            throw .invalid("\"\(lock.name)\" has to be an exclusive lock to run work once in a slot")
+            throw .invalid("\"\(lock.name)\" must be an exclusive lock to run work once in a slot")
         }
         try lock.service.checkNotes()
         self.lock = lock

@@ -1,4 +1,4 @@
-/// A run in a slot: under way, ended or interrupted.
+/// A run in a slot: in progress, ended or interrupted.
 public struct OnceRun: Hashable, Sendable {
     /// How the work of a run has ended.
     public struct End: Hashable, Sendable {
@@ -19,10 +19,10 @@ public struct OnceRun: Hashable, Sendable {
     public var began: UnixTime
     /// The process that did the work: its host, process id and label. Empty for a run in an older slot.
     public var holder: Holder
-    /// How the work has ended. `nil` while it is under way, and if the outcome is not known: the process has died or
+    /// How the work has ended. `nil` while it is in progress, and if the outcome is not known: the process has died or
     /// lost the lock, newer slots have followed, or an earlier version of this package has marked the slot.
     public var end: End?
-    /// Whether the work is still under way: the client that began it holds the lock.
+    /// Whether the work is still in progress: the client that began it holds the lock.
     public var isUnderWay = false
     /// Whether the run is neither under way nor known to have succeeded: its client has died or lost the lock, or, in
     /// an older slot, the work has failed.

@@ -60,7 +60,7 @@ package struct PoolLocks: Sendable {
                 throw .invalid(
                     """
                     \"\(excerpt(resource))\" cannot be a resource: a resource has 1 to \(PoolLayout.longestResource) \
-                    bytes, no comma, no control character, and no blank at its ends
+                    bytes, no comma, no control character, and no leading or trailing whitespace
                     """
                 )
             }

@@ -23,8 +23,8 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     /// Runs `body` while holding one resource; see ``DistributedLock/withLock(timeout:_:)``.
     ///
     /// - Parameters:
-    ///   - timeout: How long to wait at most; no limit if `nil`. Does not limit the body.
-    ///   - body: Receives the resource and its lease, whose fencing token grows with each holder of that resource.
+    ///   - timeout: The timeout for acquiring a resource; none if `nil`. Does not limit the body.
+    ///   - body: Receives the resource and its lease, whose fencing token increases with each holder of that resource.
     /// - Returns: The result of the body.
     /// - Throws: As ``DistributedLock/withLock(timeout:_:)``.
     public func withResource<Result: Sendable>(
@@ -84,8 +84,8 @@ extension LockService {
     /// - Parameters:
     ///   - name: The name of the pool.
     ///   - resources: 1 to 4,096 different resources. The description of each has 1 to 128 bytes, no comma, no control
-    ///     character, and no blank at its ends.
-    ///   - options: How a resource is held. A pool is not re-entrant: a nested call asks for another resource.
+    ///     character, and no leading or trailing whitespace.
+    ///   - options: How a resource is held. A pool is not re-entrant: a nested call acquires another resource.
     /// - Returns: The pool.
     /// - Throws: ``LockError/invalid(_:)`` for a bad name, list or option.
     public func pool<Resource>(

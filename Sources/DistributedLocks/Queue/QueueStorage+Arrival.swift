@@ -94,7 +94,7 @@ extension QueueStorage {
     mutating func checkLimit(_ mode: LockMode, _ context: QueueContext<Tag>) throws(LockError) {
         guard case .permit(let limit) = mode, control.permits > 0, control.limit != Int64(limit) else { return }
         if try marks(in: allPositions).contains(where: { $1.mode.kind == .permit && !context.isGone($1) }) {
-            throw .invalid("the semaphore is in use with \(control.limit) permits; \(limit) were asked for")
+            throw .invalid("the semaphore is in use with \(control.limit) permits; \(limit) were requested")
         }
         control.permits = 0
     }

@@ -7,7 +7,7 @@ public struct LockNote: Hashable, Sendable {
 
     /// The bytes that were written last; empty if there is no note.
     public var bytes: [UInt8]
-    /// The present time by the clock of the store, which is the same for all its clients: that of the server, if there
+    /// The current time by the clock of the store, which is the same for all its clients: that of the server, if there
     /// is one.
     public var storeTime: UnixTime
 

@@ -33,7 +33,7 @@ public struct LockStatus: Hashable, Sendable {
 
     /// The name.
     public var name: LockName
-    /// The present holders; empty when the name is free.
+    /// The current holders; empty when the name is free.
     public var holders: [Participant]
     /// The waiters in their order; empty if the store has no queue.
     public var waiters: [Participant]

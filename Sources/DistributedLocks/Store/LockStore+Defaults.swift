@@ -21,7 +21,7 @@ extension LockStore {
     ///
     /// - Throws: ``LockError/unsupported(store:feature:)``, always.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
-        throw LockError.unsupported(store: label, feature: "turning a read or write lock into the other")
+        throw LockError.unsupported(store: label, feature: "upgrading or downgrading a lock")
     }
 
     /// For stores whose leases do not expire: every claim is still held.
@@ -36,18 +36,18 @@ extension LockStore {
         throw LockError.unsupported(store: label, feature: "listing names")
     }
 
-    /// For stores that cannot take a name from its holder.
+    /// For stores without forced release.
     ///
     /// - Throws: ``LockError/unsupported(store:feature:)``, always.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         throw LockError.unsupported(store: label, feature: "forced release")
     }
 
-    /// For stores that cannot keep a claim without a process.
+    /// For stores without deferred release.
     ///
     /// - Throws: ``LockError/unsupported(store:feature:)``, always.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        throw LockError.unsupported(store: label, feature: "keeping a lock without its process")
+        throw LockError.unsupported(store: label, feature: "deferred release")
     }
 
     /// For stores that keep no notes.

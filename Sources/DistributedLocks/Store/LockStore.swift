@@ -1,13 +1,14 @@
 /// The interface between the core and a backend that stores the locks.
 ///
-/// A store grants claims, renews them in batches, and takes them back. The core builds on this everything that users
-/// see: leases, renewal, loss, deadlines and scoped bodies. The conformance suite of `DistributedLocksTesting` checks
-/// every promise below.
+/// A store grants claims, renews them in batches, and releases them. The core builds on this everything that users see:
+/// leases, renewal, loss, deadlines and scoped bodies. The conformance suite of `DistributedLocksTesting` checks every
+/// promise below.
 ///
 /// A store never calls into the core, and the core never knows a store by name.
 ///
-/// This protocol and ``StoreCapabilities`` do not grow. A further ability is a *facet*: a protocol of its own that
-/// refines this one, and that only the stores with the ability adopt.
+/// This protocol and ``StoreCapabilities`` do not grow. The stores of this package have further abilities, called
+/// *facets*, such as a release without a task. Facets are internal: a store in another package cannot adopt them, and
+/// needs none to be correct. `FaultyStore` forwards them to the store that it wraps; a wrapper of your own cannot.
 public protocol LockStore: Sendable {
     /// The location of the locks, for messages and metrics, such as `redis://db1:6379`. It never contains a secret.
     var label: String { get }
@@ -24,14 +25,14 @@ public protocol LockStore: Sendable {
     /// Tasks there must not block.
     var executor: (any TaskExecutor)? { get }
 
-    /// Takes the claim, or waits for it until the request's wait limit.
+    /// Acquires the claim, or waits for it until the request's wait limit.
     ///
     /// - Waits without polling, in the order of ``StoreCapabilities/ordering``.
     /// - Ends at once with `CancellationError` when the task is cancelled. After a cancellation or any other error, the
     ///   core removes the claim: it calls ``release(_:)`` until it succeeds (or, where leases expire, two leases have
     ///   passed).
-    /// - An attempt with
-    ///   ``WaitLimit/none`` takes the claim only if no other request waits for the name, unless the store is ``StoreCapabilities/Ordering/unordered``.
+    /// - An attempt with ``WaitLimit/none`` acquires the claim only if no other request waits for the name, unless the
+    ///   store is ``StoreCapabilities/Ordering/unordered``.
     ///
     /// - Throws: ``LockError`` (unreachable, denied, …) or `CancellationError`.
     func acquire(_ request: LockRequest) async throws -> Acquisition
@@ -43,26 +44,26 @@ public protocol LockStore: Sendable {
     /// - Returns: One answer for each request, in the same order.
     func renew(_ requests: [RenewalRequest]) async -> [Renewal]
 
-    /// Gives back a claim that is held, or withdraws one that is queued, and hands the name to the next waiters.
+    /// Releases a claim that is held, or withdraws one that is queued, and hands the name to the next waiters.
     ///
     /// Idempotent, and compares the owner: it is called for claims that may never have reached the store. Once it has
     /// returned, the store does not hold the claim and will not accept a late copy of its request.
     ///
-    /// - Throws: ``LockError`` when the outcome is not known; the core calls again.
+    /// - Throws: ``LockError`` when the outcome is not known; the core retries.
     func release(_ claim: LockClaim) async throws -> ClaimRemoval
 
-    /// Has the store free the name of a held claim after `delay`, even if this process and the store object end before
-    /// that. Until then the name stays locked.
+    /// A deferred release: the store frees the name of a held claim after `delay`, even if this process and the store
+    /// object end before that. Until then the name stays locked.
     ///
     /// Idempotent, and compares the owner. The core no longer renews the claim, and its end is no loss. Only called if
     /// the store has ``StoreCapabilities/releasesLater``.
     ///
     /// - Returns: ``ClaimRemoval/notFound`` if the claim is not held; then the name is not kept.
-    /// - Throws: ``LockError`` when the outcome is not known; the core calls again, with the rest of the delay.
+    /// - Throws: ``LockError`` when the outcome is not known; the core retries, with the rest of the delay.
     func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval
 
-    /// Leaves a held claim to its time to live: this object no longer watches it, and does not release it when it
-    /// closes. Only called if the store has ``StoreCapabilities/detachesLeases``.
+    /// Detaches a held claim, which then expires after its time to live: this object no longer watches it, and does not
+    /// release it when it closes. Only called if the store has ``StoreCapabilities/detachesLeases``.
     ///
     /// Every store object can still renew and release the claim.
     func detach(_ claim: LockClaim)
@@ -74,7 +75,7 @@ public protocol LockStore: Sendable {
     ///   - request: The claim, and its lease from now on.
     ///   - token: The fencing token of the claim.
     /// - Returns: The grant; `nil` if the claim is no longer held.
-    /// - Throws: ``LockError`` when that is not known; the core may call again.
+    /// - Throws: ``LockError`` when that is not known; the core may retry.
     func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant?
 
     /// Changes the mode of a held claim. The name is never free meanwhile.
@@ -106,7 +107,7 @@ public protocol LockStore: Sendable {
     /// - Parameters:
     ///   - name: The name.
     ///   - signal: Raised once when the holders may have changed since the answer, or when the store can no longer
-    ///     notice it. Keep it weakly: its reader drops it.
+    ///     notice it. Keep a weak reference: its reader owns it.
     /// - Returns: The holders and waiters.
     /// - Throws: As ``status(of:)``.
     func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus
@@ -114,9 +115,9 @@ public protocol LockStore: Sendable {
     /// All names that are held or waited for, in byte order.
     func list() async throws -> [LockStatus]
 
-    /// Takes `name` away from the holders that `condition` matches, and hands it to the next waiters.
+    /// Forces the release of `name` by the holders that `condition` matches, and hands it to the next waiters.
     ///
-    /// The condition is checked in the same step that takes the name away.
+    /// The check of the condition and the release are atomic.
     ///
     /// - Returns: The holders that lost the name; empty if the name was free.
     /// - Throws: ``LockError/busy(_:_:)``, with the holders, if no holder matches the condition.
@@ -137,12 +138,12 @@ public protocol LockStore: Sendable {
     ///
     /// - Parameters:
     ///   - bytes: The note, at most ``LockNote/maximumLength`` bytes; none removes it.
-    ///   - claim: The claim, which this very store has granted.
-    ///   - time: How long the store has to keep the note; it may keep it longer.
+    ///   - claim: The claim, which this store has granted.
+    ///   - time: How long the store must keep the note; it may keep it longer.
     /// - Returns: Whether the claim was held, and the note is written.
     /// - Throws: ``LockError``, after which the note may be written or not, or `CancellationError`.
     func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool
 
-    /// Closes the store: waits end with ``LockError/closed(store:)``, and held claims are given up.
+    /// Closes the store: waits end with ``LockError/closed(store:)``, and held claims are released.
     func close() async
 }

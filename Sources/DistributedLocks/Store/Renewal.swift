@@ -16,7 +16,7 @@ public struct RenewalRequest: Sendable {
 public enum Renewal: Sendable {
     /// Still held; see ``Grant/Validity/until(_:)`` for how the deadline is computed.
     case confirmed(Grant.Validity)
-    /// The store knows that the claim is no longer held. It must not be taken again.
+    /// The store knows that the claim is no longer held. It must not be reacquired.
     case refused(LossReason)
     /// It is not known whether the renewal took effect; the lease counts until its last confirmed deadline.
     case unknown(LockError)

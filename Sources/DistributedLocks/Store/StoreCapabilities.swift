@@ -36,7 +36,7 @@ public struct StoreCapabilities: Hashable, Sendable {
     public var forcesRelease: Bool
     /// Whether the store reports to a holder that another client has ended its claim.
     public var signalsLoss: Bool
-    /// Whether ``LockStore/release(_:after:)`` works.
+    /// Whether the store supports deferred release, ``LockStore/release(_:after:)``.
     public var releasesLater: Bool
     /// Whether the store reports to a holder that another claim waits for the name.
     public var signalsContention: Bool

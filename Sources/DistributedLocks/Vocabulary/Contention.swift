@@ -4,8 +4,7 @@ public struct Contention: Hashable, Sendable {
     public enum CallerHold: Hashable, Sendable {
         /// The task holds the name already, and the lock is not re-entrant.
         case notReentrant
-        /// The lock is re-entrant, but the call was `acquire` or `tryAcquire`, which always ask for a lease of their
-        /// own.
+        /// The lock is re-entrant, but the call was `acquire` or `tryAcquire`, which always acquire a new lease.
         case unscoped
         /// The task holds the name as a reader, and requested it exclusively: it would wait for itself. See
         /// ``Lease/tryUpgrade()``.
@@ -36,8 +35,8 @@ public struct Contention: Hashable, Sendable {
     /// Set if a holder waited for a lock of the requesting task, so that neither could continue. The core notices this
     /// for tasks that wait inside the body of a scoped lock, such as ``DistributedLock/withLock(timeout:_:)``.
     public var deadlock: Deadlock?
-    /// When the answer arrived, by the wall clock of
-    /// ``LockConfiguration/wallClock``: ages of holders are counted to it. The core sets it; stores leave it `nil`.
+    /// When the answer arrived, by the wall clock of ``LockConfiguration/wallClock``: ages of holders are counted to
+    /// it. The core sets it; stores leave it `nil`.
     public var observedAt: UnixTime?
 
     /// Describes a contention.

@@ -1,6 +1,6 @@
-/// A number that grows with every acquisition of a name.
+/// A number that increases with every acquisition of a name.
 ///
-/// Send it along with each write to the protected resource, and let the resource refuse any token that is lower than
+/// Send it along with each write to the protected resource, and let the resource reject any token that is lower than
 /// the highest it has seen. Then a holder that was paused past its lease cannot do harm, whatever clocks do.
 public struct FencingToken: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The number. Stores keep it below 2^53 where they can, so that it survives JSON and Lua.

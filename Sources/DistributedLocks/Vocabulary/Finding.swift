@@ -1,8 +1,8 @@
-/// What one check has found out about a store; see ``NamedStore/diagnose(_:)``.
+/// The result of one check of a store; see ``NamedStore/diagnose(_:)``.
 public struct Finding: Hashable, Sendable {
     /// One question about a store.
     public struct Check: Hashable, Sendable {
-        /// A word that stays the same in later versions: `persistence`.
+        /// A stable identifier: `persistence`.
         public let name: String
         /// Why the answer matters, in sentences.
         public let why: String
@@ -14,13 +14,13 @@ public struct Finding: Hashable, Sendable {
         }
     }
 
-    /// Whether a store is as it should be.
+    /// The verdict of a check.
     public enum Verdict: String, Sendable {
-        /// It is.
+        /// The check has passed.
         case ok
         /// The store does not show it to this client.
         case unseen
-        /// Locks work, but a fault or a load can do more harm than it has to.
+        /// Locks work, but are at risk under faults or load.
         case warning
         /// Locks do not work, or do not exclude.
         case unfit
@@ -28,7 +28,7 @@ public struct Finding: Hashable, Sendable {
 
     /// The question.
     public let check: Check
-    /// Whether the answer is as it should be.
+    /// The verdict.
     public let verdict: Verdict
     /// The answer, without a full stop. Parts of it may come from a server.
     public let found: String
@@ -39,7 +39,7 @@ public struct Finding: Hashable, Sendable {
 }
 
 extension Finding.Check {
-    /// The finding that the store is as it should be.
+    /// The finding that the check has passed.
     public func ok(_ found: String) -> Finding { Finding(check: self, verdict: .ok, found: found, remedy: nil) }
 
     /// The finding that the store does not show the answer.
@@ -47,7 +47,7 @@ extension Finding.Check {
         Finding(check: self, verdict: .unseen, found: found, remedy: remedy)
     }
 
-    /// The finding that locks work, but are at a risk.
+    /// The finding that locks work, but are at risk.
     public func warning(_ found: String, remedy: String) -> Finding {
         Finding(check: self, verdict: .warning, found: found, remedy: remedy)
     }
@@ -59,7 +59,7 @@ extension Finding.Check {
 }
 
 extension [Finding] {
-    /// Whether no finding speaks against the store. Warnings do not.
+    /// Whether no finding is `unfit`. Warnings do not count.
     public var isFit: Bool { !contains { $0.verdict == .unfit } }
 
     /// The same findings, about one of several servers; as they are without one.

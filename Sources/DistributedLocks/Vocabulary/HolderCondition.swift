@@ -1,4 +1,4 @@
-/// The holders that a forced release may cut off: every holder of the name, or only one that a status has shown before.
+/// The holders that a forced release may remove: every holder of the name, or only one that a status has shown before.
 public enum HolderCondition: Hashable, Sendable {
     /// Every holder.
     case any

@@ -1,9 +1,9 @@
 /// Identifies one attempt to hold one lock: 128 random bits, fresh for every acquire.
 ///
 /// A store compares it on renewal and release, so that no client can release or renew the claim of another, and a
-/// request whose reply was lost can be repeated or undone without harm.
+/// request whose reply was lost can be retried or undone without harm.
 ///
-/// If a task asks for a lock inside the body of another one, the upper half is the lower half of the other claim's
+/// If a task requests a lock inside the body of another one, the upper half is the lower half of the other claim's
 /// owner. So the status of the locks shows which holder waits for another lock.
 public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
     /// The upper 64 bits.

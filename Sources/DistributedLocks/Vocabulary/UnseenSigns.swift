@@ -21,11 +21,11 @@ extension StringProtocol {
         let signs = Substring(self).unicodeScalars
         return [signs.last, signs.first].compactMap(\.self).first(where: \.isUnseen).map { sign in
             switch sign {
-            case "\n", "\r": "a line end"
+            case "\n", "\r": "a newline"
             case " ": "a blank"
             case "\t": "a tab"
             case "\u{FEFF}": "a byte order mark"
-            default: "an invisible sign (U+\(String(sign.value, radix: 16, uppercase: true)))"
+            default: "an invisible character (U+\(String(sign.value, radix: 16, uppercase: true)))"
             }
         }
     }

@@ -29,7 +29,7 @@ public struct ConformanceCheck: Sendable, Identifiable, CustomStringConvertible 
     /// The ``name``.
     public var description: String { name }
 
-    /// Examines a store. Takes ``StoreFixture/limit`` at the most, also if the store is stuck.
+    /// Examines a store. Takes at most ``StoreFixture/limit``, even if the store is stuck.
     ///
     /// The claims of the check are removed, and its clients are closed, before this returns, unless the store is stuck.
     ///

@@ -33,8 +33,8 @@ enum Requirement: Hashable, Sendable {
         case .signalsLoss: capabilities.signalsLoss ? nil : "the store does not signal losses"
         case .cannotListNames: capabilities.listsNames ? "the store lists names" : nil
         case .cannotForceRelease: capabilities.forcesRelease ? "the store has a forced release" : nil
-        case .releasesLater: capabilities.releasesLater ? nil : "the store cannot keep a claim without its process"
-        case .cannotReleaseLater: capabilities.releasesLater ? "the store keeps claims without their process" : nil
+        case .releasesLater: capabilities.releasesLater ? nil : "the store has no deferred release"
+        case .cannotReleaseLater: capabilities.releasesLater ? "the store has deferred release" : nil
         case .keepsNotes: capabilities.keepsNotes ? nil : "the store keeps no notes"
         case .cannotKeepNotes: capabilities.keepsNotes ? "the store keeps notes" : nil
         case .signalsChanges: capabilities.signalsChanges ? nil : "the store does not report changes"

@@ -15,7 +15,7 @@ public struct StoreFixture: Sendable {
     /// How long one check may take on ``limitClock``; one that takes longer fails as stuck. 30 s by default.
     public var limit: Duration = .seconds(30)
 
-    /// The clock of ``limit`` and ``observation``. Real time, also where the store's own clock stands still.
+    /// The clock of ``limit`` and ``observation``. Real time, also where the store's own clock is stopped.
     public var limitClock: LeaseClock = .continuous
 
     /// How long a check observes, on ``limitClock``, before it concludes that an event does not happen. 20 ms by
@@ -28,7 +28,7 @@ public struct StoreFixture: Sendable {
     /// The lease of the checks that let one expire; one second by default, or the nearest that the store takes.
     public var shortTTL: Duration = .seconds(1)
 
-    /// How often the checks that look for races try. 50 by default.
+    /// How often the checks for races are repeated. 50 by default.
     public var rounds = 50
 
     /// How many clients take part in a check. 3 by default.
@@ -54,10 +54,10 @@ public struct StoreFixture: Sendable {
         pass = nil
     }
 
-    /// Describes a store whose clock stands still until a check moves it.
+    /// Describes a store whose clock is stopped until a check moves it.
     ///
     /// - Parameters:
-    ///   - advance: Moves the time on by a duration, and lets all work that is due run.
+    ///   - advance: Advances the time by a duration, and lets all work that is due run.
     ///   - makeClient: As for ``init(makeClient:)``.
     public init(
         advance: @escaping @Sendable (Duration) async throws -> Void,

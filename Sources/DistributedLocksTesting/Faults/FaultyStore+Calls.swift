@@ -4,7 +4,11 @@ import Synchronization
 extension FaultyStore {
     /// Makes a call, with its fault on the way to the store or on the way back.
     func call<Answer>(_ operation: Operation, _ body: () async throws -> Answer) async throws -> Answer {
-        let fault = state.withLock { $0.script.fault(for: operation) }
+        try await call(with: state.withLock { $0.script.fault(for: operation) }, body)
+    }
+
+    /// Makes a call whose fault has been drawn already.
+    func call<Answer>(with fault: Fault?, _ body: () async throws -> Answer) async throws -> Answer {
         try checkLine()
         switch fault {
         case .lostRequest: throw unreachable("the request was lost")
@@ -25,8 +29,8 @@ extension FaultyStore {
         return answer
     }
 
-    private func checkLine() throws {
-        if state.withLock({ $0.isCutOff }) { throw unreachable("the line is cut off") }
+    func checkLine() throws {
+        if state.withLock({ $0.isCutOff }) { throw unreachable("the connection is cut off") }
     }
 
     func unreachable(_ reason: String) -> LockError { .unreachable(store: label, reason: reason) }
@@ -45,7 +49,7 @@ extension FaultyStore {
         do {
             return try await wait.resultPassingCancellation.get()
         } catch is CancellationError where !Task.isCancelled {
-            throw unreachable("the line is cut off")
+            throw unreachable("the connection is cut off")
         }
     }
 

@@ -28,13 +28,13 @@ extension FaultyStore {
         state.withLock { $0.script.setRandom(rates, seed: seed) }
     }
 
-    /// Ends the injection of faults. Calls that are delayed or stalled already stay so; see
-    /// ``resume()`` and ``reconnect()``.
+    /// Ends the injection of faults. Calls that are delayed or stalled already stay so; see ``resume()`` and
+    /// ``reconnect()``.
     public func heal() {
         state.withLock { $0.script.clear() }
     }
 
-    /// Lets all stalled calls go on.
+    /// Resumes all stalled calls.
     public func resume() {
         gate.open()
     }
@@ -78,12 +78,14 @@ extension FaultyStore {
 
     private func signal(of claim: LockClaim, isOver: Bool) throws(LockError) -> LossSignal {
         guard capabilities.signalsLoss else {
-            throw .unsupported(store: label, feature: "telling a holder of its loss")
+            throw .unsupported(store: label, feature: "reporting the loss of a lock")
         }
         let signal = state.withLock { state in
             isOver ? state.signals.removeValue(forKey: claim.owner) : state.signals[claim.owner]
         }
-        guard let signal else { throw .invalid("\"\(claim.name)\" is not held through this line by \(claim.owner)") }
+        guard let signal else {
+            throw .invalid("\"\(claim.name)\" is not held through this connection by \(claim.owner)")
+        }
         return signal
     }
 
@@ -92,11 +94,11 @@ extension FaultyStore {
         let missing: String? =
             switch operation {
             case .renew: capabilities.lifetime == .process ? "leases that are renewed" : nil
-            case .releaseLater: capabilities.releasesLater ? nil : "keeping a lock without its process"
+            case .releaseLater: capabilities.releasesLater ? nil : "deferred release"
             case .list: capabilities.listsNames ? nil : "listing names"
             case .forceRelease: capabilities.forcesRelease ? nil : "forced release"
             case .note, .writeNote: capabilities.keepsNotes ? nil : "notes"
-            case .changeMode: capabilities.changesModes ? nil : "turning a reader into the writer"
+            case .changeMode: capabilities.changesModes ? nil : "upgrading or downgrading a lock"
             case .acquire, .release, .status: nil
             }
         if let missing { throw .unsupported(store: label, feature: missing) }

@@ -13,7 +13,8 @@ import Synchronization
 /// `LockError.unsupported(store:feature:)`. For example, a `MemoryStore()` whose leases do not expire gets no renewals,
 /// and a test that injects faults into them would pass without a check.
 ///
-/// Several faulty stores on one store are several clients, each with its own connection.
+/// Several faulty stores on one store are several clients, each with its own connection. The core takes the same paths
+/// as with the bare store, including those for the internal abilities of the stores of this package.
 public final class FaultyStore: LockStore {
     /// An operation of a store.
     public enum Operation: Hashable, Sendable, CaseIterable {
@@ -43,6 +44,8 @@ public final class FaultyStore: LockStore {
         var script = FaultScript()
         var isCutOff = false
         var signals: [OwnerID: LossSignal] = [:]
+        /// The faults of releases that were declined (``PromptRelease/declined``), for the calls that continue them.
+        var declinedReleases: [OwnerID: Fault?] = [:]
         var waits: [UInt64: Task<Acquisition, any Error>] = [:]
         var nextWait: UInt64 = 0
     }
@@ -66,7 +69,7 @@ public final class FaultyStore: LockStore {
     /// The same as in the store behind the connection.
     public var executor: (any TaskExecutor)? { base.executor }
 
-    /// Takes the claim, or waits for it, unless the call has a fault; see `LockStore.acquire(_:)`.
+    /// Acquires the claim, or waits for it, unless the call has a fault; see `LockStore.acquire(_:)`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         let acquisition = try await call(.acquire) { try await connected(request) }
         guard case .granted(let grant) = acquisition else { return acquisition }
@@ -84,16 +87,20 @@ public final class FaultyStore: LockStore {
         }
     }
 
-    /// Gives a claim back, unless the call has a fault; see `LockStore.release(_:)`.
+    /// Releases a claim, unless the call has a fault; see `LockStore.release(_:)`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
-        try await call(.release) {
+        let fault = state.withLock { state -> Fault? in
+            if let drawn = state.declinedReleases.removeValue(forKey: claim.owner) { return drawn }
+            return state.script.fault(for: .release)
+        }
+        return try await call(with: fault) {
             let removal = try await base.release(claim)
             state.withLock { $0.signals[claim.owner] = nil }
             return removal
         }
     }
 
-    /// Has the store give a claim back later, unless the call has a fault; see `LockStore.release(_:after:)`.
+    /// Makes a deferred release, unless the call has a fault; see `LockStore.release(_:after:)`.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
         try await call(.releaseLater) {
             let removal = try await base.release(claim, after: delay)
@@ -118,7 +125,7 @@ public final class FaultyStore: LockStore {
         try await call(.status) { try await base.status(of: name) }
     }
 
-    /// The same with a signal for the next change, which no fault holds up; see `LockStore.status(of:raising:)`.
+    /// The same with a signal for the next change, which no fault delays; see `LockStore.status(of:raising:)`.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         try await call(.status) { try await base.status(of: name, raising: signal) }
     }
@@ -128,7 +135,7 @@ public final class FaultyStore: LockStore {
         try await call(.list) { try await base.list() }
     }
 
-    /// Takes the name away from its holders, unless the call has a fault; see `LockStore.forceRelease(_:from:)`.
+    /// Forces the release of the name, unless the call has a fault; see `LockStore.forceRelease(_:from:)`.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         try await call(.forceRelease) { try await base.forceRelease(name, from: condition) }
     }
@@ -149,7 +156,7 @@ public final class FaultyStore: LockStore {
         try await call(.changeMode) { try await base.changeMode(of: claim, to: mode) }
     }
 
-    /// Closes the store behind the connection, and lets all stalled calls go on.
+    /// Closes the store behind the connection, and resumes all stalled calls.
     public func close() async {
         await base.close()
         gate.open()

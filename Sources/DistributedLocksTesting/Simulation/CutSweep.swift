@@ -38,7 +38,7 @@ public struct SimulatedCuts: Sendable {
 
     /// A server is about to read another request.
     ///
-    /// - Returns: When the connection ends; `nil` if it goes on.
+    /// - Returns: When the connection ends; `nil` if it continues.
     public mutating func next() -> SimulatedCut.Moment? {
         requests += 1
         return moments[requests]

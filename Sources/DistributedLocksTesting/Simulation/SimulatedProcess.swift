@@ -59,7 +59,7 @@ open class SimulatedProcess {
         simulation.add(self)
     }
 
-    /// The present, by the clock of the process.
+    /// The current time, by the clock of the process.
     public var now: LeaseClock.Instant { clock.read(simulation.now) }
 
     /// The length of a lease of the process. Pauses of about this length find the most faults.
@@ -142,7 +142,7 @@ open class SimulatedProcess {
         let shortest = simulation.chance(50) ? .zero : leaseTime
         let delay = simulation.time(shortest...leaseTime * 3 / 2)
         guard isLoop || simulation.chance(60) else { return schedule(delay, rank: rank, body) }
-        note("stands still in the middle of something for \(delay)")
+        note("is paused in the middle of its work for \(delay)")
         pause(for: delay)
         // Work that was begun comes before work that has arrived meanwhile.
         schedule(.zero, rank: rank - .max / 2, body)

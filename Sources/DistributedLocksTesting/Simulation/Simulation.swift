@@ -12,7 +12,7 @@ open class Simulation {
     /// The seed, which decides everything.
     public let seed: UInt64
     /// The limits of the run. A subclass sets them, and asks ``mayRequest()`` and ``mayFail()`` so that they hold.
-    public var story: SimulatedStory
+    public var plannedRun: SimulatedRun
     /// The numbers of requests and faults so far.
     private var counts = (requests: 0, faults: 0)
     /// The source of all decisions.
@@ -33,7 +33,7 @@ open class Simulation {
     public var latency: ClosedRange<Duration> = .zero ... .zero
     /// The range of the delays of two messages of a hundred; `nil` if none is late.
     public var lateness: ClosedRange<Duration>?
-    /// Whether tasks and processes may stand still in the middle of their work for as long as a lease.
+    /// Whether tasks and processes may pause in the middle of their work for as long as a lease.
     public var stallsTasks = false
     var agenda = SimulationAgenda()
 
@@ -44,7 +44,7 @@ open class Simulation {
     ///   - isTraced: Whether events are recorded.
     public init(seed: UInt64, isTraced: Bool = false) {
         self.seed = seed
-        story = SimulatedStory(seed: seed)
+        plannedRun = SimulatedRun(seed: seed)
         random = SeededGenerator(seed: seed)
         trace = isTraced ? [] : nil
     }
@@ -66,25 +66,25 @@ open class Simulation {
     /// Checks the promises at the end of a simulation without a violation.
     open func lookBack() {}
 
-    /// Whether ``story`` allows another request of a user, which is counted then.
+    /// Whether ``plannedRun`` allows another request of a user, which is counted then.
     public func mayRequest() -> Bool {
-        guard story.requests.map({ counts.requests < $0 }) ?? true else { return false }
+        guard plannedRun.requests.map({ counts.requests < $0 }) ?? true else { return false }
         counts.requests += 1
         return true
     }
 
-    /// Whether ``story`` allows another fault, which is counted then.
+    /// Whether ``plannedRun`` allows another fault, which is counted then.
     public func mayFail() -> Bool {
-        guard story.faults.map({ counts.faults < $0 }) ?? true else { return false }
+        guard plannedRun.faults.map({ counts.faults < $0 }) ?? true else { return false }
         counts.faults += 1
         return true
     }
 
-    /// The run with as many requests and faults as there have been, for a ``StoryShrinker`` to begin with.
-    public var toldStory: SimulatedStory {
-        var story = story
-        (story.requests, story.faults) = (counts.requests, counts.faults)
-        return story
+    /// The run with as many requests and faults as there have been, for a ``RunShrinker`` to begin with.
+    public var executedRun: SimulatedRun {
+        var run = plannedRun
+        (run.requests, run.faults) = (counts.requests, counts.faults)
+        return run
     }
 
     // MARK: Running

@@ -1,7 +1,7 @@
 public import DistributedLocks
 import Synchronization
 
-/// A clock that stands still until a test moves it.
+/// A clock that is stopped until a test moves it.
 ///
 /// ```swift
 /// let clock = ManualClock()
@@ -10,10 +10,11 @@ import Synchronization
 /// await clock.advance(by: .seconds(30))   // leases are renewed on the way, as they would be in real time
 /// ```
 ///
-/// ``advance(by:)`` is the way to let time pass: it goes from one sleeper's deadline to the next, and lets all work that is due run before it goes on. ``jump(by:)``
-/// moves the time in one step, as for a process that was stopped: leases that were not renewed meanwhile are lost.
+/// ``advance(by:)`` is the way to let time pass: it goes from one sleeper's deadline to the next, and lets all work
+/// that is due run before it continues. ``jump(by:)`` moves the time in one step, as for a process that was stopped:
+/// leases that were not renewed meanwhile are lost.
 public final class ManualClock: Clock, Sendable {
-    /// A point in the clock's time, counted from its making.
+    /// A point in the clock's time, counted from its creation.
     public typealias Instant = LeaseClock.Instant
 
     private struct Sleeper {
@@ -81,7 +82,7 @@ public final class ManualClock: Clock, Sendable {
         startTime = time
     }
 
-    /// The present instant.
+    /// The current instant.
     public var now: Instant { state.withLock { $0.now } }
 
     /// One nanosecond.
@@ -108,8 +109,8 @@ public final class ManualClock: Clock, Sendable {
     /// wait or sleep again.
     ///
     /// All work that is due is done when this returns, as far as it depends on this clock and on tasks only; for work
-    /// that waits for a socket or another process use ``settle(_:)``. Use it also where the system may hold up a
-    /// thread for long, as on a busy machine: the clock cannot see the task on that thread.
+    /// that waits for a socket or another process use ``settle(_:)``. Use it also where the system may delay a thread
+    /// for long, as on a busy machine: the clock cannot see the task on that thread.
     public func advance(by duration: Duration) async {
         await advance(to: now.advanced(by: duration))
     }
@@ -125,7 +126,7 @@ public final class ManualClock: Clock, Sendable {
         await Quiescence(of: self).reached()
     }
 
-    /// Moves the time on in one step, and resumes all sleepers whose deadline has come; see ``jump(to:)``.
+    /// Advances the time in one step, and resumes all sleepers whose deadline has come; see ``jump(to:)``.
     public func jump(by duration: Duration) {
         jump(to: now.advanced(by: duration))
     }
@@ -133,7 +134,7 @@ public final class ManualClock: Clock, Sendable {
     /// Moves the time to `instant` in one step, never back, and resumes all sleepers whose deadline has come, earliest
     /// first.
     ///
-    /// A process that was stopped sees such a jump when it goes on. No task has run in between; resumed sleepers run
+    /// A process that was stopped sees such a jump when it resumes. No task has run in between; resumed sleepers run
     /// when the scheduler lets them.
     public func jump(to instant: Instant) {
         let due = state.withLock { state in

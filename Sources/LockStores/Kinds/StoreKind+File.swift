@@ -13,7 +13,7 @@ extension StoreKind {
             throw .invalid("the file URL does not name a folder; write file:///folder, without options")
         }
         guard url.isLocal else {
-            throw .invalid("the host of a file URL has to be this machine; write file:///folder, with three slashes")
+            throw .invalid("the host of a file URL must be this machine; write file:///folder, with three slashes")
         }
         return .folder(url.path)
     }
@@ -28,7 +28,7 @@ extension NamedStore {
         guard let path = FileURL.absolutePath(path) else {
             return NamedStore(url: "file:" + PercentCoding.encode(path, also: "/")) { _ throws(LockError) in
                 throw .invalid(
-                    "the current folder no longer exists, so \(path) cannot be found; write the path from the root"
+                    "the current folder no longer exists, so \(path) cannot be found; write an absolute path"
                 )
             }
         }

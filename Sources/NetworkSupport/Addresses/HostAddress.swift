@@ -25,11 +25,11 @@ package struct HostAddress: Hashable, Sendable {
     func validate(service: String, usualPort: Int) throws(LockError) {
         guard Self.isHost(host) else {
             throw .invalid(
-                "the name of a \(service) server has letters, digits, dots and hyphens, and at most \(Self.maximumHostLength) of them; an address of IP version 6 has brackets around it in a URL"
+                "the name of a \(service) server has letters, digits, dots and hyphens, and at most \(Self.maximumHostLength) of them; an IPv6 address needs brackets in a URL"
             )
         }
         guard (1...65_535).contains(port) else {
-            throw .invalid("the port of a \(service) server is a number between 1 and 65535, usually \(usualPort)")
+            throw .invalid("the port of a \(service) server is a number between 1 and 65535 (default: \(usualPort))")
         }
     }
 

@@ -74,7 +74,7 @@ package final class SystemResolver: Resolver {
     /// restarted (Kubernetes removes those of a headless service with its pods).
     static func failure(_ code: Int32) -> ConnectionFailure {
         let text = gai_strerror(code).map { String(cString: $0) } ?? "error \(code)"
-        return code == EAI_NONAME ? unknownHost : ConnectionFailure(.passing, "cannot look the name up: \(text)")
+        return code == EAI_NONAME ? unknownHost : ConnectionFailure(.passing, "cannot resolve the name: \(text)")
     }
 
     /// The failure for a name that does not exist.

@@ -7,11 +7,11 @@ extension Finding.Check {
         "connections",
         why: "Each process with locks has a connection of its own, also each 'dlock run' that waits."
     )
-    package static let rights = Self("rights", why: "Some rights are first needed when a client has to wait.")
-    package static let leftovers = Self("leftovers", why: "A lock that never ends keeps all waiters out for good.")
+    package static let rights = Self("rights", why: "Some permissions are first needed when a client has to wait.")
+    package static let leftovers = Self("leftovers", why: "A lock that never expires blocks all waiters forever.")
     package static let otherLocks = Self(
         "other-locks",
-        why: "Other libraries are kept out only by locks that have the names which they use."
+        why: "A lock excludes other libraries only if it has the name that they use."
     )
     fileprivate static let roundTrip = Self("round-trip", why: "A renewal that is answered too late loses the lock.")
     package static let clock = Self(
@@ -19,7 +19,7 @@ extension Finding.Check {
         why: "The clock of the server decides the periods of work that runs once, and on Redis the fencing tokens."
     )
     package static let tls = Self("tls", why: "Without TLS the network can read passwords, and can forge grants.")
-    package static let users = Self("users", why: "Each client that may write can break a lock.")
+    package static let users = Self("users", why: "Any client with write access can break a lock.")
 }
 
 extension Finding {
@@ -27,7 +27,7 @@ extension Finding {
     package static func noConnection(_ error: any Error) -> Finding {
         let remedy =
             switch error {
-            case LockError.denied: "Check the user, the password and the user's rights."
+            case LockError.denied: "Check the user, the password and the user's permissions."
             case LockError.unreachable: "Check the address, and that the server runs and can be reached from here."
             default: "Fix what the error names."
             }
@@ -47,7 +47,7 @@ extension Finding {
         guard max(ahead, behind) > .seconds(1) else { return Check.clock.ok("it agrees with this machine's") }
         return Check.clock.warning(
             "it is \(max(ahead, behind).shortText) \(ahead > behind ? "ahead of" : "behind") this machine's",
-            remedy: "Keep the clocks of all machines in step (NTP)."
+            remedy: "Synchronize the clocks of all machines (NTP)."
         )
     }
 
@@ -73,10 +73,10 @@ extension Finding {
             case (nil, false):
                 Check.tls.warning(
                     "the connection is not encrypted",
-                    remedy: "Use \(Configuration.tlsScheme)://, unless the network is yours alone."
+                    remedy: "Use \(Configuration.tlsScheme)://, unless the network is trusted."
                 )
             }
-        guard isOpen else { return [tls, Check.users.ok("this client has to prove who it is")] }
+        guard isOpen else { return [tls, Check.users.ok("this client must authenticate")] }
         let open = "every client that reaches the server may change locks"
         return [
             tls, isLocal ? Check.users.ok("\(open); it is on this machine") : Check.users.warning(open, remedy: remedy),

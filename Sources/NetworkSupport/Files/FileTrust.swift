@@ -32,17 +32,17 @@ struct FileTrust: Hashable, Sendable {
             return "belongs to user \(user), who can change it; give it to root or to the user that runs this: chown"
         }
         guard mode & (S_IWGRP | S_IWOTH) == 0 || isReadOnly else {
-            return "can be written by others; take that from them: chmod go-w \(path)"
+            return "can be written by others; run: chmod go-w \(path)"
         }
         guard isSecret else { return nil }
         // Kubernetes and Docker give root's secrets to every user of a container unless configured otherwise.
         if owner == .root && isMountedSecret { return nil }
         guard mode & S_IROTH == 0 else {
-            return "can be read by every user; take that from them: chmod o-r \(path)"
+            return "can be read by every user; run: chmod o-r \(path)"
         }
         // Root gives a secret to a service through the group of the service.
         guard mode & S_IRGRP == 0 || owner == .root else {
-            return "can be read by its group, which only a file of root may be; take that from it: chmod g-r \(path)"
+            return "can be read by its group, which is allowed only if root owns it; run: chmod g-r \(path)"
         }
         return nil
     }

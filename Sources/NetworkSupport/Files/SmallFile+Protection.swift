@@ -37,10 +37,10 @@ extension SmallFile {
 
     private static func explain(_ weakness: PathCheck.Weakness) -> String {
         switch weakness {
-        case .writable(let folder): "they can write to \(folder); take that from them: chmod go-w \(folder)"
+        case .writable(let folder): "they can write to \(folder); run: chmod go-w \(folder)"
         case .foreign(let folder, let user):
-            "\(folder) belongs to user \(user); move the file to a folder on whose way everything belongs to root or to you"
-        case .tooManyLinks(let link): "too many symbolic links lead to \(link); give it a shorter way"
+            "\(folder) belongs to user \(user); move the file to a path whose folders all belong to root or to you"
+        case .tooManyLinks(let link): "too many symbolic links lead to \(link); use a path with fewer links"
         }
     }
 

@@ -73,7 +73,7 @@ extension QueueClient {
 
     private static func otherLimit(_ limit: Int, _ claim: LockClaim) -> LockError {
         guard case .permit(let wanted) = claim.mode else { return .invalid("\"\(claim.name)\" is a semaphore") }
-        return .invalid("the semaphore \"\(claim.name)\" is in use with \(limit) permits; \(wanted) were asked for")
+        return .invalid("the semaphore \"\(claim.name)\" is in use with \(limit) permits; \(wanted) were requested")
     }
 
     /// Pauses before a retry.

@@ -53,7 +53,7 @@ extension ServerTLS {
             throw .invalid("fingerprint takes 64 hexadecimal digits, as from openssl x509 -noout -fingerprint -sha256")
         }
         guard trustRoots == nil, verification == .full else {
-            throw .invalid("fingerprint replaces the check by authorities; give fingerprint or ca, not both")
+            throw .invalid("fingerprint replaces the CA check; give fingerprint or ca, not both")
         }
     }
 }

@@ -26,12 +26,12 @@ extension CertificateRefusal: CustomStringConvertible {
         switch self {
         case .expired(let time): "its certificate is not valid now: it expired at \(time); renew it"
         case .notYetValid(let time):
-            "its certificate is not valid now: it begins to be at \(time); are the clocks of both machines right?"
-        case .notForServers: "its certificate is not made for servers (extended key usage); issue another one"
+            "its certificate is not valid now: it becomes valid at \(time); are the clocks of both machines right?"
+        case .notForServers: "its certificate is not a server certificate (extended key usage); issue another one"
         case .selfSigned:
-            "its certificate is not trusted: it was issued by itself; if that is right, name it (ca=…), or pin it (fingerprint=…)"
+            "its certificate is not trusted: it is self-signed; if that is right, name it (ca=…), or pin it (fingerprint=…)"
         case .untrusted:
-            "its certificate is not trusted: no authority that is trusted here has issued it; name yours (ca=…)"
+            "its certificate is not trusted: no trusted CA has issued it; name yours (ca=…)"
         case .otherServer(let expected, let names): Self.describe(expected, names)
         case .otherFingerprint(let found):
             "its certificate has another fingerprint, \(found); if the provider has replaced it, update fingerprint=…"

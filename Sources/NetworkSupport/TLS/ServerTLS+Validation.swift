@@ -8,18 +8,18 @@ extension ServerTLS {
     func validate() throws(LockError) {
         for (path, option) in [(trustRoots, "ca"), (certificateChain, "cert"), (privateKey, "key")] {
             guard let path else { continue }
-            guard !path.isEmpty, !path.utf8.contains(0) else { throw .invalid("\(option) has to name a PEM file") }
+            guard !path.isEmpty, !path.utf8.contains(0) else { throw .invalid("\(option) must name a PEM file") }
         }
         guard (certificateChain == nil) == (privateKey == nil) else {
             throw .invalid(
-                "a TLS certificate needs its private key, and the other way round: give cert and key, or neither"
+                "a TLS certificate needs its private key, and vice versa: give cert and key, or neither"
             )
         }
         try validateFingerprints()
         guard let serverName else { return }
         guard HostAddress.isHost(serverName), case .name = ServerIdentity(serverName) else {
             throw .invalid(
-                "server-name is the name in the server's certificate, such as db1.example.org, and no address"
+                "server-name is the name in the server's certificate, such as db1.example.org, not an address"
             )
         }
     }

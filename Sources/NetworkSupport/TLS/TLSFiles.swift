@@ -50,7 +50,7 @@ struct TLSFiles: Equatable, Sendable {
             guard let certificate = options.certificateChain, let key = options.privateKey else {
                 throw .invalid("cannot prepare TLS: \(error)")
             }
-            throw .invalid("the key in \(key) (key) does not fit the first certificate in \(certificate) (cert)")
+            throw .invalid("the key in \(key) (key) does not match the first certificate in \(certificate) (cert)")
         }
     }
 

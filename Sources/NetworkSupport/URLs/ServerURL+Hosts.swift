@@ -23,7 +23,7 @@ extension ServerURL {
             host = text[..<end].dropFirst()
             rest = text[end...].dropFirst()
             guard host.contains(":") else {
-                throw .invalid("brackets in a \(service) URL are for addresses of IP version 6")
+                throw .invalid("brackets in a \(service) URL are for IPv6 addresses")
             }
         } else if let colon = text.firstIndex(of: ":") {
             host = text[..<colon]

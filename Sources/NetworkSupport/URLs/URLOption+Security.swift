@@ -9,7 +9,7 @@ extension URLOption {
                 "password-file",
                 takes: "the path of a file that others can neither read nor change",
                 example: "/etc/dlock/password",
-                "the first line of the file is the password; read anew for each connection"
+                "the first line of the file is the password; reread for each connection"
             ) { source in if case .file(let path) = source { path } else { nil } },
             password(
                 "password-env",
@@ -22,15 +22,15 @@ extension URLOption {
                 \.trustRoots,
                 takes: pem,
                 example: "/etc/ssl/ca.pem",
-                usual: "the system's authorities",
-                "the authorities that may have issued the server's certificate"
+                usual: "the system's CAs",
+                "the CAs that are trusted to issue the server's certificate"
             ),
             tls(
                 "cert",
                 \.certificateChain,
                 takes: pem,
                 example: "/etc/ssl/client.pem",
-                "the certificate of this client, and those between it and its authority"
+                "the client certificate, and its intermediate certificates"
             ),
             tls(
                 "key",
@@ -42,10 +42,10 @@ extension URLOption {
             tls(
                 "server-name",
                 \.serverName,
-                takes: "a host name, and no address",
+                takes: "a host name, not an address",
                 example: "db1.example.org",
                 usual: "the host in the URL",
-                "the name that the server's certificate has to have"
+                "the name that the server's certificate must have"
             ),
             tls(
                 "fingerprint",

@@ -30,7 +30,7 @@ package struct URLOption<Configuration: ServerConfiguration>: Sendable {
 extension URLOption {
     /// The option for the timeout of requests.
     package static var timeout: URLOption {
-        duration("timeout", \.requestTimeout, "an answer that takes longer counts as lost")
+        duration("timeout", \.requestTimeout, "the request timeout: a later reply counts as lost")
     }
 
     /// The option for the wait for the first connection.
@@ -38,7 +38,7 @@ extension URLOption {
         duration(
             "connect-wait",
             \.connectWait,
-            "how long a request without a time limit waits for the first connection"
+            "how long a request without a timeout waits for the first connection"
         )
     }
 

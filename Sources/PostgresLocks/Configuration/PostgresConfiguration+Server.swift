@@ -28,7 +28,7 @@ extension PostgresConfiguration: ServerConfiguration {
             .choice("sslmode", \.sslMode, "whether TLS is used and verified, as in libpq"),
             .choice("channel_binding", \.channelBinding, "whether the login is bound to the TLS connection"),
             .timeout,
-            .duration("connect-timeout", \.connectTimeout, "how long one attempt to connect may take"),
+            .duration("connect-timeout", \.connectTimeout, "the timeout of one connection attempt"),
             .connectWait,
         ] + URLOption.security
 
@@ -70,7 +70,7 @@ extension PostgresConfiguration: ServerConfiguration {
             throw .invalid("the user, database, application_name and options have at most 2048 bytes, and no zero byte")
         }
         guard sslMode != .verifyCA || certificates.trustRoots != nil else {
-            throw .invalid("sslmode=verify-ca needs the file of an authority (sslrootcert=…); or use verify-full")
+            throw .invalid("sslmode=verify-ca needs a CA file (sslrootcert=…); or use verify-full")
         }
     }
 

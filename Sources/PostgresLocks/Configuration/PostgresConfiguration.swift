@@ -13,9 +13,9 @@ public struct PostgresConfiguration: Hashable, Sendable {
         case prefer
         /// Always TLS. The certificate is verified only if there are trust roots.
         case require
-        /// The certificate has to be from one of the trust roots.
+        /// The certificate must be from one of the trust roots.
         case verifyCA = "verify-ca"
-        /// It also has to be for the host.
+        /// It must also match the host name.
         case verifyFull = "verify-full"
     }
 
@@ -29,7 +29,7 @@ public struct PostgresConfiguration: Hashable, Sendable {
         case require
     }
 
-    /// What stands between the client and the server.
+    /// The connection pooler between the client and the server.
     public enum Pooler: String, CaseIterable, Sendable {
         /// A pooler is detected by the process id that it announces, and treated as ``transaction``.
         case auto
@@ -52,7 +52,7 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var user: String?
     /// The password; `nil` to look it up in the ``passwordFile``.
     public var credentials: ServerCredentials?
-    /// A file in the format of `.pgpass`. It is read anew for each login.
+    /// A file in the format of `.pgpass`. It is reread for each login.
     public var passwordFile: String?
     /// The database; `nil` for the one with the name of the role.
     public var database: String?
@@ -60,7 +60,7 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var schema = "dlock"
     /// Whether a missing schema is installed.
     public var installation = Installation.auto
-    /// What stands between the client and the server.
+    /// The connection pooler between the client and the server.
     public var pooler = Pooler.auto
     /// Whether TLS is used and verified. Unix sockets never use it.
     public var sslMode = SSLMode.prefer
@@ -72,11 +72,11 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var applicationName = "dlock"
     /// Command-line options for the server process: libpq's `options`.
     public var serverOptions: String?
-    /// How long one attempt to connect may take.
+    /// The timeout of one connection attempt.
     public var connectTimeout: Duration = .seconds(5)
-    /// How long a request without a time limit waits for the first connection.
+    /// How long a request without a timeout waits for the first connection.
     public var connectWait: Duration = .seconds(30)
-    /// An answer that takes longer counts as lost.
+    /// The request timeout: a later reply counts as lost.
     public var requestTimeout: Duration = .seconds(5)
 }
 

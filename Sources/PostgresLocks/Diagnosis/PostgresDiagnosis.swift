@@ -73,7 +73,7 @@ struct PostgresDiagnosis {
         let route = RouteRules(configuration, connection)
         return [
             Finding.Check.connection.ok("PostgreSQL \(server.state.version) at \(connection.server)"),
-            .roundTrip(roundTrip, limit: limit, remedy: "Use a longer lease and timeout, or a nearer server."), clock,
+            .roundTrip(roundTrip, limit: limit, remedy: "Use a longer lease and timeout, or a closer server."), clock,
             route.tls, route.users,
             route.pooler(isPooled: server.state.isPooled, sharesProcesses: try await sharesProcesses(server)),
         ] + (await examineSchema(server, rules)) + rules.findings

@@ -54,7 +54,7 @@ struct ServerRules {
     }
 
     private var persistence: Finding {
-        let check = Finding.Check("persistence", why: "A server that forgets a grant in a crash grants the lock again.")
+        let check = Finding.Check("persistence", why: "A server that loses a grant in a crash grants the lock again.")
         guard values["fsync"] == "off" else { return check.ok("grants are flushed to the disk") }
         return check.warning("fsync is off", remedy: "Set fsync = on, unless the provider's storage replaces it.")
     }

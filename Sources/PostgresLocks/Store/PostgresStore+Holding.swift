@@ -22,10 +22,10 @@ extension PostgresStore {
         }
     }
 
-    /// Leaves a claim to its time to live; see `LockStore.detach`.
+    /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
     public func detach(_ claim: LockClaim) { holders.remove(claim.owner) }
 
-    /// Takes up a claim that was left to its time to live; see `LockStore.attach`.
+    /// Attaches a detached claim; see `LockStore.attach`.
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
         // First: a loss may be reported at once.
         let signals = try hold(request.claim)
@@ -40,7 +40,7 @@ extension PostgresStore {
         }
     }
 
-    /// Turns the writer into a reader, or the only reader into the writer; see `LockStore.changeMode(of:to:)`.
+    /// Downgrades the writer, or upgrades the only reader; see `LockStore.changeMode(of:to:)`.
     ///
     /// Other readers join only when the writer's guarded transactions have ended.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {

@@ -7,7 +7,7 @@ extension PostgresStore {
     /// The next waiter gets the lock only when the claim's guarded transactions have ended.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval { try await release(claim, after: .zero) }
 
-    /// Has the server release a claim once `delay` has passed; see `LockStore.release`.
+    /// A deferred release: the server releases the claim after `delay`; see `LockStore.release`.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
         let mayBeStored = holders.remove(claim.owner)
         guard waiters.endWait(of: claim.owner, with: .withdrawn) || mayBeStored else { return .notFound }
@@ -24,7 +24,7 @@ extension PostgresStore {
         return removal
     }
 
-    /// Takes a lock away from its holders; see `LockStore.forceRelease`. It does not end their guarded transactions.
+    /// Forces the release of a lock; see `LockStore.forceRelease`. It does not end their guarded transactions.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         try await client.ask(Request(force: name, condition)) { answer -> Result<[Holder], LockError>? in
             switch answer {

@@ -9,7 +9,7 @@ import Synchronization
 /// Waiters form a queue in a table, and a release hands the lock to the first of them. `dlock.guard` checks a lease
 /// inside your own transaction; see ``PostgresGuard``.
 ///
-/// One connection serves everything. It is opened on first use, and installs the schema if that is missing.
+/// All locks share one connection. It is opened on first use, and installs the schema if that is missing.
 public final class PostgresStore: LockStore {
     /// The servers and the database, without user or password.
     public let label: String
@@ -35,9 +35,9 @@ public final class PostgresStore: LockStore {
     ///   - configuration: The servers, and how to talk to them.
     ///   - eventLoopGroup: The application's `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared
     ///     group by default. Close the store before the group shuts down.
-    ///   - clock: The clock of deadlines. It has to run as real time does: the server's leases end by its own.
+    ///   - clock: The clock of deadlines. It must follow real time: the server expires leases by its own clock.
     ///   - random: The source of identifiers, nonces and jitter.
-    ///   - logger: Gets what an operator has to know, and the rest at the debug level.
+    ///   - logger: Gets warnings for operators, and details at the debug level.
     /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
     public init(
         _ configuration: PostgresConfiguration,

@@ -52,7 +52,7 @@ extension RedisClaims {
     /// Keys have changed that may be the keys of held locks.
     func heldKeysChanged(_ keys: [KeyBytes]) {
         let now = calls.clock.now
-        doubt { state in
+        scheduleCheck { state in
             keys.compactMap { state.checks.watched[$0] }.filter { owner in
                 state.table[owner]?.hold?.reportEnd.take().map { $0 <= now } ?? true
             }
@@ -74,8 +74,8 @@ extension RedisClaims {
         if tracks.load(ordering: .relaxed) { tasks.start { await self.check(owners) } }
     }
 
-    /// Has claims checked soon, together with all that are doubted until then.
-    func doubt(_ owners: (inout State) -> [OwnerID]) {
+    /// Schedules a check of claims, in one batch with all that are added until then.
+    func scheduleCheck(_ owners: (inout State) -> [OwnerID]) {
         let now = calls.clock.now
         let due = state.withLock { state -> LeaseClock.Instant? in
             let owners = owners(&state)
@@ -137,7 +137,7 @@ extension RedisClaims {
         )
         guard let answers = try? await calls.run(request).value else {
             // The server may not report their changes.
-            return doubt { state in leases.map(\.owner).filter { state.table[$0]?.hold != nil } }
+            return scheduleCheck { state in leases.map(\.owner).filter { state.table[$0]?.hold != nil } }
         }
         for (lease, answer) in zip(leases, answers) {
             let owner = lease.owner

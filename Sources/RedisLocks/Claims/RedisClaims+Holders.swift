@@ -75,7 +75,7 @@ extension RedisClaims {
 
     /// The server says that a claim has been released by force.
     func wasRevoked(_ owner: OwnerID) {
-        doubt { state in
+        scheduleCheck { state in
             state.table[owner]?.hold?.lossReason = .revoked
             return state.table[owner]?.hold == nil ? [] : [owner]
         }
@@ -84,6 +84,6 @@ extension RedisClaims {
     /// A renewal has found a queue. Unless the holder knows that already, a check shows whether a waiter in it is
     /// alive.
     func mayBeAwaited(_ owner: OwnerID) {
-        doubt { $0.table[owner]?.hold?.isAwaited == false ? [owner] : [] }
+        scheduleCheck { $0.table[owner]?.hold?.isAwaited == false ? [owner] : [] }
     }
 }

@@ -78,7 +78,7 @@ final class RedisClaims: Sendable {
 
     /// Every key in some slots may have changed: the connection is new, the server is another one, or has been emptied.
     func everythingChanged(in slots: RouterEvents.Slots) {
-        doubt { $0.table.inOrder.filter { $0.hold != nil && slots($0.place.slot) }.map(\.claim.owner) }
+        scheduleCheck { $0.table.inOrder.filter { $0.hold != nil && slots($0.place.slot) }.map(\.claim.owner) }
         waiters.confirmWaiters { slots(calls.slot(of: $0)) }
     }
 

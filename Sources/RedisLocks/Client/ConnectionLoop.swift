@@ -78,7 +78,7 @@ final class ConnectionLoop: ConnectionOwner {
     func receiver(of link: Int) -> TransportReceiver {
         let reader = ReplyReader(clock: platform.clock, configuration: configuration)
         reader.onPush = handlers.onPush
-        reader.suspicion = handlers.suspicion
+        reader.silenceHandler = handlers.silenceHandler
         reader.onServed = { [weak reconnector] in reconnector?.served() }
         let connection = RedisConnection(reader: reader, eventLoop: platform.executor.eventLoop, timers: timers)
         links[link] = Link(connection: connection, reader: reader)
@@ -206,7 +206,7 @@ final class ConnectionLoop: ConnectionOwner {
     private func end(_ link: Link, _ failure: ConnectionFailure) {
         if link.isGreeted {
             gate.lost(failure) { $0 === link.connection }
-            if !isStopped { handlers.suspicion?.report() }
+            if !isStopped { handlers.silenceHandler?.report() }
         }
         link.connection.end(failure.reason)
     }

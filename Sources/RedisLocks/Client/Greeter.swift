@@ -58,7 +58,7 @@ struct Greeter: Sendable {
     static func explain(_ end: ConnectionFailure, hasHeard: Bool) -> ConnectionFailure {
         guard end.kind == .passing, !hasHeard, end.reason.contains("closed the connection") else { return end }
         var end = end
-        let guess = "it may have no room for another client (max number of clients), or want TLS"
+        let guess = "it may have no room for another client (max number of clients), or require TLS"
         end.reason += " without a reply: \(guess)"
         return end
     }

@@ -47,7 +47,7 @@ struct GroupConflictRecord: Sendable {
         if isLasting || !latest.mayBeFailover { return .invalid("\(store): \(latest.reason)") }
         return .unreachable(
             store: store,
-            reason: "\(latest.reason); a failover may be in progress, so this is tried again"
+            reason: "\(latest.reason); a failover may be in progress, so this is retried"
         )
     }
 }

@@ -80,18 +80,18 @@ extension RESPError {
         case "NOAUTH":
             .denied(
                 store: store,
-                reason: "it wants a user or password (\(self)); name them, the password best by password-file"
+                reason: "it requires a user or password (\(self)); name them, preferably with password-file"
             )
         case "WRONGPASS":
             .denied(store: store, reason: "the user name or the password is wrong, or the user is disabled")
         case "NOPERM",
             _
         where message.hasPrefix("ACL failure in script") || message.hasPrefix("The user executing the script can't"):
-            .denied(store: store, reason: "\(activity): \(message); see the access rules in the documentation")
+            .denied(store: store, reason: "\(activity): \(message); see the ACL rules in the documentation")
         case _ where isReadOnly:
             .unreachable(store: store, reason: "it is a read-only replica")
         case "OOM":
-            .storeFailed(store: store, reason: "it is out of memory (\(message)); give it more, or let it keep less")
+            .storeFailed(store: store, reason: "it is out of memory (\(message)); raise maxmemory, or store less data")
         case "MISCONF":
             .storeFailed(store: store, reason: "it refuses writes since it cannot save its data (\(message))")
         case "NOREPLICAS":

@@ -20,7 +20,7 @@ final class RedisClient: Sendable {
         /// ``onConnect``. Says whether they belong together.
         var onSurveyed: @Sendable (_ isUnited: Bool) -> Void = { _ in }
         /// Hears of a server that is silent, and of a connection that has ended.
-        var suspicion: ReplyReader.Suspicion?
+        var silenceHandler: ReplyReader.SilenceHandler?
     }
 
     private let clock: LeaseClock

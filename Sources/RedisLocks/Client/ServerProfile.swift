@@ -52,7 +52,7 @@ struct ServerProfile: Hashable, Sendable {
         case (.cluster, .standalone), (.cluster, .sentinel):
             return "the server is part of a cluster; write redis+cluster://host"
         case (.standalone, .cluster): return "the server is not part of a cluster; write redis://host"
-        case (.standalone, .sentinel): return "the server is no sentinel; name the sentinels, or write redis://host"
+        case (.standalone, .sentinel): return "the server is not a sentinel; name the sentinels, or write redis://host"
         default: break
         }
         let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }

@@ -27,12 +27,12 @@ extension ClusterRouter {
         case .moved(let primary):
             changeMap { [slot = route.slot] in $0?.move(slot, to: primary) }
             // Other slots have moved, too, as a rule.
-            watch.doubt()
+            watch.scheduleCheck()
         case .ask(let node): route.detour = target(at: node)
         case .later: isPrompt = false
         case .interrupted: (isPrompt, route.wasInterrupted) = (false, true)
         case .down:
-            watch.doubt()
+            watch.scheduleCheck()
             isPrompt = false
         }
         let limit = min(Self.firstPause * (1 << min(route.failures - 1, 5)), Self.longestPause)

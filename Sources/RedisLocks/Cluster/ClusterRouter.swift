@@ -21,7 +21,7 @@ final class ClusterRouter: SlotRouter {
     }
 
     /// How long a node may be silent, or without a connection, before the map is in doubt.
-    private static let suspicionTime = Duration.milliseconds(250)
+    private static let silenceTime = Duration.milliseconds(250)
 
     /// A cluster has no more nodes than this; a longer list is mostly of nodes that have gone.
     private static let mostNodes = 1_000
@@ -181,14 +181,15 @@ extension ClusterRouter {
 
     private func noPrimary(for slot: Int) -> any Error {
         guard !isClosed else { return LockError.closed(store: configuration.label) }
-        watch.doubt()
+        watch.scheduleCheck()
         if state.withLock({ $0.map?.hasUnknownEndpoint == true }) { return RESPError.unknownEndpoint }
         return RESPError(code: "CLUSTERDOWN", message: "No primary is known for the hash slot \(slot)")
     }
 
     /// Waits until a map that is there has been read again, or could not be read.
     private func readMap(suspect: HostAddress?, until deadline: LeaseClock.Instant) async {
-        guard state.withLock({ $0.map != nil }), platform.clock.now < deadline, let read = watch.doubt(suspect: suspect)
+        guard state.withLock({ $0.map != nil }), platform.clock.now < deadline,
+            let read = watch.scheduleCheck(suspect: suspect)
         else { return }
         let waiter = read.enter()
         let ticket = timers.schedule(at: deadline) { read.giveUp(waiter) }
@@ -255,7 +256,7 @@ extension ClusterRouter {
             }
             onConnect(profile)
         }
-        handlers.suspicion = (Self.suspicionTime, { [weak watch] in watch?.doubt(suspect: node) })
+        handlers.silenceHandler = (Self.silenceTime, { [weak watch] in watch?.scheduleCheck(suspect: node) })
         let client = RedisClient(
             configuration,
             to: [.host(node)],
@@ -265,8 +266,8 @@ extension ClusterRouter {
             handlers: handlers
         )
         client.start()
-        timers.schedule(at: platform.clock.now.advanced(by: Self.suspicionTime)) { [weak self] in
-            if self?.unconnected.contains(node) == true { self?.watch.doubt(suspect: node) }
+        timers.schedule(at: platform.clock.now.advanced(by: Self.silenceTime)) { [weak self] in
+            if self?.unconnected.contains(node) == true { self?.watch.scheduleCheck(suspect: node) }
         }
         state.targets[node] = RouteTarget(client: client, node: node, salt: platform.random.next())
         return state.targets[node]

@@ -61,11 +61,11 @@ final class SlotMapWatch: Sendable {
         nextRead.open(())
     }
 
-    /// Has the map read soon, from another node than the suspect.
+    /// Schedules a read of the map, from a node other than the suspect.
     ///
     /// - Returns: A latch that opens when the map has been read, or could not be read; `nil` if the watch has ended.
     @discardableResult
-    func doubt(suspect: HostAddress? = nil) -> Latch<Void>? {
+    func scheduleCheck(suspect: HostAddress? = nil) -> Latch<Void>? {
         let (begins, nextRead) = state.withLock { state in
             guard state.owner != nil else { return (false, Latch<Void>?.none) }
             defer { state.reads = state.reads ?? 0 }

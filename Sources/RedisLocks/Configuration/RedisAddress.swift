@@ -2,12 +2,12 @@ import NetworkSupport
 
 /// Where a Redis server listens.
 public enum RedisAddress: Hashable, Sendable {
-    /// A name, or an address of IP version 4 or 6 without brackets, and a TCP port.
+    /// A host name, or an IPv4 or IPv6 address without brackets, and a TCP port.
     case host(String, port: Int)
     /// The path of a socket on this machine.
     case unixSocket(String)
 
-    /// Where a server listens if nothing else is said.
+    /// The default port of a server.
     public static let defaultPort = 6_379
 
     var serverName: ServerName {

@@ -27,23 +27,23 @@ extension RedisConfiguration: ServerConfiguration {
                 takes: "a text of up to \(maximumPrefixLength) bytes",
                 example: "app:",
                 isValid: { $0.utf8.count <= maximumPrefixLength },
-                "is put before every name"
+                "the prefix of every lock name"
             ),
             .timeout,
-            .duration("connect-timeout", \.connectTimeout, "how long connecting to a server may take"),
+            .duration("connect-timeout", \.connectTimeout, "the timeout for connecting to a server"),
             .connectWait,
             .number(
                 "replicas",
                 \.requiredReplicas,
                 0...1_000,
                 example: 1,
-                "how many replicas have to confirm each grant and each renewal"
+                "how many replicas must confirm each grant and each renewal"
             ),
-            .duration("replica-timeout", \.replicaTimeout, "how long the replicas have for it; less than the timeout"),
+            .duration("replica-timeout", \.replicaTimeout, "the timeout for that confirmation; less than timeout"),
             .text(
                 "client-name",
                 \.clientName,
-                takes: "1 to \(maximumClientNameLength) letters, digits or signs of ASCII without spaces",
+                takes: "1 to \(maximumClientNameLength) printable ASCII characters without spaces",
                 example: "job-1",
                 isValid: { name in
                     (1...maximumClientNameLength).contains(name.utf8.count)
@@ -62,11 +62,11 @@ extension RedisConfiguration: ServerConfiguration {
             takes: "a number from 0 to \(range.upperBound)",
             example: "1",
             usual: "0",
-            meaning: "the database, for a socket (redis+unix:///socket?db=1); behind the host it is redis://host/1"
+            meaning: "the database, for a socket (redis+unix:///socket?db=1); with a host it is redis://host/1"
         )
         return URLOption<RedisConfiguration>(option) { (value, configuration) throws(LockError) in
             guard configuration.isSocket else {
-                throw .invalid("the database goes behind a slash: redis://host/2, not ?db=2")
+                throw .invalid("the database goes after a slash: redis://host/2, not ?db=2")
             }
             guard let number = decimal(value[...]), range.contains(number) else { throw option.invalidValue }
             configuration.database = number

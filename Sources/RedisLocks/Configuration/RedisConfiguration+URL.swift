@@ -10,26 +10,23 @@ extension RedisConfiguration {
     /// - `redis+sentinel://[user[:password]@]sentinel[:port][,…]/name[/database][?…]`, and `rediss+sentinel://`
     /// - `redis+cluster://[user[:password]@]node[:port][,…][/database][?…]`, and `rediss+cluster://`
     ///
-    /// `valkey` and `valkeys` may stand for `redis` and `rediss`.
-    /// ``urlOptions`` lists the options. Durations are written `500ms`, `5s`, `1m`. Signs that mean something in a URL are written `%40`
-    /// and so on.
+    /// `valkey` and `valkeys` may stand for `redis` and `rediss`. ``urlOptions`` lists the options. Durations are
+    /// written `500ms`, `5s`, `1m`. Reserved characters are percent-encoded, such as `%40`.
     ///
     /// - Parameter url: The URL.
-    /// - Throws: `LockError.invalid` that says what is wrong and what would be right, and never contains the user or
-    ///   the password.
+    /// - Throws: `LockError.invalid` with the mistake and its remedy, and never contains the user or the password.
     public init(url: String) throws(LockError) {
         try self.init(url: url, fallbackPasswordVariable: nil)
     }
 
-    /// Reads a URL, as ``init(url:)`` does, and says where else a password may be.
+    /// Reads a URL, as ``init(url:)`` does, with a fallback for the password.
     ///
     /// - Parameters:
     ///   - url: The URL.
     ///   - fallbackPasswordVariable: The environment variable that the password is taken from if the URL says nothing
     ///     about one.
     ///   - environment: Where environment variables are looked up; those of this process if `nil`.
-    /// - Throws: `LockError.invalid` that says what is wrong and what would be right, and never contains the user or
-    ///   the password.
+    /// - Throws: `LockError.invalid` with the mistake and its remedy, and never contains the user or the password.
     public init(
         url: String,
         fallbackPasswordVariable: String?,
@@ -47,17 +44,17 @@ extension RedisConfiguration {
         try validate()
     }
 
-    /// What can be said after the question mark of a URL.
+    /// The options in the query of a URL.
     public static var urlOptions: [StoreOption] { options.map(\.option) }
 
-    /// Where it is, for messages and metrics: `redis://db1:6379/2`, `rediss://db1:6379,db2:6379`,
+    /// The location, for messages and metrics: `redis://db1:6379/2`, `rediss://db1:6379,db2:6379`,
     /// `redis+unix:///run/redis.sock`. No user, password or options.
     public var label: String { place(user: "") + (isSocket && database != 0 ? "?db=\(database)" : "") }
 
     /// The URL without the password itself, for another process that has the same files and environment variables.
     ///
     /// The user and all options are in it, with where the password is found if that is a file or variable. ``limits``
-    /// and switched-off verification cannot be said in a URL.
+    /// and disabled verification cannot be written in a URL.
     public var publicURL: String { place(user: userPart) + query }
 
     private func place(user: String) -> String {

@@ -6,33 +6,33 @@ public struct RedisConfiguration: Hashable, Sendable {
     /// Any number of hosts, which are tried in turn until a writable server answers, or one socket. With another
     /// ``topology`` they are the sentinels, or some nodes of the cluster.
     public var addresses: [RedisAddress]
-    /// What the addresses stand for.
+    /// The topology: what the addresses refer to.
     public var topology = RedisTopology.server
     /// Where to connect for each address that a sentinel or a cluster node announces, as behind NAT or a tunnel. With
-    /// TLS the certificate still has to be for the announced host.
+    /// TLS the certificate still must be for the announced host.
     public var addressMap: [RedisAddress: RedisAddress] = [:]
-    /// The user and password; `nil` if the server wants none.
+    /// The user and password; `nil` if the server requires none.
     public var credentials: RedisCredentials?
     /// Which of the server's databases the locks are in.
     public var database = 0
     /// How connections are encrypted; `nil` if they are not.
     public var tls: RedisTLS?
-    /// What the server calls this client in its list of clients. No spaces or control characters.
+    /// The name of this client in `CLIENT LIST`. No spaces or control characters.
     public var clientName = "dlock"
-    /// Is put before every name, so that several applications can share a server.
+    /// The prefix of every lock name, so that several applications can share a server.
     public var keyPrefix = ""
-    /// How long it may take until a server is connected and has accepted the credentials.
+    /// The timeout for connecting to a server and authenticating.
     public var connectTimeout: Duration = .seconds(5)
-    /// How long a request without a time limit waits for the very first connection; once there has been one, it waits
-    /// on.
+    /// How long a request without a timeout waits for the first connection. After that, it waits for a reconnect
+    /// without a limit.
     public var connectWait: Duration = .seconds(30)
-    /// An answer that takes longer counts as lost.
+    /// The request timeout: a later reply counts as lost.
     public var requestTimeout: Duration = .seconds(5)
-    /// How many replicas have to acknowledge a grant and every renewal.
+    /// How many replicas must acknowledge a grant and every renewal.
     public var requiredReplicas = 0
-    /// How long they have for it; less than ``requestTimeout``.
+    /// The timeout for that acknowledgement; less than ``requestTimeout``.
     public var replicaTimeout: Duration = .seconds(1)
-    /// How much is kept in memory.
+    /// The memory limits.
     public var limits = RedisLimits()
 
     /// The longest ``keyPrefix``, in bytes of UTF-8.
@@ -40,7 +40,7 @@ public struct RedisConfiguration: Hashable, Sendable {
     /// The longest ``clientName``, in bytes.
     public static let maximumClientNameLength = 256
 
-    /// Everything else as it usually is.
+    /// Makes a configuration; all other settings have their defaults.
     public init(addresses: [RedisAddress] = [.host("localhost", port: RedisAddress.defaultPort)]) {
         self.addresses = addresses
     }
@@ -54,9 +54,9 @@ public struct RedisConfiguration: Hashable, Sendable {
     /// Whether the addresses are several servers of one replication group.
     var namesGroup: Bool { topology == .server && addresses.count > 1 }
 
-    /// Checks the configuration without asking a server and without reading files.
+    /// Checks the configuration without contacting a server and without reading files.
     ///
-    /// - Throws: `LockError.invalid` that says what is wrong and what would be right.
+    /// - Throws: `LockError.invalid` with the mistake and its remedy.
     public func validate() throws(LockError) {
         try validateServers()
         try validateSocket()
@@ -65,7 +65,7 @@ public struct RedisConfiguration: Hashable, Sendable {
         try limits.validate()
         guard requiredReplicas == 0 || replicaTimeout < requestTimeout else {
             throw .invalid(
-                "replica-timeout (\(replicaTimeout.writtenText)) has to be shorter than timeout (\(requestTimeout.writtenText))"
+                "replica-timeout (\(replicaTimeout.writtenText)) must be shorter than timeout (\(requestTimeout.writtenText))"
             )
         }
     }
@@ -75,7 +75,7 @@ public struct RedisConfiguration: Hashable, Sendable {
 
     private func validateTopology() throws(LockError) {
         guard topology == .server || !isSocket else {
-            throw .invalid("sentinels and the nodes of a cluster are hosts, and no socket")
+            throw .invalid("sentinels and the nodes of a cluster must be hosts, not sockets")
         }
         guard let name = topology.sentinels?.primaryName else { return }
         guard (1...256).contains(name.utf8.count), name.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7F }) else {

@@ -1,6 +1,6 @@
 import DistributedLocks
 
-/// How much a store on Redis keeps in memory at the most.
+/// The memory limits of a Redis store.
 public struct RedisLimits: Hashable, Sendable {
     /// How many requests may wait for their answers at a time. One more fails at once.
     public var outstandingRequests: Int
@@ -17,7 +17,7 @@ public struct RedisLimits: Hashable, Sendable {
     var replies: RESPLimits { RESPLimits(bytes: replyBytes) }
 
     func validate() throws(LockError) {
-        guard outstandingRequests >= 1 else { throw .invalid("at least one request has to be allowed at a time") }
+        guard outstandingRequests >= 1 else { throw .invalid("at least one request must be allowed at a time") }
         guard (1_024...1 << 30).contains(replyBytes) else {
             throw .invalid("the limit for a reply of Redis is between 1 KiB and 1 GiB")
         }

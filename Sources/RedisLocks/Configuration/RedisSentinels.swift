@@ -1,6 +1,6 @@
 public import DistributedLocks
 
-/// How a client asks sentinels for the primary.
+/// How a client queries sentinels for the primary.
 public struct RedisSentinels: Hashable, Sendable {
     /// How the connections to the sentinels are encrypted.
     public enum Encryption: Hashable, Sendable {
@@ -12,12 +12,12 @@ public struct RedisSentinels: Hashable, Sendable {
         case tls(RedisTLS)
     }
 
-    /// Where a sentinel listens if nothing else is said.
+    /// The default port of a sentinel.
     public static let defaultPort = 26_379
 
     /// The name under which the sentinels watch the primary (`sentinel monitor NAME …`).
     public var primaryName: String
-    /// The user and password for the sentinels; `nil` if they want none. They never get those of the servers.
+    /// The user and password for the sentinels; `nil` if they require none. They never get those of the servers.
     public var credentials: RedisCredentials?
     /// How the connections to the sentinels are encrypted.
     public var encryption = Encryption.likeServers

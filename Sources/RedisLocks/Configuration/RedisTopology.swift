@@ -19,7 +19,7 @@ public struct RedisTopology: Hashable, Sendable {
         RedisTopology(kind: .sentinel(sentinels))
     }
 
-    /// How the sentinels are asked; `nil` for the other topologies.
+    /// The settings for the sentinels; `nil` for the other topologies.
     public var sentinels: RedisSentinels? { if case .sentinel(let sentinels) = kind { sentinels } else { nil } }
 
     /// The end of the scheme of a URL.

@@ -34,7 +34,7 @@ final class RedisConnection: Sendable {
     private let reader: NIOLoopBound<ReplyReader>
     /// The timers of the checks for overdue replies.
     private let timers: Timers
-    private let suspicionTime: Duration?
+    private let silenceTime: Duration?
     private let outbox = Mutex(Outbox())
 
     /// The name of the server, once it has accepted the client.
@@ -48,7 +48,7 @@ final class RedisConnection: Sendable {
         self.eventLoop = eventLoop
         self.reader = NIOLoopBound(reader, eventLoop: eventLoop)
         self.timers = timers
-        suspicionTime = reader.suspicion?.time
+        silenceTime = reader.silenceHandler?.time
         reader.onQuiet = { [weak self] in self?.becameQuiet() }
     }
 
@@ -146,7 +146,7 @@ final class RedisConnection: Sendable {
 
     private func watch(_ request: PendingRequest, _ outbox: inout Outbox) {
         let check = request.firstCheck
-        watch(suspicionTime.map { min(check, request.sent.advanced(by: $0)) } ?? check, &outbox)
+        watch(silenceTime.map { min(check, request.sent.advanced(by: $0)) } ?? check, &outbox)
     }
 
     private func watch(_ deadline: LeaseClock.Instant, _ outbox: inout Outbox) {

@@ -5,8 +5,8 @@ import NetworkSupport
 /// Reads the replies to the requests of one connection, and writes the requests. Lives on the event loop of its
 /// connection.
 final class ReplyReader {
-    /// A function that is called again and again while the server has owed a reply, without a word, for that time.
-    typealias Suspicion = (time: Duration, report: @Sendable () -> Void)
+    /// A function that is called repeatedly while the server owes a reply and has been silent for `time`.
+    typealias SilenceHandler = (time: Duration, report: @Sendable () -> Void)
 
     /// The shortest time from one look at overdue replies to the next.
     private static let checkInterval = Duration.milliseconds(10)
@@ -36,7 +36,7 @@ final class ReplyReader {
     /// Called when the last open request is answered, before its task goes on.
     var onQuiet: () -> Void = {}
     /// Hears of a silent server long before its connection is given up; to be set before the connection is made.
-    var suspicion: Suspicion?
+    var silenceHandler: SilenceHandler?
     /// The connection, while it is open.
     var transport: (any Transport)?
 
@@ -115,11 +115,11 @@ final class ReplyReader {
             close(ConnectionFailure(.passing, "the server has been silent for too long"))
             return nil
         }
-        if let suspicion, let firstSent {
-            var due = max(firstSent, lastArrival).advanced(by: suspicion.time)
+        if let silenceHandler, let firstSent {
+            var due = max(firstSent, lastArrival).advanced(by: silenceHandler.time)
             if due <= now {
-                suspicion.report()
-                due = now.advanced(by: suspicion.time)
+                silenceHandler.report()
+                due = now.advanced(by: silenceHandler.time)
             }
             next = min(next ?? due, due)
         }

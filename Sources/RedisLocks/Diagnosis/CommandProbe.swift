@@ -53,7 +53,7 @@ struct CommandProbe {
         var findings = rights(lacks)
         if usesScripts { findings += scripts(lacks) }
         if let scripting, scripting.code != "NOPERM" {
-            let remedy = "Switch Lua scripts on in the server, or use another one."
+            let remedy = "Enable Lua scripts in the server, or use another one."
             findings.append(Self.scripts.unfit("the server runs no script: \(Self.quote(scripting))", remedy: remedy))
         }
         return (findings, canWait)

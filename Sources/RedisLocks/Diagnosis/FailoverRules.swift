@@ -4,7 +4,7 @@ import NetworkSupport
 extension Finding.Check {
     static let failover = Self(
         "failover",
-        why: "When the primary dies, a replica has to take over and grant locks before the leases end."
+        why: "When the primary dies, a replica must take over and grant locks before the leases expire."
     )
 }
 
@@ -14,11 +14,12 @@ struct FailoverRules {
 
     private static let replicas = Check(
         "replicas",
-        why: "A replica that takes over has only the locks that it had to confirm, and needs a replica of its own then."
+        why:
+            "After a failover, only locks that the replica had to confirm are sure to survive. The new primary needs a replica too."
     )
     private static let minReplicas = Check(
         "min-replicas",
-        why: "A primary that is cut off goes on granting locks beside its successor, unless it needs a replica."
+        why: "A partitioned primary continues to grant locks beside its successor, unless it requires a replica."
     )
 
     let primary: ServerFacts
@@ -68,7 +69,7 @@ struct FailoverRules {
                 : Self.replicas.warning("none: no server can take over", remedy: confirming(count))
         }
         if count > required { return Self.replicas.ok("\(required) of \(count) have to confirm each lock") }
-        let found = "the primary has \(count), and the URL asks for \(required)"
+        let found = "the primary has \(count), and the URL requires \(required)"
         let fewer = count > 1 ? "write replicas=\(count - 1) into the URL" : "remove replicas= and check fencing tokens"
         let remedy = "Give the primary \(required + 1) replicas, or \(fewer)."
         return count < required
@@ -90,7 +91,7 @@ struct FailoverRules {
         let needed = server.number("min-replicas-to-write") ?? (server["min_slaves_good_slaves"] == nil ? 0 : 1)
         if needed > 0 {
             guard let count = primary.replicaCount, needed >= count else {
-                return Self.minReplicas.ok("the primary takes no writes without replicas")
+                return Self.minReplicas.ok("the primary accepts no writes without replicas")
             }
             let left = max(0, count - 1)
             return Self.minReplicas.warning(
@@ -102,7 +103,7 @@ struct FailoverRules {
         if configuration.requiredReplicas > 0 { return Self.minReplicas.ok("not needed with replicas= in the URL") }
         guard let count = primary.replicaCount else { return Self.minReplicas.withoutInfo }
         return Self.minReplicas.warning(
-            "as a primary it takes writes without a replica",
+            "as a primary it accepts writes without a replica",
             remedy: confirming(count) + (count < 2 ? "" : " Or set min-replicas-to-write 1 in all servers.")
         )
     }

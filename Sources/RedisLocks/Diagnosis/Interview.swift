@@ -32,7 +32,7 @@ struct Interview: Sendable {
         let asked = checkup.wallClock.now
         let parts = try await ask([RedisCommand("TIME")])[0].elements?.compactMap(\.number) ?? []
         guard parts.count == 2, parts.allSatisfy({ (0..<1 << 40).contains($0) }) else {
-            return Finding.Check.clock.unseen("the server does not tell its time", remedy: "Give the user +time.")
+            return Finding.Check.clock.unseen("the server does not report its time", remedy: "Give the user +time.")
         }
         let time = UnixTime(microseconds: parts[0] * 1_000_000 + parts[1])
         return .clock(time, asked: asked, answered: checkup.wallClock.now)

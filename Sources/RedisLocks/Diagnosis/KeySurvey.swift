@@ -52,7 +52,7 @@ struct KeySurvey {
         let leftovers = endless.min().map { first in
             Finding.Check.leftovers.warning(
                 "keys of locks without an expiry\(scope): \(Set(endless).count), such as \(first.text.prefix(100))",
-                remedy: "Another program has made them. Delete those that are abandoned locks, and keep data apart."
+                remedy: "Another program created them. Delete those that are abandoned locks, and keep data apart."
             )
         }
         let otherLocks =

@@ -4,7 +4,7 @@ import DistributedLocks
 struct LeaseRules {
     private static let lease = Finding.Check(
         "lease",
-        why: "A renewal goes out after a third of the lease, and has to be confirmed before the lease ends."
+        why: "A renewal is sent after a third of the lease, and must be confirmed before the lease expires."
     )
     private static let failover = Finding.Check.failover
     /// A silent connection is replaced after a quarter of the lease, but not before half a second.
@@ -29,7 +29,7 @@ struct LeaseRules {
         let needed = max(Self.shortest, configuration.requiredReplicas > 0 ? configuration.replicaTimeout * 3 : .zero)
         guard ttl >= needed else {
             return Self.lease.warning(
-                "\(ttl.shortText) leaves little time to repeat a renewal",
+                "\(ttl.shortText) leaves little time to retry a renewal",
                 remedy: "Use a lease (--ttl) of \(Self.roundedUp(needed)) or more."
             )
         }
@@ -52,7 +52,7 @@ struct LeaseRules {
         guard let milliseconds else {
             return Self.failover.unseen(
                 "\(setting) is not shown",
-                remedy: "Give the user \(right). If a service hides it, look at its settings."
+                remedy: "Give the user \(right). If a service hides it, check its settings."
             )
         }
         let silence = Duration.milliseconds(milliseconds)

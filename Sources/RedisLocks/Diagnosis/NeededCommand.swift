@@ -6,7 +6,7 @@ struct NeededCommand {
         case waiting = "no claim can wait"
         case confirmation = "replicas= does not work"
         case messages = "hand-overs are slower"
-        case deadWaiters = "a waiter that has died can hold up the queue"
+        case deadWaiters = "a waiter that has died can block the queue"
         case lateRequests = "a late request can block a lock for one lease"
         case tracking = "a lost lock is noticed later"
         case listing = "list does not work"

@@ -45,7 +45,7 @@ extension RedisDiagnosis {
                 let remedy =
                     "This server may take over. Make it reachable from here, with the same user and password. "
                     + (configuration.topology.sentinels == nil
-                        ? "Or remove it." : "If it is gone for good: SENTINEL RESET.")
+                        ? "Or remove it." : "If it is permanently gone: SENTINEL RESET.")
                 findings += [Finding.Check.connection.warning("\(error)", remedy: remedy)].about(server.description)
             }
         }

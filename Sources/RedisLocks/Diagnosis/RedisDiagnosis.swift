@@ -125,7 +125,7 @@ struct RedisDiagnosis: Sendable {
         .roundTrip(
             try await checkup.medianTime { _ = try await primary.ask([]) },
             limit: min(configuration.requestTimeout, checkup.ttl / 3),
-            remedy: "Use a longer lease (--ttl) and timeout=, or a server that is nearer."
+            remedy: "Use a longer lease (--ttl) and timeout=, or a closer server."
         )
     }
 

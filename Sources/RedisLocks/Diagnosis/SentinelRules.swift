@@ -43,12 +43,12 @@ struct SentinelRules {
     private func silence(of sentinel: ServerName) -> Finding {
         let isPeer = views.contains { $0.report.peers.values.map(ServerName.host).contains(sentinel) }
         let steps = [
-            configuration.serverNames.contains(sentinel) ? "take it out of the URL" : nil,
+            configuration.serverNames.contains(sentinel) ? "remove it from the URL" : nil,
             isPeer ? "send SENTINEL RESET to each of the others" : nil,
         ].compactMap(\.self).joined(separator: ", and ")
         return Self.sentinels.warning(
             "\(sentinel) does not answer this client",
-            remedy: "Start it, or check its address and password. If it is gone for good, \(steps)."
+            remedy: "Start it, or check its address and password. If it is permanently gone, \(steps)."
         )
     }
 
@@ -56,7 +56,7 @@ struct SentinelRules {
         var problems = views.filter(\.report.isTilted).map {
             Self.sentinels.warning(
                 "\($0.sentinel) is in TILT",
-                remedy: "It stood still, or its clock jumped. It recovers after 30 s; look at its machine."
+                remedy: "It was paused, or its clock jumped. It recovers after 30 s; check its machine."
             )
         }
         if Set(views.map(\.report.primary)).count > 1 {
@@ -64,7 +64,7 @@ struct SentinelRules {
             problems.append(
                 Self.sentinels.warning(
                     votes.joined(separator: ", "),
-                    remedy: "Ask again after a failover. If it stays so, compare 'sentinel monitor' in their files."
+                    remedy: "Retry after the failover. If it persists, compare 'sentinel monitor' in their files."
                 )
             )
         }

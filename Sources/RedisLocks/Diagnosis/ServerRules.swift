@@ -13,7 +13,7 @@ struct ServerRules {
         "eviction",
         why: "An evicted lock is free for others before its holder knows. A full server grants no lock."
     )
-    private static let primaries = Check("primaries", why: "Each server that takes writes grants a lock on its own.")
+    private static let primaries = Check("primaries", why: "Each server that accepts writes grants a lock on its own.")
     private static let cluster = Check("cluster", why: "The locks of a slot work only while one primary has all of it.")
 
     private let facts: ServerFacts
@@ -71,10 +71,13 @@ struct ServerRules {
             guard facts.number("used_memory") ?? 0 > limit / 10 * 9 else {
                 return Self.eviction.ok("none (noeviction)")
             }
-            return Self.eviction.warning("over 90 % of maxmemory is in use", remedy: "Raise maxmemory, or keep less.")
+            return Self.eviction.warning(
+                "over 90 % of maxmemory is in use",
+                remedy: "Raise maxmemory, or store less data."
+            )
         }
         let remedy =
-            "Set maxmemory-policy noeviction in the primary and its replicas, or keep the locks on a server that is no cache."
+            "Set maxmemory-policy noeviction in the primary and its replicas, or keep the locks on a server that is not a cache."
         let evicted = facts.number("evicted_keys") ?? 0
         return evicted > 0
             ? Self.eviction.unfit("the server evicts keys (\(policy)): \(evicted) so far", remedy: remedy)
@@ -94,7 +97,7 @@ struct ServerRules {
         guard let served = facts.number("cluster_slots_ok") else {
             return Self.cluster.unseen("the node does not show its state", remedy: "Give the user +cluster|info.")
         }
-        let remedy = "Look at it with redis-cli --cluster check."
+        let remedy = "Check it with redis-cli --cluster check."
         guard facts["cluster_state"] == "ok", served == HashSlot.all.count else {
             return Self.cluster.unfit(
                 "\(served) of \(HashSlot.all.count) slots have a primary that answers",
@@ -109,6 +112,6 @@ struct ServerRules {
 extension Finding.Check {
     /// The finding that `INFO` is refused, or lacks a field.
     var withoutInfo: Finding {
-        unseen("INFO does not show it", remedy: "Give the user +info. If a service hides it, look at its settings.")
+        unseen("INFO does not show it", remedy: "Give the user +info. If a service hides it, check its settings.")
     }
 }

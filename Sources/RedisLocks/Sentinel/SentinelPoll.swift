@@ -84,7 +84,7 @@ struct SentinelPoll: Sendable {
         if failures.isEmpty, candidates.isEmpty {
             return ConnectionFailure(
                 .passing,
-                "no sentinel watches a primary of this name; the name stands behind `sentinel monitor` in their files"
+                "no sentinel watches a primary of this name; the name follows `sentinel monitor` in their files"
             )
         }
         let lasting = failures.filter { $0.kind != .passing }
@@ -93,10 +93,11 @@ struct SentinelPoll: Sendable {
             "\(sentinel) names \((report.primary ?? report.refusedPrimary)?.description ?? "none")\(report.isTilted ? " (TILT)" : "")"
         }
         let hint =
-            knownCount > listed.count ? "; if some are gone for good, SENTINEL RESET has the others forget them" : ""
+            knownCount > listed.count
+            ? "; if some are permanently gone, SENTINEL RESET makes the others forget them" : ""
         let details = (Set(answers).sorted() + Set(failures.map(\.reason)).sorted()).joined(separator: "; ")
         let needed = knownCount / 2 + 1
-        return ConnectionFailure(.passing, "\(needed) of \(knownCount) have to agree on the primary: \(details)\(hint)")
+        return ConnectionFailure(.passing, "\(needed) of \(knownCount) must agree on the primary: \(details)\(hint)")
     }
 
     /// One report of each sentinel, under however many addresses it has answered.

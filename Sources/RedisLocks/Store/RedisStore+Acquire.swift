@@ -147,7 +147,7 @@ private final class RedisAcquire: QueueRequest, Sendable {
 }
 
 extension RedisStore {
-    /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
+    /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
         return try await waiters.acquire(request, by: RedisAcquire(request, on: self))

@@ -73,7 +73,7 @@ extension RedisStore {
         return try await confirmed({ $0.contains(where: \.isHeld) }) { try await $0.run(request) }
     }
 
-    /// Takes up a claim that was left to its time to live; see `LockStore.attach`.
+    /// Attaches a detached claim; see `LockStore.attach`.
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
         let (claim, keys) = (request.claim, try keys(of: request.claim.name))
         // First: a loss may be reported at once.
@@ -87,7 +87,7 @@ extension RedisStore {
         }
     }
 
-    /// Has a held claim hold its name as a reader, or as the writer; see `LockStore.changeMode(of:to:)`.
+    /// Upgrades or downgrades a held claim; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         let keys = try keys(of: claim.name)
         guard let ttl = claims.beginModeChange(claim.owner) else { return .notHeld }
@@ -111,7 +111,7 @@ extension RedisStore {
     }
 
     /// Replaces the note beside the name of a claim that is held; see `LockStore.writeNote`. The server keeps it for
-    /// that time, and ten years at the most.
+    /// that time, at most ten years.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
         try LockNote.check(bytes)
         return try await translatingErrors(in: slot(of: claim.name)) {

@@ -30,8 +30,8 @@ extension RedisStore {
     /// How often a status is read again from a server that does not report changes.
     private static let readInterval = Duration.seconds(1)
 
-    /// The names that are held or waited for by our clients, and with a key prefix all others below it too. Goes
-    /// through the whole key space of each primary in small steps (SCAN).
+    /// The names that are held or waited for by clients of this library, and with a key prefix all others below it too.
+    /// Scans the whole key space of each primary in small steps (SCAN).
     public func list() async throws -> [LockStatus] {
         try await translatingErrors(in: nil) {
             var found: [LockStatus] = []

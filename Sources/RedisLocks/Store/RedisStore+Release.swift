@@ -2,12 +2,12 @@ public import DistributedLocks
 import NetworkSupport
 
 extension RedisStore {
-    /// Gives a claim back, or withdraws it; see `LockStore.release`.
+    /// Releases a claim, or withdraws it; see `LockStore.release`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
         try await release(claim, keptFor: nil) == .nothing ? .notFound : .removed
     }
 
-    /// Has the server give a claim back once `delay` has passed; see `LockStore.release`.
+    /// A deferred release: the server releases the claim after `delay`; see `LockStore.release`.
     ///
     /// The key stays with that time to live, and this client neither renews nor watches it. The first waiter in the
     /// queue gets the lock when the key expires. A repeated request may shorten the time, and never extends it.
@@ -38,14 +38,14 @@ extension RedisStore {
         }
     }
 
-    /// Leaves a claim to its time to live; see `LockStore.detach`.
+    /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
     public func detach(_ claim: LockClaim) {
         claims.removeHolder(claim.owner)
     }
 
-    /// Takes a lock away from its holder, be it ours or not; see `LockStore.forceRelease`.
+    /// Forces the release of a lock, even that of another library; see `LockStore.forceRelease`.
     ///
-    /// Another program's lock has neither an owner nor a token, and is only taken away without a condition.
+    /// Another program's lock has neither an owner nor a token, and is only released without a condition.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         let keys = try keys(of: name)
         defer { observers.raise(keys.lock) }

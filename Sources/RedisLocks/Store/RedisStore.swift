@@ -5,12 +5,12 @@ import NetworkSupport
 
 /// Locks on Redis or Valkey: on one server, on the primary that sentinels name, or on a cluster (``RedisTopology``).
 ///
-/// A lock is the plain key that clients of other languages use as well (`SET name owner NX PX ttl`): they exclude us,
-/// and we them. Waiters form a queue in the server, first come first served; a release hands the lock to the first of
-/// them in the same step and sends its client a message, so that no client polls. Every grant has a fencing token that
-/// is larger than all before it.
+/// A lock is the plain key that clients of other languages use as well (`SET name owner NX PX ttl`): they and this
+/// store exclude each other. Waiters form a queue in the server, first come first served; a release hands the lock to
+/// the first of them in the same step and sends its client a message, so that no client polls. Every grant has a
+/// fencing token that is larger than all before it.
 ///
-/// One connection to a server serves everything. It is opened when it is first needed.
+/// All locks share one connection to each server. It is opened when it is first needed.
 public final class RedisStore: LockStore {
     /// The address of the server, without user or password.
     public let label: String
@@ -45,9 +45,9 @@ public final class RedisStore: LockStore {
     ///   - configuration: The address of the server, and how to talk to it.
     ///   - eventLoopGroup: The application's `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared
     ///     group by default. Close the store before the group shuts down.
-    ///   - clock: The clock of deadlines. It has to run as real time does: the server's leases end by its own.
+    ///   - clock: The clock of deadlines. It must follow real time: the server expires leases by its own clock.
     ///   - random: The source of identifiers and jitter.
-    ///   - logger: Gets what an operator has to know, and the rest at the debug level.
+    ///   - logger: Gets warnings for operators, and details at the debug level.
     /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
     public convenience init(
         _ configuration: RedisConfiguration,
@@ -63,7 +63,7 @@ public final class RedisStore: LockStore {
     /// Makes a store for the server at a URL, for example `redis://user:password@db1:6379/0`.
     ///
     /// - Parameter url: See ``RedisConfiguration/init(url:)``.
-    /// - Throws: `LockError.invalid` for a URL that makes no sense.
+    /// - Throws: `LockError.invalid` for an invalid URL.
     public convenience init(_ url: String) throws(LockError) {
         try self.init(RedisConfiguration(url: url))
     }
@@ -99,7 +99,7 @@ public final class RedisStore: LockStore {
         disconnect()
     }
 
-    /// Ends all waits, gives up all claims, and closes the connection; see `LockStore.close`.
+    /// Ends all waits, releases all claims, and closes the connection; see `LockStore.close`.
     public func close() async {
         guard let ended = claims.close() else { return }
         let deadline = clock.now.advanced(by: Self.closingTime)

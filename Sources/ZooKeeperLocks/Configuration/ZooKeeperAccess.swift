@@ -1,8 +1,8 @@
-/// The rights to the nodes that are created.
+/// The ACL of the nodes that are created.
 public enum ZooKeeperAccess: String, CaseIterable, Hashable, Sendable {
-    /// All rights for all clients (`world:anyone`), as with Curator and kazoo by default.
+    /// All permissions for all clients (`world:anyone`), as with Curator and kazoo by default.
     case open
-    /// All rights for clients that have authenticated as this client has, none for other clients. Needs credentials or
-    /// a client certificate.
+    /// All permissions for clients that have authenticated as this client has, none for other clients. Needs
+    /// credentials or a client certificate.
     case creator
 }

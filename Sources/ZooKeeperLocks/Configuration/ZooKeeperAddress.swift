@@ -2,15 +2,14 @@ import NetworkSupport
 
 /// Where a ZooKeeper server listens for clients.
 public struct ZooKeeperAddress: Hashable, Sendable {
-    /// A name, or an address of IP version 4 or 6 without brackets.
+    /// A host name, or an IPv4 or IPv6 address without brackets.
     public var host: String
     /// A TCP port.
     public var port: Int
 
-    /// Where a server listens if nothing else is said.
+    /// The default port of a server.
     public static let defaultPort = 2_181
-    /// Where a server listens for connections with TLS if nothing else is said: the port that ZooKeeper's documentation
-    /// uses. There is no standard one.
+    /// The default port for TLS: the one that ZooKeeper's documentation uses. There is no standard one.
     public static let defaultTLSPort = 2_281
 
     /// A host and a port.

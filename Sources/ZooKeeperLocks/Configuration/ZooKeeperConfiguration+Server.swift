@@ -19,11 +19,11 @@ extension ZooKeeperConfiguration: ServerConfiguration {
                 "session-timeout",
                 \.sessionTimeout,
                 in: sessionTimeouts,
-                "how long locks outlive a client that has gone silent, as it is asked for; servers grant 4s to 40s unless configured otherwise"
+                "the requested session timeout: how long locks outlive a silent client; by default servers grant 4s to 40s"
             ),
             .timeout,
             .connectWait,
-            .choice("recipe", \.recipe, "the lock recipe whose names the nodes get"),
+            .choice("recipe", \.recipe, "the lock recipe, which decides the node names"),
             .choice(
                 "path-mapping",
                 \.pathMapping,
@@ -32,7 +32,7 @@ extension ZooKeeperConfiguration: ServerConfiguration {
             .choice(
                 "acl",
                 \.access,
-                "the rights to the nodes: all clients have all of them (open), or only the client that made a node (creator)"
+                "the ACL of new nodes: full access for all clients (open), or only for the client that created them (creator)"
             ),
         ] + URLOption.security
 }

@@ -7,26 +7,23 @@ extension ZooKeeperConfiguration {
     /// - `zookeeper://[user[:password]@]host[:port][,host[:port]…][/path][?option=value&…]`
     /// - `zookeepers://…`: the same with TLS
     ///
-    /// The path is the
-    /// ``chroot``. ``urlOptions`` lists the options. Durations are written `500ms`, `5s`, `1m`. Signs that mean something in a URL are written `%40`
-    /// and so on.
+    /// The path is the ``chroot``. ``urlOptions`` lists the options. Durations are written `500ms`, `5s`, `1m`.
+    /// Reserved characters are percent-encoded, such as `%40`.
     ///
     /// - Parameter url: The URL.
-    /// - Throws: `LockError.invalid` that says what is wrong and what would be right, and never tells the user or the
-    ///   password.
+    /// - Throws: `LockError.invalid` with the mistake and its remedy, and never contains the user or the password.
     public init(url: String) throws(LockError) {
         try self.init(url: url, fallbackPasswordVariable: nil)
     }
 
-    /// Reads a URL, as ``init(url:)`` does, and says where else a password may be.
+    /// Reads a URL, as ``init(url:)`` does, with a fallback for the password.
     ///
     /// - Parameters:
     ///   - url: The URL.
     ///   - fallbackPasswordVariable: The environment variable that the password is taken from if the URL names a user,
     ///     and says nothing about a password.
     ///   - environment: Where environment variables are looked up; those of this process if `nil`.
-    /// - Throws: `LockError.invalid` that says what is wrong and what would be right, and never tells the user or the
-    ///   password.
+    /// - Throws: `LockError.invalid` with the mistake and its remedy, and never contains the user or the password.
     public init(
         url: String,
         fallbackPasswordVariable: String?,
@@ -42,16 +39,16 @@ extension ZooKeeperConfiguration {
         try validate()
     }
 
-    /// What can be said after the question mark of a URL.
+    /// The options in the query of a URL.
     public static var urlOptions: [StoreOption] { options.map(\.option) }
 
-    /// Where it is, for messages and metrics: `zookeeper://zk1:2181,zk2:2181/locks`. No user, password or options.
+    /// The location, for messages and metrics: `zookeeper://zk1:2181,zk2:2181/locks`. No user, password or options.
     public var label: String { place(user: "") }
 
     /// The URL without the password itself, for another process that has the same files and environment variables.
     ///
     /// The user and all options are in it, with where the password is found if that is a file or variable. ``limits``
-    /// and switched-off verification cannot be said in a URL.
+    /// and disabled verification cannot be written in a URL.
     public var publicURL: String { place(user: userPart) + query }
 
     private func place(user: String) -> String { hostsURL(user: user) + PercentCoding.encode(chroot, also: "/") }
@@ -61,7 +58,7 @@ extension ZooKeeperConfiguration {
         // Else all servers but the first one would be taken for the end of the path.
         guard !path.utf8.contains(UInt8(ascii: ",")) else {
             throw .invalid(
-                "the path goes behind the last ZooKeeper server: zookeeper://host,host/path; a comma in it is written %2C"
+                "the path goes after the last ZooKeeper server: zookeeper://host,host/path; a comma in it is written %2C"
             )
         }
         guard let chroot = PercentCoding.decode(path.endsWithSlash ? Substring(path.utf8.dropLast()) : path) else {

@@ -11,29 +11,29 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
     public var credentials: ZooKeeperCredentials?
     /// How connections are encrypted; `nil` if they are not.
     public var tls: ZooKeeperTLS?
-    /// How long the locks of a client outlive it, as it is asked for: servers have limits of their own, 4 to 40 seconds
-    /// unless they have been changed, and take the nearest.
+    /// The requested session timeout: how long the locks of a client outlive it. Servers clamp it to their limits, 4 to
+    /// 40 seconds by default.
     ///
-    /// If no server answers for up to a third of it, holders keep their locks, and no work is ended.
+    /// If no server answers for up to a third of it, holders keep their locks, and no work is cancelled.
     public var sessionTimeout: Duration = .seconds(30)
-    /// An answer that takes longer counts as lost.
+    /// The request timeout: a later reply counts as lost.
     public var requestTimeout: Duration = .seconds(5)
-    /// How long a request without a time limit waits for the very first connection; once there has been one, it waits
-    /// on.
+    /// How long a request without a timeout waits for the first connection. After that, it waits for a reconnect
+    /// without a limit.
     public var connectWait: Duration = .seconds(30)
-    /// Which lock recipe's names the nodes get.
+    /// The lock recipe, which decides the node names.
     public var recipe = ZooKeeperRecipe.curator
     /// What a `/` in the name of a lock means.
     public var pathMapping = ZooKeeperPathMapping.escaped
-    /// The rights to the nodes that are created.
+    /// The ACL of the nodes that are created.
     public var access = ZooKeeperAccess.open
-    /// How much is kept in memory, and sent.
+    /// The limits on memory and request size.
     public var limits = ZooKeeperLimits()
 
-    /// What is possible for ``sessionTimeout``.
+    /// The valid range of ``sessionTimeout``.
     public static let sessionTimeouts = Duration.seconds(1)...Duration.seconds(3_600)
 
-    /// Everything else as it usually is.
+    /// Makes a configuration; all other settings have their defaults.
     public init(addresses: [ZooKeeperAddress] = [ZooKeeperAddress(host: "localhost")]) {
         self.addresses = addresses
     }
@@ -47,9 +47,9 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
         return max(share, min(.milliseconds(500), requestTimeout))
     }
 
-    /// Checks the configuration without asking a server and without reading files.
+    /// Checks the configuration without contacting a server and without reading files.
     ///
-    /// - Throws: `LockError.invalid` that says what is wrong and what would be right.
+    /// - Throws: `LockError.invalid` with the mistake and its remedy.
     public func validate() throws(LockError) {
         try validateServers()
         try ZooKeeperPath.validate(chroot: chroot)

@@ -1,6 +1,6 @@
 import DistributedLocks
 
-/// How much a store on ZooKeeper keeps in memory, and how much it sends, at the most.
+/// The limits on memory and request size of a ZooKeeper store.
 public struct ZooKeeperLimits: Hashable, Sendable {
     /// How many bytes a server may send in one frame; a larger one ends the connection. It limits how many contenders
     /// one lock can have: each takes some 60 bytes in a list.
@@ -8,7 +8,7 @@ public struct ZooKeeperLimits: Hashable, Sendable {
     /// How many requests may wait for their answers at a time. A further request fails at once.
     public var outstandingRequests: Int
     /// How many bytes one request may have. Servers end the connection for more than their `jute.maxbuffer`, which is
-    /// 1,048,575 if it has not been changed.
+    /// 1,048,575 by default.
     public var requestLength: Int
 
     /// Sets the limits.
@@ -22,7 +22,7 @@ public struct ZooKeeperLimits: Hashable, Sendable {
     ///
     /// - Throws: `LockError.invalid`.
     func validate() throws(LockError) {
-        guard outstandingRequests >= 1 else { throw .invalid("at least one request has to be allowed at a time") }
+        guard outstandingRequests >= 1 else { throw .invalid("at least one request must be allowed at a time") }
         guard (1_024...1 << 30).contains(frameLength) else {
             throw .invalid("the limit for what a ZooKeeper server sends at a time is between 1 KiB and 1 GiB")
         }

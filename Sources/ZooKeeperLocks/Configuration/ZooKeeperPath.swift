@@ -37,7 +37,7 @@ enum ZooKeeperPath {
         guard !chroot.isEmpty else { return }
         guard isAbsolute(chroot) else {
             throw .invalid(
-                "the path of locks in ZooKeeper is written /app/locks: no empty parts, none that is . or .., and no control characters, emoji or private signs"
+                "the path of locks in ZooKeeper is written /app/locks: no empty parts, none that is . or .., and no control characters, emoji or private-use characters"
             )
         }
         guard chroot.pathParts.first != "zookeeper" else {

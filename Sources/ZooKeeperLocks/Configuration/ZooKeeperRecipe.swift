@@ -1,14 +1,14 @@
 import DistributedLocks
 
-/// Which lock recipes' names the nodes get that contend for a lock. All recipes' nodes are recognized in any case.
+/// The lock recipe, which decides the names of contender nodes. The nodes of all recipes are always recognized.
 public enum ZooKeeperRecipe: String, CaseIterable, Hashable, Sendable {
     /// As Apache Curator writes them: exclusive claims as its `InterProcessMutex`, shared ones as the readers of its
     /// `InterProcessReadWriteLock`, and permits as its `InterProcessSemaphoreV2`.
     case curator
-    /// As Apache Curator writes them for its `InterProcessReadWriteLock`, whose users pass over the nodes of an
+    /// As Apache Curator writes them for its `InterProcessReadWriteLock`, whose users ignore the nodes of an
     /// `InterProcessMutex`: exclusive claims are its writers. Permits are as with ``curator``.
     case curatorReadWrite = "curator-rw"
-    /// As Apache Curator writes them for its `LeaderLatch`, whose users pass over all other nodes: for elections, which
+    /// As Apache Curator writes them for its `LeaderLatch`, whose users ignore all other nodes: for elections, which
     /// are exclusive locks. There are no shared claims and no permits.
     case curatorLatch = "curator-latch"
     /// As kazoo writes them for its `Lock`, `ReadLock` and `WriteLock`.
@@ -16,8 +16,7 @@ public enum ZooKeeperRecipe: String, CaseIterable, Hashable, Sendable {
     /// As kazoo writes them for its `Semaphore`, whose permits would exclude its locks of the same name: for permits,
     /// and for exclusive claims, which exclude all permits. There are no shared claims.
     case kazooSemaphore = "kazoo-semaphore"
-    /// Two nodes for each claim, one of either, for locks that programs with Curator and programs with kazoo take part
-    /// in.
+    /// Two nodes for each claim, one of each kind, for locks that are shared with both Curator and kazoo.
     case both
 }
 

@@ -1,6 +1,6 @@
 public import DistributedLocks
 
-/// How connections to ZooKeeper servers are encrypted. Servers want a client certificate by default
+/// How connections to ZooKeeper servers are encrypted. Servers require a client certificate by default
 /// (`ssl.clientAuth`).
 public typealias ZooKeeperTLS = ServerTLS
 

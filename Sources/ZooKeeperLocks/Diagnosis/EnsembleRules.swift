@@ -8,11 +8,11 @@ struct EnsembleRules {
     private static let session = Check(
         "session",
         why:
-            "Holders outlast an outage of a third of the session timeout. The locks of a dead machine last for all of it."
+            "Holders survive an outage of a third of the session timeout. The locks of a dead machine last for all of it."
     )
     private static let ticks = Check(
         "ticks",
-        why: "A session of less than two ticks can end before its holder knows, and then two holders have one lock."
+        why: "A session of less than two ticks can expire before its holder knows, and then two holders have one lock."
     )
     private static let quorum = Check(
         "quorum",
@@ -91,11 +91,11 @@ struct EnsembleRules {
         var problems = reports.filter { !$0.isServing }.map {
             Self.quorum.warning(
                 "\($0.server) does not serve",
-                remedy: "Start it. If it has left the ensemble, take it out of the URL."
+                remedy: "Start it. If it has left the ensemble, remove it from the URL."
             )
         }
         guard let voters else {
-            let remedy = "Give this client the right to read /zookeeper/config."
+            let remedy = "Give this client permission to read /zookeeper/config."
             return problems + [Self.quorum.unseen("the servers do not show how many they are", remedy: remedy)]
         }
         let serving = reports.map(\.voterCount).reduce(0, +)

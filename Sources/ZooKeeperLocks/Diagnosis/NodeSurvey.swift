@@ -29,7 +29,7 @@ struct NodeSurvey {
         let names = try await root.children(of: [chroot.full("/")], unreadable: &unreadable).first?.nodes ?? []
         guard unreadable.isEmpty else {
             return [Finding.Check.leftovers, .otherLocks].map {
-                $0.unseen("this client may not list the locks", remedy: "Ask as another user.")
+                $0.unseen("this client may not list the locks", remedy: "Retry as another user.")
             }
         }
         let places = names.prefix(Self.limit).map { chroot.full("/\($0)") }
@@ -37,7 +37,7 @@ struct NodeSurvey {
             nodes.filter { ContenderNode($0) != nil }.map { (path: "\(path)/\($0)", node: $0) }
         }
         let isPartial = !unreadable.isEmpty || max(names.count, contenders.count) > Self.limit
-        let scope = isPartial ? ", in the part that was looked at" : ""
+        let scope = isPartial ? ", in the part that was checked" : ""
         return [
             try await leftovers(among: contenders.prefix(Self.limit).map(\.path), scope),
             otherLocks(among: contenders.map(\.node), scope),
@@ -57,11 +57,11 @@ struct NodeSurvey {
             }
         }
         guard let first = endless.min() else {
-            return Finding.Check.leftovers.ok("all contenders go with a session\(scope)")
+            return Finding.Check.leftovers.ok("all contenders are ephemeral\(scope)")
         }
         return Finding.Check.leftovers.warning(
-            "contenders that go with no session\(scope): \(endless.count), such as \(first)",
-            remedy: "Another program has made them, or a copy of the data. Delete them."
+            "contenders that are not ephemeral\(scope): \(endless.count), such as \(first)",
+            remedy: "Another program created them, or a copy of the data. Delete them."
         )
     }
 

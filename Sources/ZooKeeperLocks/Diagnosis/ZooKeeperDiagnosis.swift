@@ -80,7 +80,7 @@ struct ZooKeeperDiagnosis: Sendable {
         .roundTrip(
             try await checkup.medianTime { _ = try await ask(.exists(path: "/")) },
             limit: min(configuration.requestTimeout, timeout / 8),
-            remedy: "Use a longer session-timeout= and timeout=, or servers that are nearer."
+            remedy: "Use a longer session-timeout= and timeout=, or closer servers."
         )
     }
 
@@ -97,12 +97,12 @@ struct ZooKeeperDiagnosis: Sendable {
     /// Makes and deletes a node that goes with the session. That shows the rights, and the clock of the leader.
     private func probe(below place: String) async throws -> [Finding] {
         let (path, shown) = ("\(place)/\(checkup.scratchName())", place.isEmpty ? "/" : place)
-        let remedy = "Name a user with the rights to read, create and delete there, or another path."
+        let remedy = "Name a user with permission to read, create and delete there, or another path."
         let asked = checkup.wallClock.now
         let made = try await ask(.create(path: path, access: [root.access], mode: .ephemeral))
         guard case .success(.created(_, let stat)) = made else {
             if case .failure(let error) = made, error != .noAuth { throw error }
-            return [Finding.Check.rights.unfit("this client may not make nodes below \(shown)", remedy: remedy)]
+            return [Finding.Check.rights.unfit("this client may not create nodes below \(shown)", remedy: remedy)]
         }
         let time = UnixTime(microseconds: stat.ctime &* 1_000)
         let clock = Finding.clock(time, asked: asked, answered: checkup.wallClock.now)
@@ -112,7 +112,7 @@ struct ZooKeeperDiagnosis: Sendable {
                 Finding.Check.rights.warning("this client may not \(verb) nodes below \(shown)", remedy: remedy), clock,
             ]
         }
-        return [Finding.Check.rights.ok("this client may make, list and delete nodes below \(shown)"), clock]
+        return [Finding.Check.rights.ok("this client may create, list and delete nodes below \(shown)"), clock]
     }
 
     private func trial(below place: String) async -> Finding {

@@ -36,9 +36,9 @@ protocol ClaimMachine: Sendable {
 
 /// What a claim does next.
 enum ClaimStep: Hashable, Sendable {
-    /// Send these, one right after the other, and report with
-    /// ``ClaimMachine/answered(_:)``. If one of them sets watches, these take the place of all earlier ones. Their events are to be reported with ``ClaimMachine/woken(by:)``,
-    /// each when the claim waits.
+    /// Send these, one right after the other, and report with ``ClaimMachine/answered(_:)``. If one of them sets
+    /// watches, these take the place of all earlier ones. Their events are to be reported with
+    /// ``ClaimMachine/woken(by:)``, each when the claim waits.
     case send([Operation])
     /// Make the chroot, and report with ``ClaimMachine/rootMade()``.
     case makeRoot

@@ -15,7 +15,7 @@ extension Contender {
             return try listed(outcomes[outcomes.count - 1])
         case .success(.created(let path, _)): return adopt([plan.node(path)])
         case .success(.results(let results)): return createdTogether(results)
-        case .success: return .failed(.unexpected("the server has not said what it has made"))
+        case .success: return .failed(.unexpected("the server has not reported what it created"))
         }
     }
 
@@ -34,11 +34,11 @@ extension Contender {
             case .failed(.noNode): return makeAncestors()
             case .failed(.ok), .failed(.runtimeInconsistency): continue
             case .failed(let error): return turnedDown(error)
-            case .done, .stat: return .failed(.unexpected("the server has not said what it has made"))
+            case .done, .stat: return .failed(.unexpected("the server has not reported what it created"))
             }
         }
         guard nodes.count == plan.names.prefixes.count else {
-            return .failed(.unexpected("the server has made \(nodes.count) nodes"))
+            return .failed(.unexpected("the server has created \(nodes.count) nodes"))
         }
         return adopt(nodes)
     }

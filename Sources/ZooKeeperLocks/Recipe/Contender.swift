@@ -192,13 +192,13 @@ struct Contender: ClaimMachine {
 
     /// Something that was there a moment ago is gone; begins anew.
     mutating func again() -> Step {
-        guard mayRetry() else { return .failed(.unexpected("what belongs to the lock vanishes again and again")) }
+        guard mayRetry() else { return .failed(.unexpected("what belongs to the lock vanishes repeatedly")) }
         // With two nodes per claim one may still exist, and would stay ahead of the new ones: look for it first.
         return own.map { $0.paths.count > 1 } ?? false ? search() : begin()
     }
 
     mutating func makeAncestors() -> Step {
-        guard mayRetry() else { return .failed(.unexpected("the node of the lock vanishes again and again")) }
+        guard mayRetry() else { return .failed(.unexpected("the node of the lock vanishes repeatedly")) }
         phase = .makingAncestors
         return .send(plan.makingAncestors(directoryMode) + [plan.creation, listing])
     }

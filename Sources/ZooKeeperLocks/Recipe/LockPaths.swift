@@ -39,7 +39,7 @@ struct LockPaths: Hashable, Sendable {
             let parts = text.allPathParts
             guard parts.allSatisfy({ ZooKeeperPath.isComponent($0) }), !isReserved(parts.first ?? "") else {
                 throw .invalid(
-                    "\"\(name)\" cannot be a path in ZooKeeper: no empty parts, none that is . or .., not zookeeper or dlock-notes at first, and no control characters, emoji or private signs"
+                    "\"\(name)\" cannot be a path in ZooKeeper: no empty parts, none that is . or .., not zookeeper or dlock-notes at first, and no control characters, emoji or private-use characters"
                 )
             }
             // Such a node would be taken for a waiter of the lock above it.

@@ -89,7 +89,7 @@ extension PermitContender {
     private mutating func notTaken(_ results: [MultiResult]) -> Step {
         let errors = results.map { $0.error ?? .ok }
         guard let index = errors.firstIndex(where: { $0 != .ok && $0 != .runtimeInconsistency }) else {
-            return .failed(.unexpected("the server has not said why it has made no permit"))
+            return .failed(.unexpected("the server has not reported why it created no permit"))
         }
         guard errors[index] == .noNode else { return .failed(.server(errors[index])) }
         // Without its place in the queue or the mutex, which others have deleted, the claim begins anew.

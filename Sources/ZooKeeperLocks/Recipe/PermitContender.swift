@@ -271,7 +271,7 @@ struct PermitContender: ClaimMachine {
     mutating func again() -> Step {
         attempts += 1
         guard attempts < Self.maximumRetries else {
-            return .failed(.unexpected("what belongs to the semaphore vanishes again and again"))
+            return .failed(.unexpected("what belongs to the semaphore vanishes repeatedly"))
         }
         return search()
     }

@@ -35,7 +35,7 @@ extension SessionMachine {
             let hint =
                 isReset
                 ? "it may take no more connections from this address (maxClientCnxns)"
-                : "it may not serve (yet), or want TLS, or lack transactions seen before"
+                : "it may not serve (yet), or require TLS, or lack transactions seen before"
             var failure = ConnectionFailure(.passing, "\(reason), before it had answered: \(hint)")
             failure.isFull = isReset
             return attemptFailed(failure)
@@ -111,7 +111,7 @@ extension SessionMachine {
         guard !response.isReadOnly else {
             // The leader has not been asked.
             return disconnected()
-                + attemptFailed(ConnectionFailure(.passing, "the server has no majority and only reads"))
+                + attemptFailed(ConnectionFailure(.passing, "the server has no quorum and is read-only"))
         }
         let first = firstHandshake.take() ?? now
         if response.isExpired { return disconnected() + sessionExpired() }

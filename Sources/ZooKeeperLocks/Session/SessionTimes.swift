@@ -1,10 +1,11 @@
 /// What follows from a session timeout; derived once, since it is asked with every request.
 ///
 /// These are the figures that decide what an outage may last. A lease is valid until the session may end for all that
-/// is known (see ``SessionProof``), which is half of the timeout after the last answer at the least. `dlock
-/// run` asks its command to end somewhat earlier. So no work ends if a server answers again within a third of the timeout, attempts to connect included: 10 s with the usual timeout (``ZooKeeperConfiguration/sessionTimeout``),
-/// which is more than most elections and restarts take. The other side of it is that the locks of a machine that has
-/// died are free after the whole timeout, or up to a tick of the servers later.
+/// is known (see ``SessionProof``), which is half of the timeout after the last answer at the least. `dlock run` asks
+/// its command to end somewhat earlier. So no work ends if a server answers again within a third of the timeout,
+/// attempts to connect included: 10 s with the usual timeout (``ZooKeeperConfiguration/sessionTimeout``), which is more
+/// than most elections and restarts take. The other side of it is that the locks of a machine that has died are free
+/// after the whole timeout, or up to a tick of the servers later.
 struct SessionTimes: Hashable, Sendable {
     /// The session timeout.
     let timeout: Duration

@@ -2,7 +2,7 @@ public import DistributedLocks
 import NetworkSupport
 
 extension ZooKeeperStore {
-    /// Takes the claim, or waits in the queue for it; see `LockStore.acquire`.
+    /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
         try claims.checkOpen()

@@ -16,7 +16,7 @@ extension ZooKeeperStore {
         case ClaimFailure.server(let error): translate(error)
         case ClaimFailure.request(let failure): translate(failure)
         case ClaimFailure.otherLimit(let limit, let wanted):
-            LockError.invalid("the semaphore is in use with \(limit) permits; \(wanted) were asked for")
+            LockError.invalid("the semaphore is in use with \(limit) permits; \(wanted) were requested")
         case ClaimFailure.unexpected(let reason): LockError.storeFailed(store: label, reason: reason)
         default: error
         }
@@ -28,7 +28,7 @@ extension ZooKeeperStore {
             .denied(
                 store: label,
                 reason:
-                    "no right to the nodes of the lock; it needs read, write, create and delete on them (name a user, or acl=open) \(error.cause)"
+                    "no permission for the nodes of the lock; it needs read, write, create and delete on them (name a user, or acl=open) \(error.cause)"
             )
         case .authFailed, .invalidACL, .sessionClosedRequireSASL: .denied(store: label, reason: "\(error)")
         case .unimplemented:
@@ -41,7 +41,7 @@ extension ZooKeeperStore {
                 store: label,
                 reason: "the node of the lock is an ephemeral node of some session; choose another name \(error.cause)"
             )
-        case .quotaExceeded: .storeFailed(store: label, reason: "the quota of the nodes is used up \(error.cause)")
+        case .quotaExceeded: .storeFailed(store: label, reason: "the quota of the nodes is exceeded \(error.cause)")
         default: .storeFailed(store: label, reason: "it answers: \(error)")
         }
     }

@@ -4,9 +4,9 @@ import Synchronization
 extension ZooKeeperStore {
     /// Deletes the nodes of the holders of a name; see `LockStore.forceRelease`.
     ///
-    /// Holders of this library get a notice first, and let go by themselves; any other holder, and one that does not
-    /// react, is cut off. Nodes are deleted by their paths, which no other claim ever has: if the holder that is meant
-    /// has gone meanwhile, the next one stays.
+    /// Holders of this library are notified first, and release by themselves; the node of any other holder, or of one
+    /// that does not react, is deleted. Nodes are deleted by their paths, which no other claim ever has: if the holder
+    /// that is meant has gone meanwhile, the next one stays.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         let place = try nodes(of: name)
         return try await translatingErrors {

@@ -105,9 +105,9 @@ extension ZooKeeperStore {
         }
     }
 
-    /// Says how long the session is known to live, for all leases alike; see `LockStore.renew`.
+    /// Returns how long the session is known to be valid, for all leases alike; see `LockStore.renew`.
     ///
-    /// No request is sent: the session is proved in the background as long as the store has a holder.
+    /// No request is sent: heartbeats confirm the session in the background as long as the store has a holder.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
         let view = client.view
         let now = clock.now

@@ -39,8 +39,8 @@ extension ZooKeeperStore {
         }
     }
 
-    /// All names that are held or waited for; see `LockStore.list`. Not at one instant: locks may change while it
-    /// looks. Locks whose node this client may not read are left out, and are named in a warning of the log.
+    /// All names that are held or waited for; see `LockStore.list`. The list is not a snapshot: locks may change while
+    /// it is read. Locks whose node this client may not read are left out, and are named in a warning of the log.
     public func list() async throws -> [LockStatus] {
         return try await translatingErrors {
             var found: [LockStatus] = []
@@ -63,7 +63,7 @@ extension ZooKeeperStore {
                 let names = Set(unreadable).sorted()
                 let shown =
                     names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
-                logger.warning("The list lacks locks that this client has no right to read: \(shown)")
+                logger.warning("The list lacks locks that this client has no permission to read: \(shown)")
             }
             return found.sorted { $0.name < $1.name }
         }

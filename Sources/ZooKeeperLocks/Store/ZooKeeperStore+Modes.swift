@@ -18,12 +18,12 @@ private enum Change {
 }
 
 extension ZooKeeperStore {
-    /// Has a held claim hold its name as a reader or as the writer; see `LockStore.changeMode(of:to:)`.
+    /// Upgrades or downgrades a held claim; see `LockStore.changeMode(of:to:)`.
     ///
-    /// Both have their own nodes, with the same number, so that the claim keeps its place. Not while the numbers of the
-    /// lock's nodes are about to come to their end, after two thousand million claims.
+    /// Both have their own nodes, with the same number, so that the claim keeps its place. It is unavailable shortly
+    /// before the sequence numbers of the lock overflow, after two billion claims.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
-        let (owner, feature) = (claim.owner, "turning this read or write lock into the other")
+        let (owner, feature) = (claim.owner, "upgrading or downgrading this lock")
         guard capabilities.changesModes else { throw LockError.unsupported(store: label, feature: feature) }
         guard let holding = claims.beginChange(owner) else { return .notHeld }
         guard let modes = ReaderWriterNodes(holding.nodes, owner, recipe: configuration.recipe) else {

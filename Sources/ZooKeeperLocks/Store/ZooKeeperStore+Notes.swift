@@ -4,8 +4,8 @@ import NetworkSupport
 extension ZooKeeperStore {
     /// The note beside `name`, and the time of the ensemble's leader; see `LockStore.note`.
     ///
-    /// Writes to the node that all notes are below. The answer tells the time, and the note that is read after it on
-    /// the same connection is the latest one, also from a server that lags behind the leader.
+    /// Writes to the node that all notes are below. The reply has the time, and the note that is read after it on the
+    /// same connection is the latest one, also from a server that lags behind the leader.
     public func note(of name: LockName) async throws -> LockNote {
         let path = try paths.notePath(of: name)
         return try await untilAnswered { deadline in
@@ -32,7 +32,7 @@ extension ZooKeeperStore {
 
     /// Replaces the note beside the name of a claim that is held; see `LockStore.writeNote`.
     ///
-    /// One transaction checks the holder's node and writes. The note is kept for good.
+    /// One transaction checks the holder's node and writes. The note is kept forever.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
         try LockNote.check(bytes)
         let path = try paths.notePath(of: claim.name)

@@ -27,7 +27,7 @@ extension ZooKeeperStore {
     }
 
     func unreadableNode(_ path: String) -> LockError {
-        .denied(store: label, reason: "no right to read the node \(Chroot(configuration.chroot).full(path))")
+        .denied(store: label, reason: "no permission to read the node \(Chroot(configuration.chroot).full(path))")
     }
 
     /// The children of nodes; missing nodes are left out, and so are those that must not be read.
@@ -144,7 +144,7 @@ extension ZooKeeperStore {
             guard case .success(.stat(let stat))? = try await read([.exists(path: path)]).first?.get().result else {
                 return nil
             }
-            return (Array("no right to read its node".utf8), stat)
+            return (Array("no permission to read its node".utf8), stat)
         case .failure(let error): throw error
         }
     }

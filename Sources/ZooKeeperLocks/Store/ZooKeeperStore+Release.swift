@@ -2,7 +2,7 @@ public import DistributedLocks
 import NetworkSupport
 
 extension ZooKeeperStore {
-    /// Deletes the nodes of a claim, wherever it has come to; see `LockStore.release`.
+    /// Deletes the nodes of a claim, whether it holds or waits; see `LockStore.release`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
         try claims.checkOpen()
         guard let nodes = giveUp(claim.owner) else { return .notFound }

@@ -9,10 +9,10 @@ import Synchronization
 /// A lock is a node whose children are its contenders: ephemeral sequential nodes as Apache Curator (or kazoo) makes
 /// them, so that clients of other languages and this store exclude each other. The contender with the smallest number
 /// holds the lock; the others mostly watch the two nodes before their own, so that a release wakes two waiters: the
-/// next holder, and the one behind it. The fencing token is the transaction that made the node (its czxid).
+/// next holder, and the one behind it. The fencing token is the transaction that created the node (its czxid).
 ///
-/// One session serves everything. It is opened when it is first needed, and its end is the end of all its locks:
-/// holders learn it in time, before the ensemble can hand a lock to another client.
+/// All locks share one session. It is opened when it is first needed, and its end is the end of all its locks: holders
+/// learn it in time, before the ensemble can hand a lock to another client.
 public final class ZooKeeperStore: LockStore {
     /// Where the servers are, without user or password.
     public let label: String
@@ -41,10 +41,9 @@ public final class ZooKeeperStore: LockStore {
     ///   - configuration: Where the servers are, and how to talk to them.
     ///   - eventLoopGroup: The application's `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared
     ///     group by default. Close the store before the group shuts down.
-    ///   - clock: What deadlines are measured on. It has to run as real time does: the servers end sessions by their
-    ///     own.
-    ///   - random: What jitter, and the order of the servers, are drawn from.
-    ///   - logger: Where to log; debug level, but for what an operator has to know.
+    ///   - clock: The clock of deadlines. It must follow real time: the servers expire sessions by their own clocks.
+    ///   - random: The source of jitter, and of the order of the servers.
+    ///   - logger: Gets warnings for operators, and details at the debug level.
     /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
     public convenience init(
         _ configuration: ZooKeeperConfiguration,
@@ -81,7 +80,7 @@ public final class ZooKeeperStore: LockStore {
     /// Makes a store for the ensemble at a URL, for example `zookeeper://zk1,zk2,zk3/app/locks`.
     ///
     /// - Parameter url: See ``ZooKeeperConfiguration/init(url:)``.
-    /// - Throws: `LockError.invalid` for a URL that makes no sense.
+    /// - Throws: `LockError.invalid` for an invalid URL.
     public convenience init(_ url: String) throws(LockError) {
         try self.init(ZooKeeperConfiguration(url: url))
     }
@@ -103,7 +102,7 @@ public final class ZooKeeperStore: LockStore {
         )
     }
 
-    /// Ends all waits, gives up all claims, and ends the session, which deletes all its nodes; see `LockStore.close`.
+    /// Ends all waits, releases all claims, and ends the session, which deletes all its nodes; see `LockStore.close`.
     public func close() async {
         guard claims.close() else { return }
         await client.close()

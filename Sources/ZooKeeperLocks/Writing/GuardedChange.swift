@@ -4,7 +4,7 @@
 /// protects is usually kept elsewhere.
 @nonexhaustive
 public enum GuardedChange: Hashable, Sendable {
-    /// Makes a node with the rights that the store gives its own (see ``ZooKeeperAccess``). There must not be one.
+    /// Creates a node with the ACL that the store gives its own nodes (see ``ZooKeeperAccess``). There must not be one.
     case create(path: String, data: [UInt8])
     /// Writes into an existing node; with a version, only if it has that version.
     case setData(path: String, data: [UInt8], version: Int32? = nil)
@@ -13,7 +13,7 @@ public enum GuardedChange: Hashable, Sendable {
     /// Changes nothing, and fails unless there is the node; with a version, unless it has that version.
     case check(path: String, version: Int32? = nil)
 
-    /// What it is about.
+    /// The path of the node.
     public var path: String {
         switch self {
         case .create(let path, _), .setData(let path, _, _), .delete(let path, _), .check(let path, _): path

@@ -2,10 +2,10 @@ import DistributedLocks
 
 /// Why the changes of ``ZooKeeperStore/write(_:while:)`` were not made, though the lock is held. None of them was.
 public struct GuardedWriteError: Error, Hashable, Sendable {
-    /// What is the matter with a change.
+    /// Why a change has failed.
     @nonexhaustive
     public enum Reason: Hashable, Sendable {
-        /// There is no such node, or, for one to be made, none above it.
+        /// There is no such node, or, for one to be created, no parent.
         case missing
         /// There is such a node already.
         case exists
@@ -13,7 +13,7 @@ public struct GuardedWriteError: Error, Hashable, Sendable {
         case otherVersion
         /// The node has children.
         case hasChildren
-        /// The rights of the node do not allow it.
+        /// The ACL of the node does not allow it.
         case denied
         /// Something else: the code of the error as ZooKeeper's clients know it, below zero.
         case other(code: Int32)
@@ -23,7 +23,7 @@ public struct GuardedWriteError: Error, Hashable, Sendable {
     public let index: Int
     /// That change.
     public let change: GuardedChange
-    /// What is the matter with it.
+    /// Why it has failed.
     public let reason: Reason
 
     init(index: Int, change: GuardedChange, error: ServerError) {
@@ -50,7 +50,7 @@ extension GuardedWriteError: CustomStringConvertible {
             case .exists: "the node exists already"
             case .otherVersion: "the node has another version"
             case .hasChildren: "the node has children"
-            case .denied: "no right to do that with the node"
+            case .denied: "no permission for this change of the node"
             case .other(let code): "\(ServerError(rawValue: code))"
             }
         return "nothing was written, because of \(excerpt(change.path)): \(matter)"

@@ -4,10 +4,10 @@ extension ZooKeeperStore {
     /// How many changes there can be in one write.
     private static let changesPerWrite = 1_024
 
-    /// Changes nodes of the ensemble if, and only if, a lock is still held at that very moment.
+    /// Changes nodes of the ensemble if, and only if, a lock is still held at that moment.
     ///
-    /// One transaction checks the node of the holder and makes all changes, or none. It is safe where a look at the
-    /// lease is not: a process that was paused after that look, or a request that was under way for a minute, cannot
+    /// One transaction checks the node of the holder and makes all changes, or none. It is safe where a check of the
+    /// lease is not: a process that was paused after that check, or a request that was in flight for a minute, cannot
     /// overwrite what the next holder has written.
     ///
     /// ```swift
@@ -16,9 +16,11 @@ extension ZooKeeperStore {
     ///
     /// - Parameters:
     ///   - changes: What to do, in this order; at most 1,024.
-    ///   - lease: The lock, which was taken from this very store.
-    /// - Throws: `LockError.lost` if the lock is lost;
-    ///   ``GuardedWriteError`` if a change is impossible. In both cases nothing was written. `LockError.unreachable` if no answer came: then the changes were made or not, and may yet be made while the lock is held; versions (`setData(path:data:version:)`) make it safe to try again. `LockError.invalid` for a lease of another store, and for paths that no node can have. `CancellationError`,
+    ///   - lease: The lock, which was acquired from this store.
+    /// - Throws: `LockError.lost` if the lock is lost; ``GuardedWriteError`` if a change is impossible. In both cases
+    ///   nothing was written. `LockError.unreachable` if no answer came: then the changes were made or not, and may yet
+    ///   be made while the lock is held; versions (`setData(path:data:version:)`) make it safe to retry.
+    ///   `LockError.invalid` for a lease of another store, and for paths that no node can have. `CancellationError`,
     ///   after which the changes may be made as well.
     public func write(_ changes: [GuardedChange], while lease: Lease) async throws {
         try Self.validate(changes)
@@ -47,9 +49,9 @@ extension ZooKeeperStore {
     ///
     /// A program that knows the path can guard writes as ``write(_:while:)`` does, from another process or with another
     /// client: a transaction that begins with a check of this node fails as soon as the lock is lost. The node of a
-    /// lock that is taken again is another one.
+    /// lock that is acquired again is another one.
     ///
-    /// - Parameter lease: A lock that was taken from this very store.
+    /// - Parameter lease: A lock that was acquired from this store.
     /// - Returns: For example `/app/locks/orders%2F42/_c_53345f98-9423-4e0c-a7b5-9f819e3ec2e1-lock-0000000007`.
     /// - Throws: `LockError.lost` if it is lost, `LockError.invalid` if it is a lease of another store.
     public func holderNode(of lease: Lease) throws(LockError) -> String {
@@ -89,7 +91,7 @@ extension ZooKeeperStore {
         }
         for change in changes where !ZooKeeperPath.isAbsolute(change.path) {
             throw .invalid(
-                "\"\(change.path)\" is no path of a node to write to: it is written /app/state, without empty parts, . or .., control characters, emoji or private signs"
+                "\"\(change.path)\" is not a valid node path: it is written /app/state, without empty parts, . or .., control characters, emoji or private-use characters"
             )
         }
     }

@@ -56,10 +56,10 @@ import Testing
         let name = ByteString([0x61, 0xFF, 0xFE])
         let argument = ByteString([0x80, 0x2D, 0xC3])
         let command = try OptionReader.read([name, "--", "printf", argument])
-        #expect(try NameArgument.lockName(command.name).bytes == name.bytes)
+        #expect(command.name.bytes == name.bytes)
         #expect(command.commandBytes == ["printf", argument])
         let other = try OptionReader.read([ByteString([0x61, 0xFF, 0xFD]), "true"])
-        #expect(try NameArgument.lockName(other.name) != NameArgument.lockName(command.name))
+        #expect(other.name != command.name)
         let line = try OptionReader.read(["-c", argument, "x"])
         #expect(line.commandBytes.last == argument)
     }
@@ -82,7 +82,7 @@ import Testing
             "duration": "7m", "number": "7", "code": "7", "signal": "usr1", "policy": "always", "period": "day",
             "lease": "lease1:\(String(repeating: "a", count: 32)):7:1000:x:deploy",
         ]
-        let plain = Invocation(name: "x", words: ["true"])
+        let plain = try Invocation(name: LockName("x"), words: ["true"])
         var changed = plain
         try option.take(option.value.map { values[$0] ?? "a" } ?? "", &changed)
         #expect("\(changed)" != "\(plain)")
@@ -90,13 +90,13 @@ import Testing
 
     /// A combining sign makes one character with the sign before it.
     @Test func `A value keeps its first sign`() throws {
-        #expect(try command("--also=\u{301}a", "x", "true").also.map { Array($0.utf8) } == [Array("\u{301}a".utf8)])
+        #expect(try command("--also=\u{301}a", "x", "true").also.map(\.bytes) == [Array("\u{301}a".utf8)])
         #expect(try command("-qc\u{301}ls", "x").commandBytes.last == "\u{301}ls")
     }
 
     @Test func `Of an option that is repeated the last value counts, but all names`() throws {
         let command = try command("-w", "1s", "--wait=2s", "--also", "a", "--also=b", "x", "true")
-        #expect(command.wait == .seconds(2) && command.also == ["a", "b"])
+        #expect(command.wait == .seconds(2) && command.also.map(\.text) == ["a", "b"])
     }
 
     @Test func `A command has as many words as the system takes`() throws {
@@ -117,7 +117,7 @@ import Testing
             ),
             (
                 ["--permits", "two", "x", "true"],
-                "the value 'two' is invalid for '--permits <number>': it has to be a number"
+                "the value 'two' is invalid for '--permits <number>': it must be a number"
             ),
             (["-E"], "missing value for '--conflict-exit-code <code>'"),
             (["--quiet=1", "x", "true"], "--quiet takes no value"),
@@ -158,7 +158,7 @@ import Testing
 
     @Test(arguments: ["ls -l", "FOO=1", "ls|wc"])
     func `A line for the shell is no command`(_ line: String) {
-        let advice = "a line for the shell is written: dlock run NAME -c 'LINE'"
+        let advice = "for a shell command line, use: dlock run NAME -c 'LINE'"
         #expect(ChildLaunchError.notFound(command: line).description == "\(line): command not found; \(advice)")
         #expect(ChildLaunchError.notFound(command: "lss").description == "lss: command not found")
     }

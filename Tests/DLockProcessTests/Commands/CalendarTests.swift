@@ -32,7 +32,7 @@ import Testing
     @Test(arguments: [
         ("--once-each day --zone Berlin", "unknown time zone \"Berlin\""), ("--zone UTC", "--zone needs --once-each"),
         ("--once-each 1d", "hour, day, week or month"), ("--once-each day --slot a", "contradict each other"),
-        ("--once-each day --shared", "needs the lock alone"), ("--once-each day --zone ''", "is not a time zone"),
+        ("--once-each day --shared", "needs an exclusive lock"), ("--once-each day --zone ''", "is not a time zone"),
     ])
     func `A mistake is a usage error, and nothing runs`(_ options: String, _ text: String) async throws {
         let finished = try await CommandLineTool().shell("dlock run \(options) job -- echo ran")

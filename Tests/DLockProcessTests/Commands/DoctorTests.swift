@@ -49,7 +49,7 @@ import Testing
         try findings(nil).expect(.ok, "store", saying: "named by \(file.path)")
         #expect(try findings("redis://db1:6379").problems == [])
         try findings("redis://db2").expect(.warning, "store", saying: "use redis://db1:6379 from \(file.path)")
-        try findings("memory:").expect(.warning, "store", saying: "this process alone")
+        try findings("memory:").expect(.warning, "store", saying: "only to this process")
         _ = try folder.file("store", "redis://db1\nredis://db2\n", mode: 0o644)
         try findings("redis://db1").expect(.warning, "store", saying: "would fail")
         withExtendedLifetime(folder) {}

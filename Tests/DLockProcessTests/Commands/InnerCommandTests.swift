@@ -59,7 +59,7 @@ import Testing
         for (outer, name) in [("x", "x"), ("--also m a", "m"), ("a -- dlock run b", "a")] {
             let nested = try await tool.shell("dlock run \(outer) -- dlock run --wait 100ms \(name) -- true")
             #expect(nested.exitCode == 75)
-            let text = "dlock: the dlock around this one holds \"\(name)\"; waiting for it to end\n"
+            let text = "dlock: an enclosing dlock holds \"\(name)\"; waiting for it to end\n"
             #expect(nested.errors.contains(text), "\(outer)")
         }
     }

@@ -40,7 +40,8 @@ import Testing
             for verb in ["release", "renew", "check"] {
                 let late = try await tool.run(verb, lease)
                 #expect(late.exitCode == 80 && late.output == "")
-                let reason = "its lease has expired, or has been released; or it is of another store than \(tool.store)"
+                let reason =
+                    "its lease has expired, or has been released; or it belongs to a store other than \(tool.store)"
                 #expect(late.errors == "dlock: lost the lock \"deploy\": \(reason)\n")
             }
         }

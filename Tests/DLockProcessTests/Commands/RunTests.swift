@@ -212,6 +212,6 @@ import Testing
         #expect(run.output.count == 20 && run.output.hasPrefix("40"))
         let wrong = try await tool.run("run", "x", "--", "true", environment: ["DLOCK_TOKEN_OFFSET": "1e9"])
         #expect(wrong.exitCode == 64)
-        #expect(wrong.errors == "dlock: DLOCK_TOKEN_OFFSET is \"1e9\"; it has to be a number below 2^62\n")
+        #expect(wrong.errors == "dlock: DLOCK_TOKEN_OFFSET is \"1e9\"; it must be a number below 2^62\n")
     }
 }

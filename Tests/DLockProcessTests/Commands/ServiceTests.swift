@@ -95,7 +95,7 @@ import Testing
         for (text, message) in [
             (
                 "#!/bin/sh\r\ntrue\r\n",
-                "its lines end as on Windows, so that its interpreter would be \"/bin/sh\\u{d}\""
+                "it has Windows line endings (CRLF), so its interpreter would be \"/bin/sh\\u{d}\""
             ),
             ("#! /no/such/shell -e\n", "its interpreter \"/no/such/shell\" was not found"),
         ] {

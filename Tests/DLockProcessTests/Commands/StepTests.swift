@@ -54,7 +54,9 @@ import Testing
             #expect(try await tool.run("release", lease).exitCode == 0)
             #expect(try await step.finished().exitCode == 80)
             let late = try await tool.run("run", "--lease", lease, "--", "echo", "ran")
-            #expect(late.exitCode == 80 && late.output == "" && late.errors.contains("or it is of another store"))
+            #expect(
+                late.exitCode == 80 && late.output == "" && late.errors.contains("or it belongs to a store other than")
+            )
         }
     }
 
@@ -119,7 +121,7 @@ import Testing
 
     @Test(arguments: [
         ("run --lease '' -- true", "the lease is empty"), ("run --lease -- true", "is not a lease"),
-        ("run --lease $L deploy -- true", "takes the place of the name"), ("run --lease $L", "no command was given"),
+        ("run --lease $L deploy -- true", "replaces the name"), ("run --lease $L", "no command was given"),
         ("run --wait 1s --lease $L -- true", "--lease and --wait contradict"),
         ("run --lease $L -- true", "does not support leases without a process"), ("release ''", "the lease is empty"),
         ("release", "missing expected argument"), ("release --if-held deploy", "is not a lease"),

@@ -15,7 +15,7 @@ import Testing
             try await watching.waitForOutput("acquired")
         }
         let watching = try #require(watcher)
-        try await watching.waitForErrors("; trying again\n")
+        try await watching.waitForErrors("; retrying\n")
         #expect(watching.errors.hasPrefix("dlock: redis://127.0.0.1:\(port) cannot be reached: "))
         try await RedisServer.with(port: port) { server in
             try await watching.waitForErrors("dlock: the store answers again\n")

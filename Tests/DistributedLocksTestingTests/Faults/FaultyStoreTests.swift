@@ -85,7 +85,7 @@ import Testing
         let waiter = Task { try await acquire(waitLimit: .unlimited) }
         #expect(try await clock.settle { try await base.status(of: name).waiters.count == 1 })
         store.cutOff()
-        await #expect(throws: LockError.unreachable(store: "memory:", reason: "the line is cut off")) {
+        await #expect(throws: LockError.unreachable(store: "memory:", reason: "the connection is cut off")) {
             try await waiter.value
         }
         await #expect(throws: LockError.self) { try await store.release(held) }
@@ -122,7 +122,7 @@ import Testing
         }
         try modest.inject(.lostReply, into: .renew)
         let claim = try #require(try await acquire()).claim
-        #expect(throws: LockError.unsupported(store: "toy:", feature: "telling a holder of its loss")) {
+        #expect(throws: LockError.unsupported(store: "toy:", feature: "reporting the loss of a lock")) {
             try modest.raiseLoss(.removed, of: claim)
         }
         _ = try await store.release(claim)

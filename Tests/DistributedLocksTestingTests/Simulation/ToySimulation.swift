@@ -10,17 +10,17 @@ final class ToySimulation: Simulation {
     /// The request that the server knows as holder, and when its lease expires.
     private var holder: (request: Int, end: Int64)?
 
-    init(_ story: SimulatedStory, isTraced: Bool = false) {
-        super.init(seed: story.seed, isTraced: isTraced)
-        self.story = story
+    init(_ plannedRun: SimulatedRun, isTraced: Bool = false) {
+        super.init(seed: plannedRun.seed, isTraced: isTraced)
+        self.plannedRun = plannedRun
     }
 
     override func run() {
-        for _ in 0..<story.processes {
+        for _ in 0..<plannedRun.processes {
             _ = SimulatedProcess(self, clock: SimulatedClock(), time: ManualClock(), servers: 1, loop: nil)
         }
         request()
-        for trouble in story.troubles.sorted() { disturb(trouble) }
+        for trouble in plannedRun.troubles.sorted() { disturb(trouble) }
         after(.seconds(20)) { self.hasEnded = true }
         super.run()
     }

@@ -39,7 +39,9 @@ import Testing
         #expect(receipt == "printed")
     }
 
-    @Test func `A holder gets a resource`() async throws {
+    @Test func `A holder gets a permit, or a resource`() async throws {
+        let uploads = try locks.semaphore("uploads", permits: 4)
+        try await uploads.withPermit { _ in try await upload() }
         let gpus = try locks.pool("gpu", of: [0, 1, 2, 3])
         try await gpus.withResource { gpu, lease in
             try await train(on: gpu, token: lease.fencingToken)

@@ -65,7 +65,7 @@ import Testing
         let catalog = try locks.readWriteLock("catalog")
         let seen = try await catalog.withReadLock { _ in try await report() }
         let made = try await catalog.withWriteLock(timeout: .seconds(10)) { lease in
-            try await lease.downgrade()  // goes on as a reader; no writer comes in between
+            try await lease.downgrade()  // continues as a reader; no writer comes in between
             return try await report()
         }
 

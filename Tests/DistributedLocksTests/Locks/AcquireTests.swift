@@ -94,7 +94,7 @@ import Testing
     @Test func `The error of a request that the store refuses as invalid names the lock`() async throws {
         let service = LockService(MemoryStore(clock: clock.leaseClock), configuration: .testing())
         let lease = try await service.semaphore("pool", permits: 2).permit.acquire()
-        let reason = "\"pool\" cannot be locked: the semaphore is in use with 2 permits; 3 were asked for"
+        let reason = "\"pool\" cannot be locked: the semaphore is in use with 2 permits; 3 were requested"
         await #expect(throws: LockError.invalid(reason)) {
             try await service.semaphore("pool", permits: 3).permit.acquire()
         }

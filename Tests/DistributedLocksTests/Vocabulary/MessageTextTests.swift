@@ -59,7 +59,7 @@ import Testing
         let service = LockService(try FileStore(directory: "/nowhere \(name)/locks"))
         let error = await #expect(throws: LockError.self) { try await service.lock("x").tryAcquire() }
         await service.close()
-        #expect(error?.description.contains("cannot be made") == true && error?.cause == nil)
+        #expect(error?.description.contains("cannot be created") == true && error?.cause == nil)
         #expect(LockError.denied(store: "s", reason: PathCheck.Weakness.writable("/\(name)").reason).cause == nil)
     }
 }

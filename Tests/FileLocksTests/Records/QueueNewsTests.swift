@@ -106,7 +106,7 @@ import Testing
         var queue = try queue([1], [.permit(of: 2)])
         var news = QueueNews<Int>()
         let entry = QueueEntry(owner: owner(2), mode: .permit(of: 3), holder: Holder(), tag: 2)
-        #expect(throws: LockError.invalid("the semaphore is in use with 2 permits; 3 were asked for")) {
+        #expect(throws: LockError.invalid("the semaphore is in use with 2 permits; 3 were requested")) {
             try queue.request(entry, mayWait: true, context(), &news)
         }
         #expect(try queue.request(entry, mayWait: true, context(dead: [1]), &news).answer == .granted(51))

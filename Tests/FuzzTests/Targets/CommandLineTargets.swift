@@ -46,7 +46,7 @@ extension FuzzTarget {
         let arguments = words.map { ByteString($0) }
         for verb in [OptionReader.Verb.run, .lead] {
             guard let run = try? OptionReader.read(arguments, verb) else { continue }
-            let end = (run.leases.isEmpty ? [ByteString(ForeignText.decode(run.name))] : []) + run.words
+            let end = (run.leases.isEmpty ? [ByteString(run.name.bytes)] : []) + run.words
             try require(
                 arguments.suffix(end.count).elementsEqual(end),
                 "the name and the command are the last words, unchanged"

@@ -76,7 +76,7 @@ import Testing
     @Test func `A resolver that hangs ends its round, and an answer of an earlier round does not count`() {
         var script = Script("a")
         _ = script.start()
-        #expect(script.wake() == ["round failed: a:1: looking the name up took longer than 2 s"])
+        #expect(script.wake() == ["round failed: a:1: the DNS lookup took longer than 2 s"])
         #expect(script.now == 2_000)
         #expect(script.wake() == ["resolve a:1"])
         #expect(script.resolve("a", round: 1, "10.0.0.1").isEmpty)

@@ -37,7 +37,7 @@ import Testing
     @Test func `A file that others can change or read is refused by its permissions`() throws {
         let path = try folder.file("x", "s", mode: 0o644)
         #expect(refusal(path, .unchanged) == nil)
-        #expect(refusal(path)?.contains("can be read by every user; take that from them: chmod o-r \(path)") == true)
+        #expect(refusal(path)?.contains("can be read by every user; run: chmod o-r \(path)") == true)
         let open = try folder.file("y", "s", mode: 0o606)
         for protection in [SmallFile.Protection.unchanged, .secret] {
             #expect(refusal(open, protection)?.contains("chmod go-w \(open)") == true)

@@ -56,11 +56,11 @@ import Testing
         #expect(message { ($0.certificateChain, $0.privateKey) = (good, text) }.contains("\(text) has no private key"))
         #expect(message { ($0.certificateChain, $0.privateKey) = (good, good) }.contains("\(good) has no private key"))
         #expect(
-            message { ($0.certificateChain, $0.privateKey) = (good, other) }.contains("\(other) (key) does not fit")
+            message { ($0.certificateChain, $0.privateKey) = (good, other) }.contains("\(other) (key) does not match")
         )
         #expect(message { $0.certificateChain = good }.contains("needs its private key"))
-        #expect(message { $0.trustRoots = "" }.contains("ca has to name a PEM file"))
-        #expect(message { $0.serverName = "10.0.0.1" }.contains("no address"))
+        #expect(message { $0.trustRoots = "" }.contains("ca must name a PEM file"))
+        #expect(message { $0.serverName = "10.0.0.1" }.contains("not an address"))
         let huge = try folder.file("huge", [UInt8](repeating: 10, count: 1 << 20 + 1))
         #expect(message { $0.trustRoots = huge }.contains("larger than"))
     }

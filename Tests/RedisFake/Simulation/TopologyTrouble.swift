@@ -33,7 +33,7 @@ struct TopologyChaos {
     /// A replica has taken over. Each sentinel learns of that in its own time; in one run of three from an operator.
     func announceFailover() {
         for sentinel in redis.sentinels {
-            sentinel.sentinel?.hasOperator = simulation.story.seed % 3 == 2
+            sentinel.sentinel?.hasOperator = simulation.plannedRun.seed % 3 == 2
             simulation.after(simulation.time(.zero...simulation.conditions.leaseTime / 4)) {
                 if sentinel.isRunning, !sentinel.isStalled { sentinel.learnPrimary() }
             }
@@ -42,7 +42,7 @@ struct TopologyChaos {
 
     /// A node of a cluster has published a message: all other nodes get a copy.
     func copy(_ text: [UInt8], on channel: [UInt8], from origin: FakeInstance) {
-        let isLate = simulation.story.troubles.contains(TopologyTrouble.bus.rawValue) && simulation.chance(50)
+        let isLate = simulation.plannedRun.troubles.contains(TopologyTrouble.bus.rawValue) && simulation.chance(50)
         let longest = isLate ? simulation.conditions.leaseTime * 3 : simulation.conditions.latency
         for node in redis.instances where node !== origin {
             simulation.after(simulation.time(.zero...longest)) {

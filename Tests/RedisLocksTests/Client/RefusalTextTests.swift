@@ -15,7 +15,7 @@ import Testing
         ),
         (
             "NOPERM this user has no permissions to run the 'evalsha' command", "denied",
-            "'evalsha' command; see the access rules"
+            "'evalsha' command; see the ACL rules"
         ),
         ("READONLY You can't write against a read only replica.", "unreachable", "replica"),
         ("OOM command not allowed when used memory > 'maxmemory'.", "storeFailed", "out of memory"),
@@ -25,16 +25,16 @@ import Testing
         ("CROSSSLOT Keys in request don't hash to the same slot", "unsupported", "hash tag"),
         ("ERR CROSSSLOT Keys in request don't hash to the same slot", "unsupported", "hash tag"),
         ("ERR max concurrent connections exceeded", "unreachable", "no room for another client"),
-        ("NOPERM No permissions to access the '{max}:dlock:clients' key", "denied", "access rules"),
+        ("NOPERM No permissions to access the '{max}:dlock:clients' key", "denied", "ACL rules"),
         ("ERR connection limit exceeded", "unreachable", "no room for another client"),
         ("ERR too many connections", "unreachable", "no room for another client"),
         ("LOADING Redis is loading the dataset in memory", "unreachable", "cannot answer now"),
         ("BUSY Redis is busy running a script.", "unreachable", "cannot answer now"),
         ("MASTERDOWN Link with MASTER is down", "unreachable", "cannot answer now"),
         ("ERR max number of clients reached", "unreachable", "no room for another client"),
-        ("ERR The user executing the script can't run this command or subcommand script: x", "denied", "access rules"),
-        ("NOPERM ACL failure in script: x", "denied", "access rules"),
-        ("ERR ACL failure in script: x", "denied", "access rules"),
+        ("ERR The user executing the script can't run this command or subcommand script: x", "denied", "ACL rules"),
+        ("NOPERM ACL failure in script: x", "denied", "ACL rules"),
+        ("ERR ACL failure in script: x", "denied", "ACL rules"),
         ("ERR something else", "storeFailed", "a script"), ("", "storeFailed", "a script"),
     ]
 

@@ -17,7 +17,7 @@ import Testing
         arguments: [
             ("-OOM command not allowed when used memory > 'maxmemory'.", "out of memory"),
             ("-MISCONF Redis is configured to save RDB snapshots", "cannot save"),
-            ("The user executing the script can't run this command or subcommand", "access rules"),
+            ("The user executing the script can't run this command or subcommand", "ACL rules"),
         ]
     )
     func `Other errors inside a script keep their kinds`(_ text: String, _ advice: String) {

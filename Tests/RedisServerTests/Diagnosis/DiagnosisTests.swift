@@ -194,7 +194,7 @@ import Testing
             try await server.must("ACL", "SETUSER", "locks", "on", ">secret", "~*", "&*", "+@all")
             try await diagnose(url).expect(.ok, "users", saying: "every client")
             try await server.must("ACL", "SETUSER", "default", ">other")
-            try await diagnose(url).expect(.ok, "users", saying: "has to prove")
+            try await diagnose(url).expect(.ok, "users", saying: "must authenticate")
         }
     }
 

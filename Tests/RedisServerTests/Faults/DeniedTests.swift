@@ -74,7 +74,7 @@ import Testing
     func `A user without a right is denied, and the error names the right`(_ rules: String, _ word: String) async throws
     {
         let reason = try await refusal(Self.rules(rules), Self.alice)
-        #expect(reason.contains(word) && reason.contains("see the access rules"), "\(reason)")
+        #expect(reason.contains(word) && reason.contains("see the ACL rules"), "\(reason)")
     }
 
     @Test func `The rights in the documentation suffice, with and without client-side caching`() async throws {

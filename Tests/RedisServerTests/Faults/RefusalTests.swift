@@ -99,7 +99,9 @@ import Testing
             let wanted = try await scene.service.lock("wanted").acquire()
             let waiter = try await scene.other.lock("wanted").queue(timeout: .seconds(20))
             try await scene.server.command(["CONFIG", "SET", "maxmemory", "1"])
-            await expectError("storeFailed", saying: "give it more") { try await scene.service.lock("c").tryAcquire() }
+            await expectError("storeFailed", saying: "raise maxmemory") {
+                try await scene.service.lock("c").tryAcquire()
+            }
             #expect(await alone.release() == .released)
             #expect(await wanted.release() == .released)
             try await waiter.turn(after: wanted)

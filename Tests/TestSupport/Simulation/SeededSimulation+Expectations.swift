@@ -5,11 +5,11 @@ import Testing
 package enum SimulationProperty: CaseIterable, Sendable {
     case sameSeedMakesSameRun
     case leavesNothingInMemory
-    case playsGivenStory
+    case repeatsGivenRun
 
-    /// The last one only if `DLOCK_STORY` is set.
+    /// The last one only if `DLOCK_RUN` is set.
     package static var allCases: [Self] {
-        [.sameSeedMakesSameRun, .leavesNothingInMemory] + (SimulationSeeds.story == nil ? [] : [.playsGivenStory])
+        [.sameSeedMakesSameRun, .leavesNothingInMemory] + (SimulationSeeds.givenRun == nil ? [] : [.repeatsGivenRun])
     }
 }
 
@@ -33,7 +33,7 @@ extension SeededSimulation {
         switch property {
         case .sameSeedMakesSameRun: await expectRepeatableRuns()
         case .leavesNothingInMemory: for seed: UInt64 in 0..<10 { #expect(remains(of: seed) == []) }
-        case .playsGivenStory: try expectPromisesInGivenStory()
+        case .repeatsGivenRun: try expectPromisesInGivenRun()
         }
     }
 
@@ -43,33 +43,33 @@ extension SeededSimulation {
             let drawn = Self(seed: seed, isTraced: true)
             let timeline = drawn.timeline()
             #expect(Self(seed: seed, isTraced: true).timeline() == timeline)
-            for story in seed < 5 ? [drawn.story, drawn.toldStory] : [] {
-                #expect(Self(story, isTraced: true).timeline() == timeline)
+            for run in seed < 5 ? [drawn.plannedRun, drawn.executedRun] : [] {
+                #expect(Self(run, isTraced: true).timeline() == timeline)
             }
             await Task.yield()
         }
     }
 
-    /// The run of `DLOCK_STORY` breaks no promise.
-    private static func expectPromisesInGivenStory() throws {
-        let text = try #require(SimulationSeeds.story)
-        let simulation = Self(try #require(SimulatedStory(text)), isTraced: true)
+    /// The run of `DLOCK_RUN` breaks no promise.
+    private static func expectPromisesInGivenRun() throws {
+        let text = try #require(SimulationSeeds.givenRun)
+        let simulation = Self(try #require(SimulatedRun(text)), isTraced: true)
         let timeline = simulation.timeline()
         if simulation.violation != nil { Issue.record("\(timeline)") }
     }
 
     /// A run that fails by a flaw is made smaller, and the report says how to repeat it.
     package static func expectSmallerRun(with flaw: Conditions.Flaw) async throws {
-        let found = await first(of: 0..<1_000, with: flaw) { $0.story.troubles.count > 2 }
+        let found = await first(of: 0..<1_000, with: flaw) { $0.plannedRun.troubles.count > 2 }
         let failed = try #require(found)
-        let (first, report) = (failed.toldStory, report(failed, maximumRuns: 40))
+        let (first, report) = (failed.executedRun, report(failed, maximumRuns: 40))
         let head = "smallest run that fails: "
         let line = try #require(report.split(separator: "\n").first { $0.hasPrefix(head) })
-        let smallest = try #require(SimulatedStory(String(line.dropFirst(head.count))))
+        let smallest = try #require(SimulatedRun(String(line.dropFirst(head.count))))
         #expect(smallest.troubles.count < first.troubles.count)
         #expect(smallest.processes <= first.processes)
         #expect(failure(in: smallest, flaw) != nil)
-        #expect(report.contains("DLOCK_STORY='\(smallest)' scripts/test --filter \(Self.self)Tests"))
-        #expect(report.contains("asks for"))
+        #expect(report.contains("DLOCK_RUN='\(smallest)' scripts/test --filter \(Self.self)Tests"))
+        #expect(report.contains(" requests "))
     }
 }

@@ -1,7 +1,7 @@
 package import DistributedLocksTesting
 import HistoryChecking
 
-/// A simulation of which a seed decides everything, and a ``SimulatedStory`` the limits.
+/// A simulation of which a seed decides everything, and a ``SimulatedRun`` the limits.
 package protocol SeededSimulation: StoreSimulation {
     /// What the simulation is about.
     associatedtype Conditions: SimulationConditions
@@ -30,8 +30,8 @@ extension SeededSimulation {
     }
 
     /// Makes a simulation that has not begun, within limits.
-    package init(_ story: SimulatedStory, flaw: Conditions.Flaw? = nil, isTraced: Bool = false) {
-        self.init(SimulationPlan(seed: story.seed, within: story, flaw: flaw), isTraced: isTraced)
+    package init(_ plannedRun: SimulatedRun, flaw: Conditions.Flaw? = nil, isTraced: Bool = false) {
+        self.init(SimulationPlan(seed: plannedRun.seed, within: plannedRun, flaw: flaw), isTraced: isTraced)
     }
 
     // MARK: Memory
@@ -71,10 +71,10 @@ extension SeededSimulation {
     }
 
     /// The failure of a run; `nil` if it does not fail.
-    package static func failure(in story: SimulatedStory, _ flaw: Conditions.Flaw? = nil) -> StoryFailure? {
-        let simulation = Self(story, flaw: flaw)
+    package static func failure(in plannedRun: SimulatedRun, _ flaw: Conditions.Flaw? = nil) -> RunFailure? {
+        let simulation = Self(plannedRun, flaw: flaw)
         simulation.run()
-        return simulation.violation.map { StoryFailure(simulation.toldStory, $0) }
+        return simulation.violation.map { RunFailure(simulation.executedRun, $0) }
     }
 
     /// What happens from the beginning to the end.
@@ -85,16 +85,16 @@ extension SeededSimulation {
 
     /// Makes a failed run smaller, and reports how to repeat it and what users saw.
     package static func report(_ failed: Self, maximumRuns: Int = 600) -> String {
-        var shrinker = StoryShrinker()
+        var shrinker = RunShrinker()
         shrinker.maximumRuns = maximumRuns
-        guard let shrunk = shrinker.shrink(failed.toldStory, { failure(in: $0, failed.flaw) }) else {
-            return "seed \(failed.seed): \(failed.violation ?? ""), and not again with \(failed.toldStory)"
+        guard let shrunk = shrinker.shrink(failed.executedRun, { failure(in: $0, failed.flaw) }) else {
+            return "seed \(failed.seed): \(failed.violation ?? ""), and not again with \(failed.executedRun)"
         }
-        let smallest = Self(shrunk.failure.story, flaw: failed.flaw, isTraced: true)
+        let smallest = Self(shrunk.failure.run, flaw: failed.flaw, isTraced: true)
         smallest.run()
         let timeline = ["what users saw:"] + smallest.checker.events.map(\.description)
         return shrunk.report(
-            repeatedBy: { "DLOCK_STORY='\($0)' scripts/test --filter \(Self.self)Tests" },
+            repeatedBy: { "DLOCK_RUN='\($0)' scripts/test --filter \(Self.self)Tests" },
             timeline: timeline + ["everything:"] + (smallest.trace ?? [])
         )
     }

@@ -171,7 +171,7 @@ public final class SimulatedUser: CustomStringConvertible {
             await changeMode(of: lease)
             await wait(simulation.isCalm ? .zero : wanted / 2)
         }
-        if let loss, loss != .closed, simulation.story.troubles.isEmpty {
+        if let loss, loss != .closed, simulation.plannedRun.troubles.isEmpty {
             simulation.violate("\(self) is lost in peace: \(loss)")
         }
         note("is released")
@@ -186,7 +186,7 @@ public final class SimulatedUser: CustomStringConvertible {
         do {
             switch lease.mode {
             case .exclusive:
-                note("goes on as a reader")
+                note("continues as a reader")
                 checker.record(.downgrading(number))
                 try await lease.downgrade()
             case .shared:

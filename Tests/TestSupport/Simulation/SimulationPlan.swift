@@ -4,7 +4,7 @@ package import DistributedLocksTesting
 package struct SimulationPlan<Conditions: SimulationConditions> {
     package let conditions: Conditions
     /// The limits of the run.
-    package var story: SimulatedStory
+    package var plannedRun: SimulatedRun
     /// The source from which the conditions were drawn.
     var random: SeededGenerator
     /// What is wrong.
@@ -15,16 +15,16 @@ package struct SimulationPlan<Conditions: SimulationConditions> {
     /// The whole run of a seed, with conditions that are given.
     package init(_ conditions: Conditions, seed: UInt64 = 1, flaw: Conditions.Flaw? = nil, scene: CutScene? = nil) {
         (self.conditions, self.flaw, self.scene) = (conditions, flaw, scene)
-        story = SimulatedStory(seed: seed, processes: conditions.processes, troubles: conditions.troubles)
+        plannedRun = SimulatedRun(seed: seed, processes: conditions.processes, troubles: conditions.troubles)
         random = SeededGenerator(seed: seed)
     }
 
     /// A run whose conditions are drawn; within limits, if there are any.
-    init(seed: UInt64, within limits: SimulatedStory? = nil, flaw: Conditions.Flaw?) {
+    init(seed: UInt64, within limits: SimulatedRun? = nil, flaw: Conditions.Flaw?) {
         var random = SeededGenerator(seed: seed)
         var conditions = Conditions(from: &random, flaw: flaw)
         if let limits { (conditions.processes, conditions.troubles) = (limits.processes, limits.troubles) }
         self.init(conditions, seed: seed, flaw: flaw)
-        (story, self.random) = (limits ?? story, random)
+        (plannedRun, self.random) = (limits ?? plannedRun, random)
     }
 }

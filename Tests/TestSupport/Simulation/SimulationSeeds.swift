@@ -1,7 +1,7 @@
 import Foundation
 
 /// Which simulations run, by the environment of the tests: one for each 20 `DLOCK_SEEDS`, if that is more than the
-/// usual number, beginning with `DLOCK_FIRST_SEED`; `DLOCK_SEED` alone; or `DLOCK_STORY`, one that was made smaller.
+/// usual number, beginning with `DLOCK_FIRST_SEED`; `DLOCK_SEED` alone; or `DLOCK_RUN`, one that was made smaller.
 package enum SimulationSeeds {
     private static let environment = ProcessInfo.processInfo.environment
 
@@ -27,6 +27,6 @@ package enum SimulationSeeds {
     /// Whether there is time for more than usual.
     package static var areMany: Bool { environment["DLOCK_SEEDS"] != nil }
 
-    /// The run in `DLOCK_STORY`; `nil` if there is none.
-    package static var story: String? { environment["DLOCK_STORY"] }
+    /// The run in `DLOCK_RUN`; `nil` if there is none.
+    package static var givenRun: String? { environment["DLOCK_RUN"] }
 }

@@ -19,8 +19,8 @@ open class StoreSimulation: NetworkSimulation {
         // The mistakes of users go by the same names among the flaws of each store.
         userFlaw = plan.flaw.flatMap { UserFlaw(rawValue: $0.rawValue) }
         scene = plan.scene
-        super.init(servers, seed: plan.story.seed, isTraced: isTraced)
-        story = plan.story
+        super.init(servers, seed: plan.plannedRun.seed, isTraced: isTraced)
+        plannedRun = plan.plannedRun
         random = plan.random
         latency = settings.latency / 8...settings.latency
         lateness = has(.slowness) ? .zero...settings.leaseTime / 2 : nil
@@ -54,11 +54,11 @@ open class StoreSimulation: NetworkSimulation {
 
     /// Whether readers become writers, and writers readers. In a part of the runs; in the others all users keep their
     /// modes.
-    var changesModes: Bool { story.seed % 4 == 2 && scene == nil }
+    var changesModes: Bool { plannedRun.seed % 4 == 2 && scene == nil }
 
     /// Whether some users have their locks as leaders of elections, and some work is done once: in another part of the
     /// runs.
-    var hasElections: Bool { story.seed % 4 == 1 && scene == nil }
+    var hasElections: Bool { plannedRun.seed % 4 == 1 && scene == nil }
 
     /// Whether servers may forget what work was done.
     open var forgetsNotes: Bool { false }
@@ -72,7 +72,7 @@ open class StoreSimulation: NetworkSimulation {
     // MARK: Running
 
     override open func run() {
-        for _ in 0..<story.processes { addProcess() }
+        for _ in 0..<plannedRun.processes { addProcess() }
         if let scene {
             scene.begin(self)
         } else {
@@ -117,7 +117,7 @@ open class StoreSimulation: NetworkSimulation {
 
 extension StoreSimulation {
     /// Whether something goes wrong with processes.
-    package func has(_ trouble: ProcessTrouble) -> Bool { story.troubles.contains(trouble.rawValue) }
+    package func has(_ trouble: ProcessTrouble) -> Bool { plannedRun.troubles.contains(trouble.rawValue) }
 
     /// The processes, also those that were killed.
     package var storeProcesses: [StoreProcess] { processes.compactMap { $0 as? StoreProcess } }
@@ -129,7 +129,7 @@ extension StoreSimulation {
 
     /// Has faults of each kind happen again and again, until it is calm.
     package func plan<Trouble: SimulatedTrouble>(_ make: @escaping (Trouble) -> Void) {
-        for trouble in Trouble.allCases where story.troubles.contains(trouble.rawValue) { plan(trouble, make) }
+        for trouble in Trouble.allCases where plannedRun.troubles.contains(trouble.rawValue) { plan(trouble, make) }
     }
 
     private func plan<Trouble: SimulatedTrouble>(_ trouble: Trouble, _ make: @escaping (Trouble) -> Void) {

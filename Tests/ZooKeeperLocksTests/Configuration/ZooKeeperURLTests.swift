@@ -101,7 +101,7 @@ extension ZooKeeperConfiguration: AddressedConfiguration {}
     /// `RedisURLTests`.
     static let bad: [(url: String, says: String)] = [
         ("", "zookeeper://host"), ("zk://a", "zookeepers://host"), ("zookeeper:///app", "no name"),
-        ("zookeeper://a:", "zookeeper://host:2181"), ("zookeeper://a:0", "between 1 and 65535, usually 2181"),
+        ("zookeeper://a:", "zookeeper://host:2181"), ("zookeeper://a:0", "between 1 and 65535 (default: 2181)"),
         ("zookeeper://::1", "zookeeper://[::1]:2181"), ("zookeeper://a,a:2181", "more than once"),
         ("zookeeper://a/x,b", "host,host/path"), ("zookeeper://a:2181/x,b:2181/x", "host,host/path"),
         ("zookeeper://a//b", "empty parts"), ("zookeeper://a//", "empty parts"), ("zookeeper://a/b//", "empty parts"),

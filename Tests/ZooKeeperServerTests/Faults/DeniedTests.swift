@@ -78,7 +78,7 @@ import Testing
             }
             let list = try await scene.other.list()
             #expect(list.map(\.name.description) == ["half", "open"])
-            #expect(list.first?.holders.first?.holder.label?.contains("no right to read") == true)
+            #expect(list.first?.holders.first?.holder.label?.contains("no permission to read") == true)
             #expect(list.first?.holders.first?.token == half.fencingToken)
             let error = await #expect(throws: LockError.self) { _ = try await scene.other.status(of: "closed") }
             #expect(error?.description.contains("\(scene.root)/closed") == true)

@@ -34,7 +34,7 @@ package struct FolderDiagnosis {
         } catch {
             return [Self.folder.unfit("\(error)", remedy: "Fix the folder, or name another one.")]
         }
-        let state = exists ? "is safe from other users" : "is made when it is first used"
+        let state = exists ? "is safe from other users" : "is created on first use"
         let found = Self.folder.ok("\(path) \(state); only processes of user \(geteuid()) take part")
         if let reason = configuration.fileSystemProbe(directory).reason {
             return [found, Self.fileSystem.unfit("there are no locks in \(reason)", remedy: "Name another store.")]
@@ -102,7 +102,7 @@ package struct FolderDiagnosis {
         guard dead > 0 else { return Self.leftovers.ok("no killed process has left files") }
         return Self.leftovers.warning(
             "processes that were killed, or did not close the store: \(dead)",
-            remedy: "Look for what ends them. While the folder is in use, their files are removed within the hour."
+            remedy: "Check what kills them. While the folder is in use, their files are removed within the hour."
         )
     }
 }

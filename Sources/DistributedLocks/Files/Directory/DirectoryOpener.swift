@@ -50,7 +50,7 @@ struct DirectoryOpener {
         }
         guard info.st_mode & 0o022 == 0 else {
             throw denied(
-                "\(excerpt(shown)) is writable for others than its owner; chmod go-w it, or choose another directory"
+                "\(excerpt(shown)) is writable by other users; chmod go-w it, or choose another directory"
             )
         }
     }
@@ -70,7 +70,7 @@ struct DirectoryOpener {
         case ENOENT:
             return .storeFailed(
                 store: label,
-                reason: "\(excerpt(shown)) cannot be made, as its parent directory does not exist"
+                reason: "\(excerpt(shown)) cannot be created: its parent directory does not exist"
             )
         default:
             return LockError(error, trying: "use the directory \(excerpt(shown))", store: label)

@@ -6,7 +6,7 @@ extension PathCheck.Weakness {
         switch self {
         case .writable(let path):
             """
-            others than its owner can write to \(excerpt(path)), so they could move the locks away; chmod go-w it, or choose \
+            other users can write to \(excerpt(path)), so they could move the locks away; chmod go-w it, or choose \
             another directory
             """
         case .foreign(let path, let user):

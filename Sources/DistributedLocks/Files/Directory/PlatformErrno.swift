@@ -70,7 +70,7 @@ extension LockError {
         case ENOENT:
             self = .storeFailed(
                 store: store,
-                reason: "cannot \(action): it, or the directory it lies in, does not exist"
+                reason: "cannot \(action): it, or its parent directory, does not exist"
             )
         default:
             self = .storeFailed(store: store, reason: "cannot \(action): \(error.text)")

@@ -106,7 +106,7 @@ final class FileSession: Sendable {
         throw .storeFailed(
             store: directory.label,
             reason:
-                "\(excerpt(directory.path(ofLock: LockFileName.encode(name)))) is removed again and again; find the program that removes it"
+                "\(excerpt(directory.path(ofLock: LockFileName.encode(name)))) is removed repeatedly; find the program that removes it"
         )
     }
 

@@ -32,7 +32,7 @@ final class SessionFiles: Sendable {
                 throw error
             }
         } catch {
-            throw directory.explain(error, trying: "make the session", directory.path(ofSession: id.description))
+            throw directory.explain(error, trying: "create the session", directory.path(ofSession: id.description))
         }
         pipeCapacity = wake.withNumber(Self.capacity)
     }

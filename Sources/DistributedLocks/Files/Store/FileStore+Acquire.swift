@@ -2,7 +2,7 @@ extension FileStore {
     /// How long a waiter tries to queue again after its directory was removed.
     private static let returnTimeout = Duration.seconds(10)
 
-    /// Takes the claim, or waits for it in the order of arrival; see `LockStore.acquire(_:)`.
+    /// Acquires the claim, or waits for it in the order of arrival; see `LockStore.acquire(_:)`.
     ///
     /// A waiter does not poll. If its entry is lost with removed files, it queues again, at the end.
     ///

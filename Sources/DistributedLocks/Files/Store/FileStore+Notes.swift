@@ -1,7 +1,7 @@
 extension FileStore {
     /// The note beside `name`, and the time of this machine by the injected wall clock; see `LockStore.note(of:)`.
     ///
-    /// A directory that does not exist is not made.
+    /// A directory that does not exist is not created.
     ///
     /// - Throws: `LockError`.
     public func note(of name: LockName) async throws -> LockNote {

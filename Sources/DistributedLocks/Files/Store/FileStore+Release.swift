@@ -36,7 +36,8 @@ extension FileStore {
         return try result.get()
     }
 
-    /// Has the file free a held claim after `delay`, without this process; see `LockStore.release(_:after:)`.
+    /// A deferred release: the claim expires after `delay`, even without this process; see
+    /// `LockStore.release(_:after:)`.
     ///
     /// - Throws: `LockError`, also if another process keeps the file locked for some seconds.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
@@ -65,7 +66,7 @@ extension FileStore {
         return answer
     }
 
-    /// Takes `name` away from its holders, which get a message; see `LockStore.forceRelease(_:from:)`.
+    /// Forces the release of `name`, and notifies its holders; see `LockStore.forceRelease(_:from:)`.
     ///
     /// - Throws: `LockError` or `CancellationError`.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
@@ -91,7 +92,7 @@ extension FileStore {
 
     /// The holders and waiters of `name` with live sessions; see `LockStore.status(of:)`.
     ///
-    /// A directory that does not exist is not made.
+    /// A directory that does not exist is not created.
     ///
     /// - Throws: `LockError` or `CancellationError`.
     public func status(of name: LockName) async throws -> LockStatus {

@@ -12,18 +12,18 @@ import Synchronization
 ///
 /// - The end of a process (`SIGKILL`, crash) at any moment affects no claim of another process, and leaves no lock
 ///   behind. If forked processes share its open files, the end of the last of them counts.
-/// - A *stopped* process (`SIGSTOP`) keeps its locks. If it is stopped in the middle of a change, other requests
-///   for that very name wait for it; a request that does not wait ends with an error.
-/// - Tokens come from the wall clock, or are one above the last token. They grow for as long as the directory exists,
-///   whatever the clock does. If the directory is lost (a temporary file system after a restart, files that had not
-///   reached the disk at a power failure), they grow unless the clock was set back, or there were more than a million
-///   grants a second. Only notes are synced to the disk, since no lock outlives the system except one kept by
+/// - A *stopped* process (`SIGSTOP`) keeps its locks. If it is stopped in the middle of a change, other requests for
+///   that name wait for it; a request that does not wait ends with an error.
+/// - Tokens come from the wall clock, or are one above the last token. They increase for as long as the directory
+///   exists, whatever the clock does. If the directory is lost (a temporary file system after a restart, files that had
+///   not reached the disk at a power failure), they increase unless the clock was set back, or there were more than a
+///   million grants a second. Only notes are synced to the disk, since no lock outlives the system except one kept by
 ///   ``release(_:after:)``.
 /// - A full disk does not prevent a release, on file systems that overwrite in place.
 /// - Files do not accumulate. An idle lock file is removed when the session that used it has not used it for some
 ///   seconds, or ends; the files of killed processes are removed within the hour. Only notes stay, a small file for
 ///   each name that has one.
-/// - If the directory is removed and made anew, waiters queue again in the new one, and holders lose their leases.
+/// - If the directory is removed and recreated, waiters queue again in the new one, and holders lose their leases.
 /// - The directory must be on a local file system, and only its owner may be able to write to it or to move it; other
 ///   directories are refused. All its processes must run as the same user.
 public final class FileStore: LockStore {
@@ -95,7 +95,7 @@ public final class FileStore: LockStore {
         )
     }
 
-    /// Gives up all held claims, ends all waits, and removes the session's files.
+    /// Releases all held claims, ends all waits, and removes the session's files.
     public func close() async {
         let session = state.withLock { state -> FileSession? in
             guard case .open(let session) = state else {

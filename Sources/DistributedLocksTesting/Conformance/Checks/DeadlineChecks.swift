@@ -21,7 +21,7 @@ extension StoreConformance {
                 try expectContention(await attempt.end(), held: held, ahead: 0, scene)
             }
             try await scene.release(held)
-            try await scene.expectIdle("nothing is left of a request that ran out of time")
+            try await scene.expectIdle("nothing is left of a request that timed out")
         },
         ConformanceCheck(
             "deadlines.passes",
@@ -57,7 +57,7 @@ extension StoreConformance {
             let waiters = try await scene.status(1).waiters.count
             try scene.expect(
                 waiters == 0,
-                "nothing is left of a request that ran out of time",
+                "nothing is left of a request that timed out",
                 seen: "\(waiters) waiters"
             )
             try await scene.release(held)
@@ -65,7 +65,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "deadlines.ahead",
-            "a request that ran out of time says how many were ahead of it",
+            "a request that timed out says how many were ahead of it",
             if: .fifo
         ) { scene in
             let held = try await scene.hold()
@@ -96,7 +96,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "deadlines.passesTurn",
-            "when a waiter runs out of time, the waiters that it blocked have their turn",
+            "when a waiter times out, the waiters that it blocked have their turn",
             if: .fifo,
             modes: [.exclusive, .shared]
         ) { scene in

@@ -4,7 +4,7 @@ extension StoreConformance {
     static let deferredRelease = [
         ConformanceCheck(
             "deferredRelease.keeps",
-            "a claim with a later release is held until then, even beyond its lease, and no longer",
+            "a claim with a deferred release is held until then, even beyond its lease, and no longer",
             if: .releasesLater
         ) { scene in
             let held = scene.claim()
@@ -26,11 +26,11 @@ extension StoreConformance {
                 )
             }
             try await scene.advance(past: end)
-            try await scene.expectIdle("a claim is kept for the time that was asked for, and no longer")
+            try await scene.expectIdle("a claim is kept for the requested time, and no longer")
         },
         ConformanceCheck(
             "deferredRelease.handsOver",
-            "a later release reaches the next waiter in time, even before the lease ends, without another request",
+            "a deferred release reaches the next waiter in time, even before the lease ends, without another request",
             if: .releasesLater
         ) { scene in
             let held = scene.claim()
@@ -53,11 +53,11 @@ extension StoreConformance {
                 "a claim is kept for the whole time",
                 seen: "it was handed over after \(kept) of \(delay)"
             )
-            try scene.expect(next.token > grant.token, "tokens grow", seen: "\(next.token) after \(grant.token)")
+            try scene.expect(next.token > grant.token, "tokens increase", seen: "\(next.token) after \(grant.token)")
         },
         ConformanceCheck(
             "deferredRelease.wrongOwner",
-            "a later release needs the owner of a held claim",
+            "a deferred release needs the owner of a held claim",
             if: .releasesLater
         ) { scene in
             for client in scene.clients.indices {
@@ -70,7 +70,7 @@ extension StoreConformance {
                 try await keep(scene.claim(), for: delay, on: client, .notFound, scene)
             }
             try await scene.advance(by: delay + scene.fixture.slack)
-            try await scene.expectHolders([held], "a later release compares the owner")
+            try await scene.expectHolders([held], "a deferred release compares the owner")
         },
         ConformanceCheck(
             "deferredRelease.again",
@@ -91,7 +91,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "deferredRelease.cutShort",
-            "a claim that is kept can still be given back at once",
+            "a claim that is kept can still be released at once",
             if: .releasesLater
         ) { scene in
             let held = try await scene.hold()
@@ -101,7 +101,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "deferredRelease.outlivesClient",
-            "a claim is kept for the whole time although the client that asked for it is closed",
+            "a claim is kept for the whole time although the client that requested it is closed",
             if: .releasesLater
         ) { scene in
             guard scene.clients.count > 1 else { throw Skip(reason: "the fixture has one client") }
@@ -116,11 +116,11 @@ extension StoreConformance {
                 try await scene.advance(by: delay * 0.7)
                 let result = await scene.attempt(scene.claim(), on: 1)
                 if result.isClosed { throw Skip(reason: "all clients of this store are one object") }
-                let promise = "a claim is kept although the client that asked for it is closed"
+                let promise = "a claim is kept although the client that requested it is closed"
                 try scene.expect(result.contention != nil, promise, seen: result.summary)
             }
             try await scene.advance(past: end)
-            let promise = "a claim is kept for the time that was asked for, and no longer"
+            let promise = "a claim is kept for the requested time, and no longer"
             try await scene.takeAtOnce(scene.claim(), on: 1, promise)
         },
         ConformanceCheck(
@@ -145,7 +145,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "deferredRelease.refused",
-            "a store that cannot give back later says so",
+            "a store without deferred release says so",
             if: .cannotReleaseLater
         ) { scene in
             let held = try await scene.hold()
@@ -160,8 +160,8 @@ extension StoreConformance {
         _ wanted: ClaimRemoval,
         _ scene: Scene
     ) async throws {
-        scene.journal.step = "a later release is answered"
+        scene.journal.step = "a deferred release is answered"
         let outcome = try await scene.client(client).release(claim, after: delay)
-        try scene.expect(outcome, is: wanted, "a later release reports whether the claim was held")
+        try scene.expect(outcome, is: wanted, "a deferred release reports whether the claim was held")
     }
 }

@@ -55,7 +55,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "expiry.validity",
-            "a grant counts until a little before the store may give the name to another",
+            "a grant is valid until a little before the store may give the name to another",
             if: .expiring
         ) { scene in
             let term = LeaseTerm(ttl: scene.shortTTL)
@@ -78,7 +78,7 @@ extension StoreConformance {
         ) { scene in
             let claim = scene.claim()
             let grant = try await scene.take(claim, ttl: .milliseconds(1))
-            try scene.expect(grant.validity, is: .unlimited, "a grant counts without end")
+            try scene.expect(grant.validity, is: .unlimited, "a grant does not expire")
             try await scene.advance(by: scene.fixture.slack)
             try await scene.expectHolders([claim], "a claim does not expire")
             let answers = await scene.renew(claim, ttl: .milliseconds(1))
@@ -96,7 +96,7 @@ extension StoreConformance {
     /// reports.
     static func expect(_ validity: Grant.Validity, within term: LeaseTerm, _ scene: Scene) async throws {
         let now = scene.clock.now
-        let promise = "a grant counts until ttl and drift allowance after the request was sent, at the latest"
+        let promise = "a grant is valid until ttl and drift allowance after the request was sent, at the latest"
         guard case .until(let deadline) = validity else {
             throw scene.failure(promise, seen: "\(validity)")
         }
@@ -107,7 +107,7 @@ extension StoreConformance {
         let end = scene.clock.now.advanced(by: remaining)
         try scene.expect(
             deadline <= end,
-            "a grant counts until the store may give the name to another, at the latest",
+            "a grant is valid until the store may give the name to another, at the latest",
             seen: "\(end.duration(to: deadline)) more"
         )
     }

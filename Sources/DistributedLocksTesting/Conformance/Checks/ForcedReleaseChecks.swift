@@ -14,7 +14,11 @@ extension StoreConformance {
             try await force(scene, on: 2, cutsOff: [held])
             if scene.capabilities.ordering == .fifo {
                 let next = try await scene.granted(first, "a forced release hands the name to the next waiter")
-                try scene.expect(next.token > grant.token, "tokens grow", seen: "\(next.token) after \(grant.token)")
+                try scene.expect(
+                    next.token > grant.token,
+                    "tokens increase",
+                    seen: "\(next.token) after \(grant.token)"
+                )
                 try await scene.expectHolders([first.claim], "a forced release cuts off the holder, not the waiters")
                 try scene.expectWaiting(second)
             } else {

@@ -2,7 +2,7 @@ import DistributedLocks
 
 extension StoreConformance {
     static let handOver = [
-        ConformanceCheck("handOver.one", "a release wakes one waiter, and the others go on waiting") { scene in
+        ConformanceCheck("handOver.one", "a release wakes one waiter, and the others continue to wait") { scene in
             let held = try await scene.hold()
             let waiters = try await scene.queue(5, .exclusive)
             try await scene.release(held)
@@ -24,7 +24,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "handOver.permits",
-            "each permit that comes back wakes one waiter",
+            "each released permit wakes one waiter",
             modes: [.permit]
         ) { scene in
             let held = try await scene.hold(2, .permit(of: 2))
@@ -44,7 +44,7 @@ extension StoreConformance {
         try await scene.observe()
         let ended = waiters.compactMap(\.result)
         let strangers = ended.filter { $0.grant == nil }
-        try scene.expect(strangers.isEmpty, "a waiter that is not served goes on waiting", seen: strangers[0].summary)
+        try scene.expect(strangers.isEmpty, "a waiter that is not served continues to wait", seen: strangers[0].summary)
         try scene.expect(
             ended.count == count,
             "a release wakes exactly the waiters that can run",

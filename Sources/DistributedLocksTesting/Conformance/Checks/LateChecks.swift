@@ -86,7 +86,7 @@ extension StoreConformance {
     private static func clock(_ kind: LockMode.Kind) -> ConformanceCheck {
         ConformanceCheck(
             "late.clock.\(kind.rawValue)",
-            "tokens grow although the clock of the backend is set back",
+            "tokens increase although the clock of the backend is set back",
             modes: [kind, .exclusive]
         ) { scene in
             guard let setClockBack = scene.fixture.setClockBack else {

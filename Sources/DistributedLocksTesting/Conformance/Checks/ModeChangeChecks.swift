@@ -59,7 +59,7 @@ extension StoreConformance {
             try await expect(.changed(token), of: reader, to: .shared, "the writer can become a reader again", scene)
             let third = scene.claim(.shared)
             let later = try await scene.take(third, on: 2).token
-            try scene.expect(later > token, "tokens go on growing", seen: "\(later) after \(token)")
+            try scene.expect(later > token, "tokens continue to increase", seen: "\(later) after \(token)")
             try await scene.release(third, on: 2)
             try await scene.release(reader)
             try await scene.expectIdle("nothing is left")

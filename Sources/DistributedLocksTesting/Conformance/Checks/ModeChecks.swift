@@ -65,7 +65,7 @@ extension StoreConformance {
             let another = try await scene.hold(.permit(of: 3), on: 2)
             try await scene.expectHolders(
                 [holders[0], holders[2], another],
-                "a permit that came back is granted again"
+                "a released permit is granted again"
             )
             try await scene.expectRefused(scene.claim(.permit(of: 3)), "there are no more permits than the limit")
         },
@@ -75,7 +75,7 @@ extension StoreConformance {
             modes: [.permit]
         ) { scene in
             let highest = try await crowd(scene, mode: .permit(of: 2)).highest
-            try scene.expect(highest <= 2, "two holders of two permits at the most", seen: "\(highest) at a time")
+            try scene.expect(highest <= 2, "at most two holders of two permits", seen: "\(highest) at a time")
             try await scene.expectIdle("nothing is left when all have released")
         },
         ConformanceCheck(

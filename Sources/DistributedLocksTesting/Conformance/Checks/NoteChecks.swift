@@ -67,7 +67,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "notes.time",
-            "with a note comes the time of the store, which goes on from one client to the next",
+            "with a note comes the time of the store, which advances from one client to the next",
             if: .keepsNotes,
             modes: []
         ) { scene in
@@ -77,7 +77,7 @@ extension StoreConformance {
                 try await scene.observe()
                 if scene.fixture.pass != nil { try await scene.advance(by: scene.fixture.observation) }
                 let time = try await note(scene, on: client).storeTime
-                try scene.expect(time > last, "the time of the store goes on", seen: "\(time) after \(last)")
+                try scene.expect(time > last, "the time of the store advances", seen: "\(time) after \(last)")
                 last = time
             }
         },

@@ -4,7 +4,7 @@ extension StoreConformance {
     static let pools = [
         ConformanceCheck(
             "pools.crowd",
-            "no two holders have the same resource, though their lists differ, and the tokens of each resource grow",
+            "no two holders have the same resource, though their lists differ, and the tokens of each resource increase",
             modes: [.exclusive, .shared]
         ) { scene in
             let (services, gauges) = (scene.services, (0..<3).map { _ in Gauge() })
@@ -26,7 +26,7 @@ extension StoreConformance {
             for gauge in gauges {
                 try scene.expect(gauge.highest <= 1, "one holder at a time", seen: "\(gauge.highest) at a time")
                 let tokens = gauge.tokens.all
-                try scene.expect(zip(tokens, tokens.dropFirst()).allSatisfy(<), "tokens grow", seen: "\(tokens)")
+                try scene.expect(zip(tokens, tokens.dropFirst()).allSatisfy(<), "tokens increase", seen: "\(tokens)")
             }
             for suffix in ["", ":pool", ":pool:0", ":pool:1", ":pool:2"] {
                 // On a busy machine a withdrawal may end in the background.

@@ -56,7 +56,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "services.timeout",
-            "an acquire that runs out of time throws timedOut, or busy if it had none, and leaves nothing"
+            "an acquire that times out throws timedOut, or busy if it had none, and leaves nothing"
         ) { scene in
             let services = scene.services
             let lease = try await services[0].lock(scene.name.text).acquire()
@@ -82,7 +82,7 @@ extension StoreConformance {
         },
         ConformanceCheck(
             "services.crowd",
-            "bodies of many tasks of several services never overlap, and their tokens grow"
+            "bodies of many tasks of several services never overlap, and their tokens increase"
         ) { scene in
             let services = scene.services
             let gauge = Gauge()
@@ -98,7 +98,7 @@ extension StoreConformance {
             }
             try scene.expect(gauge.highest == 1, "one body at a time", seen: "\(gauge.highest) at a time")
             let tokens = gauge.tokens.all
-            try scene.expect(zip(tokens, tokens.dropFirst()).allSatisfy(<), "tokens grow", seen: "\(tokens)")
+            try scene.expect(zip(tokens, tokens.dropFirst()).allSatisfy(<), "tokens increase", seen: "\(tokens)")
             try await scene.expectIdle("nothing is left when all is done")
         },
         ConformanceCheck(

@@ -4,7 +4,7 @@ extension StoreConformance {
     static let session = [
         ConformanceCheck(
             "session.validity",
-            "a grant counts until a deadline within the session timeout, which moves on while the store lives",
+            "a grant is valid until a deadline within the session timeout, which moves on while the store lives",
             if: .lastsWithSession
         ) { scene in
             let claim = scene.claim()
@@ -15,7 +15,7 @@ extension StoreConformance {
                 try scene.expect(deadline > now, "a claim that is held counts for a while", seen: "no more")
                 try scene.expect(
                     deadline <= latest,
-                    "a grant counts for the session timeout at the most",
+                    "a grant is valid for at most the session timeout",
                     seen: "\(latest.duration(to: deadline)) more"
                 )
                 let last = deadline
@@ -27,11 +27,11 @@ extension StoreConformance {
                     return later > last
                 }
             }
-            try await scene.expectHolders([claim], "no time to live that is asked for ends a claim")
+            try await scene.expectHolders([claim], "no requested time to live ends a claim")
         },
         ConformanceCheck(
             "session.neverResurrects",
-            "a claim that was given back cannot be renewed",
+            "a claim that was released cannot be renewed",
             if: .lastsWithSession
         ) { scene in
             let claim = try await scene.hold()

@@ -14,13 +14,13 @@ extension StoreConformance {
                 try await scene.expectIdle("a released name without waiters is idle", on: number)
             }
         },
-        ConformanceCheck("tokens.handOver", "tokens grow in the order in which waiters are granted") { scene in
+        ConformanceCheck("tokens.handOver", "tokens increase in the order in which waiters are granted") { scene in
             var ledger = TokenLedger(scene)
             for token in try await crowd(scene, mode: .exclusive, turns: 5).tokens.all { try ledger.enter(token) }
         },
         ConformanceCheck(
             "tokens.modes",
-            "tokens grow across changes of mode, and differ among holders that hold together",
+            "tokens increase across changes of mode, and differ among holders that hold together",
             modes: [.exclusive, .shared, .permit]
         ) { scene in
             var ledger = TokenLedger(scene)

@@ -2,7 +2,7 @@
 ///
 /// The seed alone decides all events. The limits leave some of them out, so that a failing run can be repeated with
 /// fewer events. The text of a run can be read again: `seed=17 processes=2 requests=9 faults=3 troubles=cuts,pauses`.
-public struct SimulatedStory: Hashable, Sendable {
+public struct SimulatedRun: Hashable, Sendable {
     /// The seed, which decides everything.
     public var seed: UInt64
     /// How many processes there are at the beginning.
@@ -30,7 +30,7 @@ public struct SimulatedStory: Hashable, Sendable {
     }
 }
 
-extension SimulatedStory: LosslessStringConvertible {
+extension SimulatedRun: LosslessStringConvertible {
     /// The run as a line of text.
     public var description: String {
         var words = ["seed=\(seed)", "processes=\(processes)"]

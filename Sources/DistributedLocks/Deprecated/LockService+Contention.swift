@@ -1,0 +1,5 @@
+extension LockService {
+    /// The former name of ``signalsContention``.
+    @available(*, deprecated, renamed: "signalsContention")
+    public var tellsOfContention: Bool { signalsContention }
+}

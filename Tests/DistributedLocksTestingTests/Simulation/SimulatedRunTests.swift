@@ -1,0 +1,25 @@
+import DistributedLocksTesting
+import Testing
+
+@Suite struct SimulatedRunTests {
+    @Test(
+        arguments: [
+            SimulatedRun(seed: 0),
+            SimulatedRun(seed: .max, processes: 4, requests: 0, faults: 12, troubles: ["cuts", "pauses"]),
+            SimulatedRun(seed: 17, processes: 2, requests: 9, troubles: ["cuts"]),
+        ]
+    )
+    func `A run is read from its own text`(_ run: SimulatedRun) {
+        #expect(SimulatedRun(run.description) == run)
+    }
+
+    @Test func `The text of a run has an order of its own`() {
+        let run = SimulatedRun(seed: 17, processes: 2, requests: 9, faults: 3, troubles: ["pauses", "cuts"])
+        #expect(run.description == "seed=17 processes=2 requests=9 faults=3 troubles=cuts,pauses")
+    }
+
+    @Test(arguments: ["", "17", "seed=x", "processes=2", "seed=1 processes=", "seed=1 faults=x", "seed=1 colour=red"])
+    func `Other text is not read as a run`(_ text: String) {
+        #expect(SimulatedRun(text) == nil)
+    }
+}
