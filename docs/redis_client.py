@@ -82,11 +82,11 @@ class Lock:
         if not isinstance(answer, list):
             self.is_alone = isinstance(answer, int)
             return self.granted(answer, sent)
-        _, place, claim[3], _, look, *_ = answer
+        _, place, claim[3], _, check, *_ = answer
         while True:
             pause = min(self.lease / 3, 5, give_up - time.monotonic())
-            if place <= 1 and look >= 0:
-                pause = min(pause, look / 1000)
+            if place <= 1 and check >= 0:
+                pause = min(pause, check / 1000)
             message = self.client.message(pause)
             if message[:2] == ["granted", self.owner] and message[3] == nonce:
                 return self.granted(message[2], sent)
@@ -94,7 +94,7 @@ class Lock:
                 self.release()
                 return None
             sent = time.monotonic()
-            _, look, place = self.client.call("heartbeat", self.keys, claim)
+            _, check, place = self.client.call("heartbeat", self.keys, claim)
             if isinstance(place, bytes):
                 return self.granted(place, sent)
 
