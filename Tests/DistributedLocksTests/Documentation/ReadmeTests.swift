@@ -77,7 +77,7 @@ import Testing
             try leases.checkHeld()
         }
 
-        // one leader; if it loses its leadership, the body is cancelled and the campaign begins anew
+        // one leader; if it loses its leadership, the body is cancelled and the campaign restarts
         let scheduler = try locks.election("scheduler", value: "10.0.0.3:8080")
         try await scheduler.lead { leadership in try await schedule(term: leadership.term) }
 
