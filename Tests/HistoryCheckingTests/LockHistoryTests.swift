@@ -24,7 +24,7 @@ import Testing
         #expect(history.violations.isEmpty)
         #expect(history.grants == 3)
         #expect(history.events.count == 13)
-        #expect(history.timeline.hasPrefix("0.0 ms  #1: p asks for job, exclusive, without waiting\n"))
+        #expect(history.timeline.hasPrefix("0.0 ms  #1: p requests job, exclusive, without waiting\n"))
         await service.close()
     }
 

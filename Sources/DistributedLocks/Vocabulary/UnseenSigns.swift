@@ -21,7 +21,7 @@ extension StringProtocol {
         let signs = Substring(self).unicodeScalars
         return [signs.last, signs.first].compactMap(\.self).first(where: \.isUnseen).map { sign in
             switch sign {
-            case "\n", "\r": "a newline"
+            case "\n", "\r": "a line break"
             case " ": "a blank"
             case "\t": "a tab"
             case "\u{FEFF}": "a byte order mark"

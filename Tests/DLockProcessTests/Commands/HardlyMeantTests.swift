@@ -37,15 +37,15 @@ struct HardlyMeantTests {
         #expect(!plain.errors.contains("take part"))
     }
 
-    @Test func `A name or a folder with a line end is another one, and that is said`() async throws {
+    @Test func `A name or a folder with a line break is another one, and that is said`() async throws {
         let run = try await tool.run("run", "deploy\r", "--", "echo", "done")
         #expect(
             run.output == "done\n"
-                && run.errors.hasPrefix("dlock: warning: the name \"deploy\\r\" begins or ends with a line end")
+                && run.errors.hasPrefix("dlock: warning: the name \"deploy\\r\" begins or ends with a line break")
         )
         #expect(try await tool.run("run", "--quiet", "deploy\r", "--", "true").errors == "")
         let folder = try await tool.run("run", "--store", tool.store + "/folder\n", "deploy", "--", "true")
-        #expect(folder.errors.contains("there is a line end at the end of"))
+        #expect(folder.errors.contains("there is a line break at the end of"))
     }
 
     @Test func `A relative folder in a current folder that has been removed is an error`() async throws {
