@@ -8,12 +8,14 @@ import Testing
 final class RunningProcess: Sendable {
     private let process = Process()
     private let input: FileHandle
+    /// The other end of `input`. Without a reader, a line to a process that has exited would end all tests by SIGPIPE.
+    private let inputReader: FileHandle
     private let scratch = Scratch()
 
     /// Starts a program, with the environment variables of this process and more.
     init(_ arguments: [String], environment: [String: String] = [:]) throws {
         let ends = try Self.pipe()
-        input = ends.writing
+        (inputReader, input) = ends
         process.executableURL = URL(fileURLWithPath: arguments[0])
         process.arguments = Array(arguments.dropFirst())
         process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
@@ -25,7 +27,7 @@ final class RunningProcess: Sendable {
         process.standardError = streams[1]
         try process.run()
         // The process has them; here they would stay open as long as Foundation keeps its object.
-        for stream in streams + [ends.reading] { try? stream.close() }
+        for stream in streams { try? stream.close() }
     }
 
     deinit {
@@ -73,7 +75,7 @@ final class RunningProcess: Sendable {
     /// Waits for its end.
     func finished(within time: Duration = .seconds(60)) async throws -> Finished {
         try await wait(for: "the end of \(process.arguments ?? [])", within: time) { !process.isRunning }
-        try? input.close()
+        for end in [input, inputReader] { try? end.close() }
         let died = process.terminationReason == .uncaughtSignal
         return Finished(
             exitCode: process.terminationStatus + (died ? 128 : 0),
