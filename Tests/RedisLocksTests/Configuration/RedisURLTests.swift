@@ -144,7 +144,7 @@ extension RedisConfiguration: AddressedConfiguration {}
         ("redis://a?replicas=1&timeout=1s", "shorter than timeout (1s)"), ("redis://a?ca=x", "rediss://"),
         ("redis://a?server-name=x", "rediss://"), ("rediss://a?cert=x", "private key"),
         ("rediss://a?key=x", "private key"),
-        ("rediss://a?server-name=10.0.0.1", "not an address"), ("rediss://a?server-name=a%20b", "no address"),
+        ("rediss://a?server-name=10.0.0.1", "not an address"), ("rediss://a?server-name=a%20b", "not an address"),
         ("redis://:p@a?password-env=A", "one password"), ("redis://a?password-env=A&password-file=b", "one password"),
         ("redis://a?password-env=UNSET", "UNSET"), ("redis://a?password-file=/nowhere/at/all", "/nowhere/at/all"),
         ("redis+unix://", "three slashes"), ("redis+unix:///", "three slashes"),
