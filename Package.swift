@@ -197,7 +197,8 @@ let portableTests: [Target] = [
     .testTarget(
         name: "PromiseTests",
         dependencies: [
-            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "LockStores", "RedisLocks", "ZooKeeperLocks",
+            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "LockStores", "PostgresLocks", "RedisLocks",
+            "ZooKeeperLocks", .logging, .serviceLifecycle,
         ],
         swiftSettings: warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)]
     ),
@@ -232,7 +233,7 @@ let integrationTests: [Target] = [
         "ConformanceTests",
         ["LockStores", "PostgresServerSupport", "RedisFake", "RedisServerSupport", "ZooKeeperServerSupport"]
     ),
-    tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Lists"]),
+    tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Examples", "Promises/Lists"]),
     tests("ExampleDatabaseTests", ["Examples"]),
     tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),
     tests("LinuxTestSupportTests", ["LinuxTestSupport"]),

@@ -1,11 +1,12 @@
-"""Writes down what a `dlock` stores on a Redis server and in ZooKeeper.
+"""Writes down what a `dlock` stores on Redis, ZooKeeper and PostgreSQL.
 
-    .venv/bin/python Tests/StoredData/make_servers.py DLOCK FOLDER
+    .venv/bin/python Tests/StoredData/make_servers.py DLOCK FOLDER [redis] [zookeeper] [postgres]
 
-It starts both servers, has DLOCK hold, await, share and remember locks, and writes all keys and nodes into FOLDER, as they are then.
+It starts those servers (default: all), has DLOCK hold, await, share and remember locks, and writes all keys, nodes and rows into FOLDER.
 """
 
 import json
+import os
 import signal
 import socket
 import subprocess
@@ -89,13 +90,13 @@ def listens(port: int) -> bool:
 
 
 @contextmanager
-def server(words: list[str], folder: str) -> Iterator[None]:
+def server(words: list[str], folder: str, stop: signal.Signals = signal.SIGKILL) -> Iterator[None]:
     with (Path(folder) / "log").open("wb") as log:
         process = subprocess.Popen(words, stdout=log, stderr=log)
     try:
         yield
     finally:
-        process.kill()
+        process.send_signal(stop)
         process.wait()
 
 
@@ -109,7 +110,7 @@ def write(path: Path, title: str, lines: Iterable[Iterable[str]]) -> None:
     path.write_text("".join([f"# {title}\n", *(" ".join(map(word, line)) + "\n" for line in lines)]))
 
 
-def hold_on_redis(client: Client) -> list[str]:
+def hold_leases(client: Client) -> list[str]:
     """Returns the leases that no process keeps."""
     client.claim("backup", "--ttl", TTL, "--label", "pg_dump")
     client.claim("backup", "--ttl", TTL, "--label", "first in line")
@@ -154,7 +155,7 @@ def make_redis(dlock: str, folder: Path) -> None:
         with server(words, data), redis.Redis(port=port, decode_responses=True) as connection:
             wait_until("Redis", lambda: listens(port))
             client = Client(dlock, f"redis://127.0.0.1:{port}")
-            leases = hold_on_redis(client)
+            leases = hold_leases(client)
             seconds, microseconds = connection.execute_command("TIME")
             keys = sorted(connection.execute_command("KEYS", "*"))
             commands = [command for key in keys for command in key_commands(connection, key)]
@@ -219,10 +220,48 @@ def make_zookeeper(dlock: str, folder: Path) -> None:
     write(folder / "nodes", title, [[str(transaction), *rest] for transaction, *rest in found])
 
 
+@contextmanager
+def postgres(programs: Path) -> Iterator[str]:
+    """Yields the URL of an empty database."""
+    port = free_port()
+    with tempfile.TemporaryDirectory() as folder:
+        user = ["env", "--chdir=/"]
+        if os.geteuid() == 0:
+            os.chown(folder, 65534, 65534)
+            user += ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+        data = f"{folder}/data"
+        subprocess.check_output([*user, programs / "initdb", "--username=app", "--auth=trust", "--encoding=UTF8", data])
+        words = [*user, f"{programs}/postgres", "-D", data, "-h", "127.0.0.1", "-p", str(port), "-k", folder]
+        with server(words, folder, signal.SIGQUIT):
+            url = f"postgres://app@127.0.0.1:{port}/postgres"
+            wait_until("PostgreSQL", lambda: subprocess.call([programs / "pg_isready", "--quiet", "-d", url]) == 0)
+            yield url
+
+
+def make_postgres(dlock: str, folder: Path) -> None:
+    programs = max(Path("/usr/lib/postgresql").glob("*/bin"))
+    with postgres(programs) as url:
+        client = Client(dlock, url)
+        leases = hold_leases(client)
+        for label in ["train", "tune", "first in line", "second in line"]:
+            client.claim("gpu", "--ttl", TTL, "--one-of", "0,1", "--label", label)
+        client.run("run", "--once-each", "month", "--zone", "Europe/Berlin", "monthly", "--", "true")
+        listed = client.run("list", "--json")
+        now = time.time_ns() // 1000
+        dump = subprocess.check_output([programs / "pg_dump", "--data-only", "--column-inserts", url], text=True)
+        client.end()
+    write(folder / "time", "The time of the server in microseconds since 1970", [[str(now)]])
+    write(folder / "leases", "What 'dlock acquire' has printed", [[lease] for lease in leases])
+    (folder / "list.json").write_text(f"{listed}\n")
+    (folder / "schema.sql").write_bytes(subprocess.check_output([dlock, "schema"]))
+    (folder / "rows.sql").write_text("".join(f"{line}\n" for line in dump.splitlines() if line.startswith("INSERT ")))
+
+
 def main() -> None:
-    dlock, folder = sys.argv[1:]
-    make_redis(dlock, Path(folder) / "redis")
-    make_zookeeper(dlock, Path(folder) / "zookeeper")
+    dlock, folder, *stores = sys.argv[1:]
+    makers = {"redis": make_redis, "zookeeper": make_zookeeper, "postgres": make_postgres}
+    for store in stores or makers:
+        makers[store](dlock, Path(folder) / store)
 
 
 main()

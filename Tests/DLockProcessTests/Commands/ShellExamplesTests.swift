@@ -6,7 +6,9 @@ import Testing
 
 /// The files in `Examples` that use the command, run as they are, with scripts that only write down that they ran.
 @Suite(.timeLimit(.minutes(2))) struct ShellExamplesTests {
-    private static let folder = "\(PackageRoot.path)/Examples"
+    /// Today's examples, and those of released versions.
+    private static let folders =
+        ["Examples"] + ["30a6b18", "4e0df35"].map { "Tests/DLockProcessTests/Promises/Examples/\($0)" }
 
     /// Begins a script in an empty folder in which all scripts of the examples exist.
     private static let preparation = """
@@ -17,22 +19,25 @@ import Testing
 
         """
 
-    @Test(arguments: [("", 0, "build\nupload\nswitch\n"), ("printf 'exit 3' >upload.sh; ", 3, "build\n")])
+    @Test(arguments: folders, [("", 0, "build\nupload\nswitch\n"), ("printf 'exit 3' >upload.sh; ", 3, "build\n")])
     func `The steps of the pipeline run until one fails, and the lock is free afterwards`(
-        _ change: String,
-        _ code: Int32,
-        _ steps: String
+        _ folder: String,
+        _ row: (String, Int32, String)
     ) async throws {
+        let (change, code, steps) = row
         try await TestedStore.redis.with { tool in
-            let finished = try await tool.shell(Self.preparation + change + "sh \(Self.folder)/pipeline.sh")
+            let finished = try await tool.shell(
+                Self.preparation + change + "sh \(PackageRoot.path)/\(folder)/pipeline.sh"
+            )
             #expect(finished.exitCode == code && finished.output == steps, "\(finished)")
             #expect(try await tool.run("list").output == "")
         }
     }
 
-    @Test func `The jobs of the crontab run; what runs once does not run again`() async throws {
+    @Test(arguments: folders)
+    func `The jobs of the crontab run; what runs once does not run again`(_ folder: String) async throws {
         let tool = CommandLineTool()
-        let crontab = try String(contentsOfFile: "\(Self.folder)/crontab", encoding: .utf8)
+        let crontab = try String(contentsOfFile: "\(PackageRoot.path)/\(folder)/crontab", encoding: .utf8)
         let jobs = crontab.split(separator: "\n").filter { $0.contains("dlock run") }.map { line in
             // After five fields of time; cron turns an escaped percent sign into a plain one.
             line.split(separator: " ", maxSplits: 5)[5].replacingOccurrences(of: "\\%", with: "%")

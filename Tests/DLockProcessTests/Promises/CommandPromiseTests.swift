@@ -54,7 +54,11 @@ import Testing
             let status = try await tool.run("run", "x", "--", "true", environment: [name: wrong])
             if status.exitCode == DLockExit.usage, status.errors.contains(name) { lines.insert("\(name) is read") }
         }
-        let output = try await tool.run("run", "--also", "y", "x", "--", "env").output
+        var output = try await tool.run("run", "--also", "y", "x", "--", "env").output
+        output += try await tool.run("run", "--one-of", "0", "x", "--", "env").output
+        try await TestedStore.redis.with {
+            output += try await $0.shell(#"dlock run --lease "$(dlock acquire --ttl 10m x)" -- env"#).output
+        }
         let given = Set(output.split(separator: "\n").map { String($0.prefix { $0 != "=" }) })
         let own = ProcessInfo.processInfo.environment.keys
         lines.formUnion(given.subtracting(own).filter { $0.hasPrefix("DLOCK_") }.map { "\($0) is given" })
@@ -70,7 +74,14 @@ import Testing
             lines.formUnion(try Self.lines("acquire", "Redis", [lease.output]))
             let checked = try await tool.run("check", "--json", text).output
             lines.formUnion(try Self.lines("check", "Redis", [checked]))
+            lines.formUnion(try Self.lines("doctor", "Redis", [try await tool.run("doctor", "--json").output]))
         }
+        try await TestedStore.postgres.with { lines.formUnion(try await Self.fields("PostgreSQL", $0)) }
+        let tool = CommandLineTool()
+        let pool = try await tool.shell("dlock run --one-of 0 gpu -- dlock status --json gpu").output
+        lines.formUnion(try Self.lines("status", "a pool", [pool]))
+        let job = try await tool.shell("dlock run --slot 1 job -- true && dlock status --json job").output
+        lines.formUnion(try Self.lines("status", "a job", [job]))
         try PromisedList.json.expect(in: lines)
     }
 

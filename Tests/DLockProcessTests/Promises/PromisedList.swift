@@ -16,7 +16,7 @@ enum PromisedList: String {
     case environment
     case json = "JSON"
 
-    private static let commits = ["712338d", "30a6b18"]
+    private static let commits = ["712338d", "30a6b18", "4e0df35"]
 
     /// The lines that any of the commits has promised.
     func lines() throws -> Set<String> { Set(try Self.commits.flatMap(lines(of:))) }

@@ -15,7 +15,7 @@ struct StoreURLs {
 
     func isRead(_ url: String) -> Bool {
         let text = url.replacing("FILE", with: folder.file("secret"))
-        return (try? StoreRegistry.standard.store(at: text) { _ in "secret" }) != nil
+        return (try? StoreRegistry.standard.store(at: text) { $0.hasPrefix("PG") ? nil : "secret" }) != nil
     }
 
     /// A URL for each scheme, and for each option with its example; where the option is one of a few words, with each
@@ -24,7 +24,7 @@ struct StoreURLs {
 
     private func urls(of kind: StoreKind) -> [String] {
         let places = kind.schemes.flatMap { scheme in
-            ["", "///folder", "//host", "//user@host"].map { "\(scheme):\($0)" }
+            ["", "///folder", "//host", "//user@host", "//host/main"].map { "\(scheme):\($0)" }
         }.filter(isRead)
         let options = kind.options.flatMap(examples)
         return places

@@ -14,44 +14,15 @@ import Testing
         folder = try StoredFolder(of: "712338d")
     }
 
-    /// A holder or waiter as `dlock list --json` shows it.
-    private struct Participant: Decodable, Equatable {
-        var pid: Int32?
-        var label: String?
-        var mode: String
-        var permits: Int?
-        var owner: String
-        var token: UInt64?
-
-        init(_ participant: LockStatus.Participant) {
-            pid = participant.holder.processID
-            label = participant.holder.label
-            mode = participant.mode.kind.rawValue
-            if case .permit(let limit) = participant.mode { permits = limit }
-            owner = participant.owner?.description ?? ""
-            token = participant.token?.rawValue
-        }
-    }
-
-    private struct Status: Decodable {
-        var name: String
-        var holders: [Participant]
-        var waiters: [Participant]
-    }
-
     @Test func `Living holders and waiters are seen as the version that wrote them saw them`() async throws {
         let list = Data(TemporaryDirectory.contents(folder.room.path + "/list.json"))
-        let expected = try JSONDecoder().decode([Status].self, from: list)
+        let expected = try JSONDecoder().decode([ListedStatus].self, from: list)
         #expect(expected.map(\.name) == ["kept", "plain", "ring"] && expected[2].waiters.count == 10)
         let sessions = folder.revive()
         let store = try store(at: try kept, later: .zero)
         let found = try await store.list()
-        #expect(found.map(\.name.text) == expected.map(\.name))
-        for (status, expected) in zip(found, expected) {
-            #expect(status.holders.map(Participant.init) == expected.holders)
-            #expect(status.waiters.map(Participant.init) == expected.waiters)
-            #expect(try await store.acquire(try claim(expected.name), .none).grant == nil)
-        }
+        #expect(found.map(ListedStatus.init) == expected)
+        for status in expected { #expect(try await store.acquire(try claim(status.name), .none).grant == nil) }
         sessions.end()
         await store.close()
     }

@@ -11,8 +11,12 @@ package struct StoredData: Sendable {
     /// - Parameter file: Its path below `Tests/StoredData`, for example `712338d/redis/keys`.
     /// - Throws: If there is no such file, or a line of it makes no sense.
     package init(_ file: String) throws {
-        let text = try String(contentsOfFile: "\(PackageRoot.path)/Tests/StoredData/\(file)", encoding: .utf8)
-        lines = try text.split(separator: "\n").filter { !$0.hasPrefix("#") }.map(Self.words)
+        lines = try Self.text(file).split(separator: "\n").filter { !$0.hasPrefix("#") }.map(Self.words)
+    }
+
+    /// The whole of such a file.
+    package static func text(_ file: String) throws -> String {
+        try String(contentsOfFile: "\(PackageRoot.path)/Tests/StoredData/\(file)", encoding: .utf8)
     }
 
     private static func words(_ line: Substring) throws -> [String] {

@@ -59,7 +59,7 @@ import Testing
 }
 
 /// A simulation of another package: it fails if two processes or more are in it.
-private final class MySimulation: Simulation {
+final class MySimulation: Simulation {
     init(_ story: SimulatedStory) {
         super.init(seed: story.seed)
         self.story = story
