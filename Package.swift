@@ -59,8 +59,8 @@ extension Target.Dependency {
 
 // MARK: - The libraries and the command
 
-func module(_ name: String, _ dependencies: [Target.Dependency] = [], resources: [Resource]? = nil) -> Target {
-    .target(name: name, dependencies: dependencies, resources: resources, swiftSettings: swiftSettings)
+func module(_ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = []) -> Target {
+    .target(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: swiftSettings)
 }
 
 let modules: [Target] = [
@@ -80,21 +80,24 @@ let modules: [Target] = [
         "NetworkSupport",
         ["DistributedLocks", "SystemCLibrary", .crypto, .logging, .nioCore, .nioPosix, .nioSSL, .nioTLS]
     ),
+    // The Lua and the SQL as strings. SwiftPM's `embedInCode` writes array literals, which take seconds to compile.
+    .target(name: "CRedisScripts"),
+    .target(name: "CPostgresSchema"),
     module(
         "RedisLocks",
-        ["DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL],
-        resources: [.embedInCode("Scripts/Lua")]
+        ["CRedisScripts", "DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL],
+        exclude: ["Scripts/Lua"]
     ),
     module("ZooKeeperLocks", ["DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL]),
     module(
         "PostgresLocks",
         [
-            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .deque, .logging, .nioCore,
+            "CPostgresSchema", "DistributedLocks", "NetworkSupport", "SystemCLibrary", .deque, .logging, .nioCore,
             .product("Crypto", of: "swift-crypto", traits: ["Postgres"]),
             .product("_CryptoExtras", of: "swift-crypto", traits: ["Postgres"]),
             .product("SwiftASN1", of: "swift-asn1", traits: ["Postgres"]),
         ],
-        resources: [.embedInCode("Schema/SQL")]
+        exclude: ["Schema/SQL"]
     ),
     // All stores of this package behind one URL: for programs that are configured by it.
     module(

@@ -1,3 +1,4 @@
+import CPostgresSchema
 public import DistributedLocks
 
 /// The tables and functions that a ``PostgresStore`` needs in its database.
@@ -24,16 +25,11 @@ public struct PostgresSchema: Hashable, Sendable {
     /// One statement that installs the schema, unless it is installed.
     public var sql: String {
         let parts = [
-            PackageResources.tables_sql, PackageResources.queue_sql, PackageResources.status_sql,
-            PackageResources.requests_sql, PackageResources.batch_sql, PackageResources.sweep_sql,
-            PackageResources.run_sql,
-            PackageResources.guard_sql,
+            dlock_tables_sql, dlock_queue_sql, dlock_status_sql, dlock_requests_sql, dlock_batch_sql, dlock_sweep_sql,
+            dlock_run_sql, dlock_guard_sql,
         ]
-        let whole = PackageResources.install_sql.replacing(
-            "-- @include\n".utf8,
-            with: Array(parts.joined(separator: [10]))
-        )
-        return adapt(String(decoding: whole, as: UTF8.self))
+        let included = parts.map { String(cString: $0) }.joined(separator: "\n")
+        return adapt(String(cString: dlock_install_sql).replacing("-- @include\n", with: included))
     }
 
     /// Rewrites SQL for the schema `dlock` to use this one.

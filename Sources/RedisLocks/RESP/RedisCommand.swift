@@ -64,7 +64,8 @@ struct RedisCommand: Sendable {
     /// `write` gets the room behind the words, and returns how much of it is used.
     private mutating func extend(byAtMost size: Int, _ write: (UnsafeMutableRawBufferPointer) -> Int) {
         let start = byteCount
-        if start + size > storage.count { storage += repeatElement(0, count: max(size, start)) }
+        // In a debug build, `repeatElement` would append byte by byte.
+        if start + size > storage.count { storage += [UInt8](repeating: 0, count: max(size, start)) }
         byteCount += storage.withUnsafeMutableBytes { write(.init(rebasing: $0[start...])) }
     }
 

@@ -1,57 +1,59 @@
+import CRedisScripts
+
 extension Script {
     /// Takes the lock, or joins the queue for it.
     static let acquire = Script(
         "acquire",
-        PackageResources.acquire_lua,
+        dlock_acquire_lua,
         sha1: "d174fd3e5f5af58b73d6439653b2b038d4965eff"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
-        PackageResources.heartbeat_lua,
+        dlock_heartbeat_lua,
         sha1: "f1abdbb50fada6e54cd72b3fb1dc7e471ea9cfc2"
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
-    static let free = Script("free", PackageResources.free_lua, sha1: "785f9fbf488ecc0402f3d5d527f3879b62cad214")
+    static let free = Script("free", dlock_free_lua, sha1: "785f9fbf488ecc0402f3d5d527f3879b62cad214")
     /// Gives the lock back, or leaves the queue.
     static let release = Script(
         "release",
-        PackageResources.release_lua,
+        dlock_release_lua,
         sha1: "79d3331e305386813d4a11a426d50c7e478a3a1b"
     )
     /// Extends leases.
-    static let renew = Script("renew", PackageResources.renew_lua, sha1: "b879abe42ac577c03316ab580a327184cd64e3f5")
+    static let renew = Script("renew", dlock_renew_lua, sha1: "b879abe42ac577c03316ab580a327184cd64e3f5")
     /// Reads the holders and the waiters.
-    static let status = Script("status", PackageResources.status_lua, sha1: "c9bdbd672d75ef5981c3b5944b1bed28215f9a0c")
+    static let status = Script("status", dlock_status_lua, sha1: "c9bdbd672d75ef5981c3b5944b1bed28215f9a0c")
     /// Takes the lock away from its holders.
-    static let force = Script("force", PackageResources.force_lua, sha1: "88f1d0fa09f4c78b88fe4b270b84998602712f00")
+    static let force = Script("force", dlock_force_lua, sha1: "88f1d0fa09f4c78b88fe4b270b84998602712f00")
     /// Reads the note beside the lock, and the time.
-    static let note = Script("note", PackageResources.note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
+    static let note = Script("note", dlock_note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
     static let writeNote = Script(
         "write-note",
-        PackageResources.write_note_lua,
+        dlock_write_note_lua,
         sha1: "9ec1b7e035ddbf418173e9652f323ac4be1bd204"
     )
 
     /// Has a reader hold the lock as the writer, or the other way round.
     static let setMode = Script(
         "set-mode",
-        PackageResources.set_mode_lua,
+        dlock_set_mode_lua,
         sha1: "e713a884ba1c3a82554754a96502d1da2d561262"
     )
 
     /// All of them.
     static let all = [acquire, heartbeat, free, release, renew, setMode, status, force, note, writeNote]
 
-    private convenience init(_ name: String, _ file: [UInt8], sha1: String) {
-        var source = String(decoding: file, as: UTF8.self)
+    private convenience init(_ name: String, _ file: UnsafePointer<UInt8>, sha1: String) {
+        var source = String(cString: file)
         let parts = [
-            ("holders", PackageResources.holders_lua), ("waiters", PackageResources.waiters_lua),
-            ("queue", PackageResources.queue_lua), ("times", PackageResources.times_lua),
+            ("holders", dlock_holders_lua), ("waiters", dlock_waiters_lua),
+            ("queue", dlock_queue_lua), ("times", dlock_times_lua),
         ]
         for (name, file) in parts {
-            source.replace("-- @include \(name).lua\n", with: String(decoding: file, as: UTF8.self))
+            source.replace("-- @include \(name).lua\n", with: String(cString: file))
         }
         self.init(name: name, source: source, sha1: sha1)
     }

@@ -11,6 +11,7 @@ ROWS = (
     (("DLockCommands", "the command line, as a library"),),
     (("LockStores", "all stores behind one URL"), ("CDLockChild", "from fork to exec; the guard"), ("CDLockExecutor", "threads")),
     (("RedisLocks", "Redis, Valkey"), ("ZooKeeperLocks", "ensembles"), ("PostgresLocks", "PostgreSQL")),
+    (("CRedisScripts", "the Lua, embedded"), ("CPostgresSchema", "the SQL, embedded")),
     (("NetworkSupport", "URLs, TLS, connections"), ("HistoryChecking", "what users saw")),
     (("DistributedLocksTesting", "time, faults, simulation"), ("FileLocks", "former home of the file store")),
     (("DistributedLocks", "locks, leases, elections; the stores of one process and of one machine"),),
