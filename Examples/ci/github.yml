@@ -11,7 +11,7 @@ jobs:
     runs-on: self-hosted
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       # exec: to cancel a job the runner signals only the shell, and dlock would wait on and deploy.
       - run: exec dlock run --wait 30m --label "$GITHUB_WORKFLOW $GITHUB_RUN_ID" deploy -- ./deploy.sh
         env:
