@@ -12,6 +12,7 @@ import re
 import shutil
 import subprocess
 
+from macros import DECLARATIONS, without_macros
 from plan import BUILD, ROOT, Plan
 from systems import FUTEX, OVERLAY, System
 
@@ -125,13 +126,13 @@ class Compiler:
     def make_testing(self) -> list[str]:
         text = (TOOLCHAIN / f"linux/Testing.swiftmodule/{HOST}.swiftinterface").read_text()
         flags = re.findall("swift-module-flags: (.*)", text)[0].replace(f"-target {HOST}", "").split()
-        interface = write(self.folder / "Testing.swiftinterface", text.replace(HOST, self.system.triple))
+        interface = write(self.folder / "Testing.swiftinterface", text.replace(HOST, self.system.triple) + DECLARATIONS)
         output = self.folder / "modules/Testing.swiftmodule"
         return [line for line in self.swift("-compile-module-from-interface", interface, *flags, "-o", output) if "error" in line]
 
     def source(self, path: pathlib.Path) -> pathlib.Path:
         """A copy of a Swift file that cannot use the modules which are here only for the copied ones. Lines keep their numbers."""
-        text = path.read_text()
+        text = without_macros(path.read_text())
         if self.system.library != "Glibc":
             text = re.sub(r"\bGlibc\b", "GlibcIsMissing", text)
         if self.system.library == "Darwin":

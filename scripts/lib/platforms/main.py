@@ -20,11 +20,13 @@ SEES_C_LIBRARY = re.compile(r"\bimport (SystemCLibrary|Glibc|Musl|Foundation\w*|
 def blind_spots(compiler: Compiler) -> list[str]:
     """Compiles lines that are known to be wrong, and one that is right. Returns what the compiler has judged otherwise."""
     system = compiler.system
-    lines = [f"import {system.library}", "func right() { _ = getpid() }"]
+    lines = [f"import {system.library}", "import Testing", "@Test func right() { #expect(getpid() > 0) }"]
     lines += [f"func wrong{number}() {{ {line} }}" for number, line in enumerate(system.wrong_lines)]
+    for number, line in enumerate(system.wrong_lines):
+        lines.append(f"@Test func wrongTest{number}() {{ #expect({{ {line}; return true }}()) }}")
     found = compiler.swift("-typecheck", compiler.source(write(compiler.folder / "wrong.swift", "\n".join(lines))))
     rejected = {int(number) for number in re.findall(r"wrong\.swift:(\d+):\d+: error", "\n".join(found))}
-    spots = [line for number, line in enumerate(lines, 1) if (number in rejected) != line.startswith("func wrong")]
+    spots = [line for number, line in enumerate(lines, 1) if (number in rejected) != ("func wrong" in line)]
     if not compiler.clang(write(compiler.folder / "wrong.c", system.wrong_c)):
         spots.append(system.wrong_c)
     return [f"error: the check misjudges: {line}" for line in spots]
@@ -45,8 +47,8 @@ def declare(compiler: Compiler) -> list[str]:
 
 
 def check(compiler: Compiler, module: plan.Module) -> list[str]:
-    """Expanding the macros of tests takes most of the time. Only the C library differs between Linux systems, so for those the test
-    files that do not import it are left to the ordinary build."""
+    """Only the C library differs between Linux systems, so for those the test files that do not import it are left
+    to the ordinary build."""
     checks_all = compiler.system.library == "Darwin" or not module.name.endswith("Tests")
     words: list[Word] = [*module.options, "-enable-testing"]
     for path in module.files:
