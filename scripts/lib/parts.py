@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the tests in parts, two of them side by side and the simulations beside them, and says how long each took: parts.py BUNDLE LOGS [--quick]
+"""Runs the tests in parts, two of them side by side and the simulations beside them, and prints their times: parts.py BUNDLE LOGS [--quick]
 
 BUNDLE is the program with all tests, LOGS a folder for what each part writes. Exits with 1 if a test fails, or if one is
 skipped while CI is set in the environment.
@@ -144,7 +144,8 @@ def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int, may_st
             return True
         except subprocess.TimeoutExpired:
             # Other lines do not count: a client that hangs may go on writing warnings.
-            present = len(re.findall("^[◇✔✘]", log.read_text(errors="replace"), re.MULTILINE))
+            text = log.read_bytes()
+            present = sum(text.count(f"\n{sign}".encode()) for sign in "◇✔✘")
             if present > events or (may_starve and not HAS_IDLE_TIME.is_set()):
                 events, since = present, time.monotonic()
     return False
@@ -152,8 +153,9 @@ def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int, may_st
 
 def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     """Runs the tests of a part; what hangs is ended."""
+    command = [sys.executable, str(pathlib.Path(__file__).with_name("reaper.py"))]
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
-    command = ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
+    command += ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
     command += ["chrt", "--idle", "0"] if part.only_computes else []
     command += [bundle, "--testing-library", "swift-testing", "--filter", rf"^({'|'.join(part.targets)})\."]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
@@ -167,17 +169,19 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
         process = subprocess.Popen(
             command,
             stdin=subprocess.DEVNULL,
-            stdout=output,
-            stderr=subprocess.STDOUT,
+            stdout=subprocess.PIPE,
+            stderr=output,
             env=environment | os.environ,
         )
         if not ends(process, log, limit, part.only_computes):
-            process.kill()
+            process.terminate()
             process.wait()
             output.write(f"\nerror: {part.name} hangs: no test has begun or ended for {minutes(limit)}\n")
+    cpu = float(process.communicate()[0] or 0)
     outcome = Outcome(part, log, process.returncode, time.monotonic() - start)
     total, failed = outcome.counts()
-    print(f"{part.name:22}{total:6} tests {minutes(outcome.seconds):>7}{f'   {failed} FAILED' if failed else ''}", flush=True)
+    verdict = f"   {failed} FAILED" if failed else ""
+    print(f"{part.name:22}{total:6} tests {minutes(outcome.seconds):>7} {cpu:6.0f} CPU s{verdict}", flush=True)
     return outcome
 
 
@@ -191,7 +195,6 @@ def main() -> int:
     check_parts(options.bundle)
 
     parts = [part for part in PARTS if part.is_quick or not options.quick]
-    start = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=2) as idle:
         runs = [(idle if part.only_computes else pool).submit(run, part, options.bundle, options.logs) for part in parts]
         try:
@@ -216,7 +219,6 @@ def main() -> int:
     is_incomplete = bool(reasons) and bool(os.environ.get("CI"))
     if is_incomplete:
         print("error: in CI no test may be skipped")
-    print(f"\nall parts together: {minutes(time.monotonic() - start)}")
     print(f"{total - failed} passed, {failed} failed, {reasons.total()} skipped")
     return 1 if failed or is_incomplete else 0
 

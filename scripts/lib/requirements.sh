@@ -6,12 +6,12 @@
 export SWIFT_DETERMINISTIC_HASHING=1
 
 # build_quietly [OPTION...]: `swift build` as the check needs it: all traits, tests and examples, warnings as errors, and
-# DLOCK_BUILD_OPTIONS. Of its thousands of lines only errors are shown. DLOCK_IS_BUILT says that the caller has built everything,
-# and that other scripts may be using it.
+# DLOCK_BUILD_OPTIONS (one word a line). Of its thousands of lines only errors are shown. DLOCK_IS_BUILT says that the caller has
+# run `scripts/test --build`, and that other scripts may be using it.
 build_quietly() {
-    local options
+    local word options=()
     [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
-    read -ra options <<<"${DLOCK_BUILD_OPTIONS:-}"
+    while IFS= read -r word; do [ -z "$word" ] || options+=("$word"); done <<<"${DLOCK_BUILD_OPTIONS:-}"
     mkdir -p .build
     [ ! -t 2 ] || echo "building (the first time for some minutes); the output is in .build/build.log" >&2
     DISTRIBUTED_LOCKS_CHECK=1 swift build --enable-all-traits "${options[@]}" "$@" >.build/build.log 2>&1 && return 0
@@ -59,7 +59,8 @@ require_command() {
 # install_package PACKAGE PURPOSE: with apt. A server in it is not started as a service (that is what RUNLEVEL is for).
 install_package() {
     echo "installing $1 (for $2)"
-    as_root apt-get update -qq
+    [ -n "${has_package_lists:-}" ] || as_root apt-get update -qq
+    has_package_lists=true
     as_root env RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive \
         apt-get install -y -qq --no-install-recommends "$1" >/dev/null
 }
@@ -73,6 +74,7 @@ require_swift() {
 # require_header HEADER PACKAGE: the same for a header of a C library.
 require_header() {
     local header=$1 package=$2
+    require_command cc gcc
     echo "#include <$header>" | cc -E - >/dev/null 2>&1 && return 0
     if ! command -v apt-get >/dev/null 2>&1; then
         echo "missing: the C header $header. Install its library with your package manager (Debian's package is called $package)." >&2
@@ -102,8 +104,14 @@ require_python_packages() {
     [ "$(cat "$folder/complete" 2>/dev/null)" = "$wanted" ] && return 0
     echo "installing into $folder: $*"
     rm -rf "$folder"
-    python3 -m venv "$folder"
-    "$folder/bin/pip" install --quiet --disable-pip-version-check --only-binary :all: "$@"
+    # Installing pip takes longer than most packages, so use Python's own if it can install elsewhere (22.3 and later).
+    python3 -m venv --without-pip "$folder"
+    local pip=(python3 -m pip --python "$folder/bin/python")
+    if ! "${pip[@]}" --version >/dev/null 2>&1; then
+        python3 -m venv "$folder"
+        pip=("$folder/bin/pip")
+    fi
+    "${pip[@]}" install --quiet --disable-pip-version-check --only-binary :all: "$@"
     echo "$wanted" >"$folder/complete"
 }
 
