@@ -15,6 +15,7 @@ import Testing
     }
 
     @Test func `A run that fails is made smaller, and the report says how to repeat it`() async throws {
-        try await RedisSimulation.expectSmallerRun(with: .unconditionalAcquire)
+        let flaw = RedisFlaw.unconditionalAcquire
+        try await RedisSimulation.expectSmallerRun(with: flaw, firstSeed: flaw.firstSeed)
     }
 }

@@ -14,7 +14,12 @@ import Testing
         }
         let failed = try #require(found, "the flaw was not found")
         print("\(flaw) is found with seed \(failed.seed); the search began with \(flaw.firstSeed)")
-        guard !flaw.showsInTheEnd else { return }
+        guard !flaw.showsInTheEnd else {
+            let sound = ZooKeeperSimulation(SimulationPlan(failed.conditions, seed: failed.seed), isTraced: false)
+            sound.run()
+            #expect(sound.violation == nil, "the liveness limit is too short")
+            return
+        }
         #expect(ZooKeeperSimulation.failure(in: failed.executedRun, flaw)?.violation == failed.violation)
     }
 

@@ -208,9 +208,14 @@ final class RedisChecker: SimulationChecker {
             let isOld =
                 server.index == last.leader && server.changes == last.changes
                 && redis.cluster.migration == nil
-                && server.wallMicroseconds / 1_000 < last.expiry && !conditions.troubles.isEmpty
-            guard !isOld else { continue }
+                && server.wallMicroseconds / 1_000 < last.expiry
+            if isOld, !conditions.troubles.isEmpty { continue }
             server.setClock()
+            // Scenes have no readers, which expire without a change of the key.
+            if isOld, simulation.scene != nil {
+                checkPeace(name, on: server)
+                continue
+            }
             seenStates[index] = (server.index, server.changes, server.keyspace.nextExpiry ?? .max)
             look(at: name, on: server, isSameServer: server.index == last.leader)
         }

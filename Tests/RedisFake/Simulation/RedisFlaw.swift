@@ -55,6 +55,10 @@ enum RedisFlaw: String, CaseIterable {
     /// seed.
     var firstSeed: UInt64 {
         switch self {
+        case .lateDeadline: 1
+        case .keepsForEver, .droppedReply: 2
+        case .slowClock, .mixedAnswers: 4
+        case .carriesOn: 7
         case .unconditionalAcquire: 21
         case .deadHandOver: 47
         case .ignoredWithdrawal, .unfairQueue: 71

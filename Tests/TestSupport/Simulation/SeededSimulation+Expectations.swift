@@ -39,11 +39,11 @@ extension SeededSimulation {
 
     /// The same seed makes the same run, also within the limits that the seed draws.
     private static func expectRepeatableRuns() async {
-        for seed: UInt64 in 0..<(SimulationSeeds.areMany ? 50 : 10) {
+        for seed: UInt64 in 0..<(SimulationSeeds.areMany ? 50 : 5) {
             let drawn = Self(seed: seed, isTraced: true)
             let timeline = drawn.timeline()
             #expect(Self(seed: seed, isTraced: true).timeline() == timeline)
-            for run in seed < 5 ? [drawn.plannedRun, drawn.executedRun] : [] {
+            for run in seed < (SimulationSeeds.areMany ? 5 : 2) ? [drawn.plannedRun, drawn.executedRun] : [] {
                 #expect(Self(run, isTraced: true).timeline() == timeline)
             }
             await Task.yield()
@@ -59,8 +59,8 @@ extension SeededSimulation {
     }
 
     /// A run that fails by a flaw is made smaller, and the report says how to repeat it.
-    package static func expectSmallerRun(with flaw: Conditions.Flaw) async throws {
-        let found = await first(of: 0..<1_000, with: flaw) { $0.plannedRun.troubles.count > 2 }
+    package static func expectSmallerRun(with flaw: Conditions.Flaw, firstSeed: UInt64 = 0) async throws {
+        let found = await first(of: firstSeed..<1_000, with: flaw) { $0.plannedRun.troubles.count > 2 }
         let failed = try #require(found)
         let (first, report) = (failed.executedRun, report(failed, maximumRuns: 40))
         let head = "smallest run that fails: "

@@ -60,6 +60,8 @@ enum ZooKeeperFlaw: String, CaseIterable {
     var firstSeed: UInt64 {
         switch self {
         case .carriesOn, .tellsNoLoss: 6
+        case .tokenBeginsAnew, .persistentNodes: 1
+        case .forgetsDisconnected: 2
         case .mixesReplies: 14
         case .setsNoWatchAgain: 13
         case .slowClock: 10

@@ -19,11 +19,13 @@ struct ZooKeeperScenario: SimulationConditions {
     var isMixed = false
     /// How users want to hold the lock of a ``CutScene``.
     var sceneMode = LockMode.exclusive
+    /// Whether a flaw stops all progress, so that a longer wait shows nothing more. Never with `DLOCK_SEEDS`.
+    var endsEarly = false
 
     /// The session timeout.
     var leaseTime: Duration { configuration.sessionTimeout }
     var forcesReleases: Bool { has(.operators) }
-    var livenessLimit: Duration { leaseTime * 40 + .seconds(60) }
+    var livenessLimit: Duration { endsEarly ? leaseTime * 15 : leaseTime * 40 + .seconds(60) }
     var quietTime: Duration { leaseTime / 2 }
 
     /// For people.
@@ -56,6 +58,7 @@ extension ZooKeeperScenario {
         clockError = Self.one(of: [0, 5_000, 10_000], &random)
         storm = configuration.sessionTimeout * Int.random(in: 1...4, using: &random)
         troubles = Trouble.some(&random)
+        endsEarly = flaw?.showsInTheEnd == true && !SimulationSeeds.areMany
         // Runs with a flaw in exclusive locks stay as they are.
         isMixed = flaw == nil && Bool.random(using: &random)
         if flaw == nil { self.configuration.recipe = Self.variant(of: configuration.recipe, isMixed, &random) }
@@ -91,6 +94,7 @@ extension ZooKeeperScenario {
             return ensemble
         }()
         (processes, latency, clockError) = (3, .milliseconds(1), 0)
-        (storm, troubles) = (scene.duration, scene.troubles)
+        // Without a cut, the last two seconds have only the pings of idle sessions.
+        (storm, troubles) = (scene.duration - .seconds(SimulationSeeds.areMany ? 0 : 2), scene.troubles)
     }
 }
