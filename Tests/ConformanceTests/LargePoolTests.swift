@@ -7,7 +7,7 @@ import Testing
 
 @Suite(.serialized, .timeLimit(.minutes(30))) struct LargePoolTests {
     /// 1,000 take minutes in a debug build.
-    private let size = ProcessInfo.processInfo.environment["DLOCK_SOAK"] == nil ? 100 : 1_000
+    private let size = sized(100, soak: 1_000)
 
     @Test(arguments: RealStore.allCases)
     func `A large pool gives each holder its own resource, and a waiter the first free one`(_ store: RealStore)

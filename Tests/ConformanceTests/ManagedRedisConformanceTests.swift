@@ -14,7 +14,7 @@ import Testing
     /// All restrictions at once; with `--soak` also each by itself.
     private static let profiles =
         [ServiceProfile(ServiceProfile.conforming)]
-        + (ProcessInfo.processInfo.environment["DLOCK_SOAK"] == nil ? [] : ServiceProfile.conforming)
+        + sized([], soak: ServiceProfile.conforming)
 
     private static let lua54 = Result { try Lua54.library(LuaHost.init(library:)) }
 

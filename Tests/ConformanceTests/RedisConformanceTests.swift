@@ -10,7 +10,7 @@ import Testing
 @Suite struct RedisConformanceTests {
     @Test(arguments: ServerKind.allCases, StoreConformance.checks)
     func conforms(_ kind: ServerKind, _ check: ConformanceCheck) async throws {
-        let clock = try await blocking { try FakeClock() }
+        let clock = check.name.hasPrefix("late.clock") ? try await blocking { try FakeClock() } : nil
         try await TestRedisServer.with(kind, TestRedisServer.Options(clock: clock)) { server in
             try await RedisProxy.with(server) { proxy in
                 let network = ProxyNetwork(proxy)
@@ -21,7 +21,7 @@ import Testing
                 fixture.rounds = 20
                 fixture.limit = .seconds(120)
                 fixture.network = network
-                fixture.setClockBack = { try clock.setBack(by: $0) }
+                fixture.setClockBack = { try #require(clock).setBack(by: $0) }
                 let outcome = try await check.run(on: fixture)
                 try outcome.cancelTestIfSkipped()
             }

@@ -1,4 +1,5 @@
 import Foundation
+import LinuxTestSupport
 import SystemCLibrary
 import TestSupport
 import Testing
@@ -6,18 +7,19 @@ import Testing
 /// A directory for the files through which the processes of a test talk to it; removed with this object.
 final class Scratch: Sendable {
     private let directory = FileManager.default.temporaryDirectory.appendingPathComponent("dlock-\(UUID().uuidString)")
+        .path
 
     init() {
-        #expect(mkdir(directory.path, 0o700) == 0, "\(directory.path): errno \(errno)")
+        #expect(mkdir(directory, 0o700) == 0, "\(directory): errno \(errno)")
     }
 
     deinit {
-        try? FileManager.default.removeItem(at: directory)
+        try? FileManager.default.removeItem(atPath: directory)
     }
 
     /// The path of a file, without characters that mean something to a shell.
     func path(_ name: String) -> String {
-        directory.appendingPathComponent(name).path
+        name.isEmpty ? directory : "\(directory)/\(name)"
     }
 
     func contains(_ name: String) -> Bool {
@@ -49,9 +51,9 @@ final class Scratch: Sendable {
     }
 
     /// The state of the process whose number is in a file, see ``processState(_:)``.
-    func state(_ name: String) async -> String? {
+    func state(_ name: String) -> String? {
         guard let pid = number(name) else { return nil }
-        return await processState(pid)
+        return processState(pid)
     }
 }
 
@@ -61,32 +63,28 @@ func eventually(within limit: Duration = .seconds(20), _ condition: () async -> 
 }
 
 /// The state of a process as the first letter that `ps` shows; empty if there is no such process.
-func processState(_ pid: Int32) async -> String {
-    String(await ps(["-o", "stat=", "-p", "\(pid)"]).prefix(1))
-}
+func processState(_ pid: Int32) -> String { String(statFields(of: pid).first ?? "") }
 
 /// The numbers of the child processes of a process.
-func children(of pid: Int32) async -> [Int32] {
-    await ps(["-A", "-o", "pid=,ppid="]).split(separator: "\n").compactMap { line in
-        let numbers = line.split(separator: " ").compactMap { Int32($0) }
-        return numbers.last == pid ? numbers.first : nil
-    }
+func children(of pid: Int32) -> [Int32] {
+    let all = ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { Int32($0) }
+    return all.filter { statFields(of: $0).dropFirst().first == "\(pid)" }.sorted()
 }
 
-private func ps(_ arguments: [String]) async -> String {
-    await (try? runProgram(["ps"] + arguments))?.output ?? ""
+/// The state, the parent and the rest; nothing if there is no such process.
+private func statFields(of pid: Int32) -> [Substring] {
+    let stat = Descriptors.contents("/proc/\(pid)/stat")
+    guard let nameEnd = stat.lastIndex(of: UInt8(ascii: ")")) else { return [] }
+    return String(decoding: stat[(nameEnd + 1)...], as: UTF8.self).split(separator: " ", maxSplits: 2)
 }
 
 /// Whether a process has ended, even if its parent has not noticed.
-func isGone(_ pid: Int32) async -> Bool {
-    ["", "Z", "X"].contains(await processState(pid))
+func isGone(_ pid: Int32) -> Bool {
+    ["", "Z", "X"].contains(processState(pid))
 }
 
 /// Whether all of these processes have ended.
-func areGone(_ pids: [Int32]) async -> Bool {
-    for pid in pids where !(await isGone(pid)) { return false }
-    return true
-}
+func areGone(_ pids: [Int32]) -> Bool { pids.allSatisfy(isGone) }
 
 func sendSignal(_ signal: Int32, to pid: Int32) {
     _ = kill(pid, signal)

@@ -102,16 +102,8 @@ struct ZooKeeperServer: Sendable {
     }
 
     private static func command() throws -> [String] {
-        let variables = ProcessInfo.processInfo.environment
-        let paths = (variables["JAVA_HOME"].map { ["\($0)/bin/java"] } ?? []) + PackageRoot.searchPath("java")
-        let jars = variables["DLOCK_TEST_JARS"] ?? "/usr/share/java"
-        let classes = ["zookeeper", "slf4j-simple"].map { "\(jars)/\($0).jar" }
-        guard let java = paths.first(where: FileManager.default.isExecutableFile),
-            classes.allSatisfy(FileManager.default.fileExists)
-        else { throw RunningServer.Failure(description: "no java, or no ZooKeeper in \(jars): run scripts/test once") }
-        return [
-            java, "-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
-            "-Dzookeeper.forceSync=no", "-cp", classes.joined(separator: ":"),
+        try [JavaProgram.executable("java")] + JavaProgram.options + [
+            "-Dzookeeper.forceSync=no", "-cp", JavaProgram.classPath(["zookeeper", "slf4j-simple"]),
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",
         ]
     }

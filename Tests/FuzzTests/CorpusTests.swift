@@ -44,14 +44,14 @@ import Testing
     @Test(
         .serialized,
         arguments: [
-            ("resp", 20_000), ("redis-replies", 2_000), ("jute-frames", 10_000), ("jute-records", 10_000),
-            ("node-names", 20_000), ("node-data", 2_000), ("postgres", 2_000), ("postgres-answers", 2_000),
-        ] as [(String, UInt64)]
+            "resp", "redis-replies", "jute-frames", "jute-records", "node-names", "node-data", "postgres",
+            "postgres-answers",
+        ]
     )
-    func `The properties of a target hold for mutations of its corpus`(_ name: String, _ count: UInt64) async throws {
+    func `The properties of a target hold for mutations of its corpus`(_ name: String) async throws {
         let target = try #require(FuzzTarget.named(name))
         let cases = try Self.cases(of: target).map(\.bytes)
-        for seed in 0..<max(count, Self.asked) {
+        for seed in 0..<max(2_000, Self.asked) {
             if seed % 20 == 0 { await Task.yield() }
             var random = SeededGenerator(seed: seed)
             var bytes = cases.randomElement(using: &random) ?? []

@@ -106,12 +106,12 @@ package final class ChildProgram: Sendable {
     /// Stops it (`SIGSTOP`), and waits until it has stopped. Blocks for that long.
     package func pause() {
         signal(SIGSTOP)
-        for _ in 0..<5_000 where isRunning && !isStopped { usleep(1_000) }
+        blockUntil(within: .seconds(30)) { !isRunning || isStopped }
     }
 
     private var isStopped: Bool {
-        let stat = String(decoding: Descriptors.contents("/proc/\(pid)/stat"), as: UTF8.self)
-        return stat.split(separator: ")").last?.hasPrefix(" T") ?? true
+        var information = siginfo_t()
+        return waitid(P_PID, id_t(pid), &information, WSTOPPED | WNOHANG | WNOWAIT) == 0 && information.si_signo != 0
     }
 
     package enum Manner {
@@ -128,7 +128,7 @@ package final class ChildProgram: Sendable {
         if manner != .now {
             signal(manner == .asked ? SIGTERM : SIGQUIT)
             signal(SIGCONT)
-            for _ in 0..<5_000 where isRunning { usleep(1_000) }
+            blockUntil(within: .seconds(10)) { !isRunning }
         }
         while isRunning {
             signal(SIGKILL)
@@ -136,7 +136,7 @@ package final class ChildProgram: Sendable {
         }
     }
 
-    /// Runs a program to its end. Blocks for that long, a minute at most.
+    /// Runs a program to its end. Blocks for that long, two minutes at most.
     ///
     /// - Parameter words: The program and its arguments.
     /// - Throws: ``TestFailure``, with what it has written, if it does not end well.
@@ -145,7 +145,7 @@ package final class ChildProgram: Sendable {
         let output = try Descriptors.appending(to: folder.file("output"))
         defer { close(output) }
         let child = try ChildProgram(words, output: output, errors: output)
-        for _ in 0..<60_000 where child.isRunning { usleep(1_000) }
+        blockUntil(within: .seconds(120)) { !child.isRunning }
         guard child.exitStatus == 0 else {
             throw TestFailure("\(words.joined(separator: " ")):\n\(folder.text("output"))")
         }

@@ -11,10 +11,11 @@ import Testing
 @Suite(.serialized) struct ScaleTests {
     private static let long = LockOptions(ttl: .seconds(600))
 
-    @Test func `One connection holds, renews and lists 10,000 leases`() async throws {
+    @Test func `One connection holds, renews and lists thousands of leases`() async throws {
+        let size = sized(2_000, soak: 10_000)
         let schema = try await TestSchema.new()
         let store = try PostgresStore(schema.url("timeout=120s"))
-        let claims = try (0..<10_000).map {
+        let claims = try (0..<size).map {
             LockClaim(name: try LockName("\($0)"), mode: .exclusive, owner: OwnerID(from: .system))
         }
         try await withThrowingDiscardingTaskGroup { group in
@@ -24,20 +25,21 @@ import Testing
             }
         }
         let renewals = await store.renew(claims.map { RenewalRequest(claim: $0, ttl: .seconds(3_600)) })
-        #expect(renewals.count { if case .confirmed = $0 { true } else { false } } == 10_000)
+        #expect(renewals.count { if case .confirmed = $0 { true } else { false } } == size)
         let count = "SELECT count(*), count(DISTINCT backend) FROM dlock.locks WHERE expires > now() + '20 min'"
-        #expect(try await schema.sql(count) == ["10000|1"])
+        #expect(try await schema.sql(count) == ["\(size)|1"])
         #expect(try await store.list().map(\.name) == claims.map(\.name).sorted())
         await store.close()
     }
 
     @Test(arguments: [LockMode.exclusive, .shared])
-    func `One connection serves 1,000 waiters in their order`(_ mode: LockMode) async throws {
+    func `One connection serves hundreds of waiters in their order`(_ mode: LockMode) async throws {
+        let size = sized(300, soak: 1_000)
         let schema = try await TestSchema.new()
         try await schema.withServices(at: schema.url("timeout=120s")) { first, second in
             let holder = try await first.lock("a", options: Self.long).acquire()
             let lock = try second.lock("a", in: mode, options: Self.long)
-            let waiters = (0..<1_000).map { _ in
+            let waiters = (0..<size).map { _ in
                 Task {
                     let lease = try await lock.acquire(timeout: .seconds(300))
                     if mode == .exclusive { await lease.release() }
@@ -46,7 +48,7 @@ import Testing
             }
             let database = try await schema.connect()
             try await waitUntil("all waiters", within: .seconds(120)) {
-                try await database.run("SELECT count(*) FROM dlock.claims, pg_sleep(0.1)") == ["1001"]
+                try await database.run("SELECT count(*) FROM dlock.claims, pg_sleep(0.1)") == ["\(size + 1)"]
             }
             let queue = try await first.status(of: "a").waiters.map(\.owner)
             await holder.release()

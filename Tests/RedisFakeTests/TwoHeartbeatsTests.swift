@@ -12,10 +12,13 @@ import Testing
 @Suite(.ownThread) struct TwoHeartbeatsTests {
     /// The last waiter of a lock leaves while its heartbeat is under way, and another one comes. The process stands
     /// still until all answers are there, and the server has lost its data: the waiter asks anew.
-    private func run(_ seed: UInt64) -> RedisSimulation {
+    private func run(_ seed: UInt64, isTraced: Bool = false) -> RedisSimulation {
         var conditions = RedisConditions(.uncontended, replicas: 0)
         conditions.troubles = [RedisTrouble.operators.rawValue]
-        let simulation = RedisSimulation(SimulationPlan(conditions, seed: seed, scene: .uncontended), isTraced: true)
+        let simulation = RedisSimulation(
+            SimulationPlan(conditions, seed: seed, scene: .uncontended),
+            isTraced: isTraced
+        )
         simulation.after(.milliseconds(600)) { [unowned simulation] in
             guard let connection = simulation.redis.connect(to: 0) else { return }
             let words = ByteBuffer(bytes: RESPStream.encode(["SET", "a", "foreign", "PX", "60000"]))
@@ -42,7 +45,7 @@ import Testing
     @Test func `The waiter is asked for once, and keeps what it is granted`() {
         for seed: UInt64 in 0..<200 {
             let simulation = run(seed)
-            let trace = (simulation.trace ?? []).joined(separator: "\n")
+            var trace: String { (run(seed, isTraced: true).trace ?? []).joined(separator: "\n") }
             #expect(simulation.violation == nil, "seed \(seed):\n\(trace)")
             #expect(simulation.checker.grants == 2, "seed \(seed):\n\(trace)")
         }

@@ -49,7 +49,7 @@ struct ServiceProfile: OptionSet, Sendable, CustomStringConvertible {
         guard !isDisjoint(with: [.declaredKeys, .noPubSubInScripts]) else { return }
         let prelude = prelude
         let digests = Dictionary(
-            uniqueKeysWithValues: Script.all.map { ($0.sha1, SHA1.hexadecimal(Array((prelude + $0.source).utf8))) }
+            uniqueKeysWithValues: Script.all.map { ($0.sha1, SHA1.ofScript(Array((prelude + $0.source).utf8))) }
         )
         let restrict: @Sendable (RESPStream.Frame) -> RESPStream.Frame = { frame in
             let command = ProxiedCommand(frame.value)

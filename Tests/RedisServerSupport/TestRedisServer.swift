@@ -1,3 +1,4 @@
+import Glibc
 import LinuxTestSupport
 import TestSupport
 
@@ -115,8 +116,11 @@ final class TestRedisServer: TestServer {
         // Retried once: a sentinel ends the connections of a server when it changes its role.
         let words = ["INFO", "everything"]
         let reply = if let first = try? await command(words) { first } else { try await command(words) }
-        let lines = reply.text?.split(whereSeparator: \.isNewline) ?? []
-        return lines.first { $0.hasPrefix("\(field):") }.map { String($0.dropFirst(field.count + 1)) }
+        return (reply.text ?? "").withCString { text in
+            strstr(text, "\n\(field):").map {
+                String(String(cString: $0 + field.utf8.count + 2).prefix { !$0.isNewline })
+            }
+        }
     }
 
     /// The time of the server, in microseconds.

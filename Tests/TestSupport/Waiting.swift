@@ -11,7 +11,13 @@ package struct TimedOut: Error, CustomStringConvertible {
     package var description: String { "timed out waiting for \(what)" }
 }
 
-/// Waits until a condition holds; it is checked every few milliseconds.
+/// The pause before the next check, after a wait of `elapsed`. It grows from 3 to 100 ms, since a check may open a
+/// connection or start a process.
+private func pollInterval(after elapsed: Duration) -> Duration {
+    min(max(elapsed / 4, .milliseconds(3)), .milliseconds(100))
+}
+
+/// Waits until a condition holds. It may miss a state that lasts less than 100 ms.
 ///
 /// - Parameters:
 ///   - what: What is waited for, for the message.
@@ -26,11 +32,24 @@ package func waitUntil(
     _ condition: () async throws -> Bool
 ) async throws {
     let clock = ContinuousClock()
-    let deadline = clock.now + limit
+    let start = clock.now
     while !(try await condition()) {
-        guard clock.now < deadline else { throw TimedOut(what: "\(what) \(await details())") }
-        try await clock.sleep(for: .milliseconds(3))
+        let elapsed = clock.now - start
+        guard elapsed < limit else { throw TimedOut(what: "\(what) \(await details())") }
+        try await clock.sleep(for: pollInterval(after: elapsed))
     }
+}
+
+/// Blocks the thread until a condition holds, and returns whether it did in time.
+@discardableResult
+package func blockUntil(within limit: Duration, _ condition: () -> Bool) -> Bool {
+    let start = ContinuousClock.now
+    while !condition() {
+        let elapsed = ContinuousClock.now - start
+        guard elapsed < limit else { return false }
+        Thread.sleep(forTimeInterval: pollInterval(after: elapsed) / .seconds(1))
+    }
+    return true
 }
 
 /// Runs something that blocks, on a thread of its own. A cancellation does not cut it short.

@@ -42,7 +42,9 @@ import ZooKeeperLocks
     /// Holders exclude each other, no waiter is overtaken, and all clients have ten turns.
     private func expectFairContest(_ pairing: Pairing, at addresses: String) async throws {
         let participants = Self.ours + 2 * pairing.clients.count
-        let log = try await contest(pairing, at: addresses, lasting: .seconds(5)) { $0.hasTurns(10, for: participants) }
+        let log = try await contest(pairing, at: addresses, lasting: .seconds(sized(1, soak: 5))) {
+            $0.hasTurns(10, for: participants)
+        }
         print("\(pairing.testDescription): \(log.handOvers) changes of hands;", log.turns.sorted { $0.key < $1.key })
         // Clients of two kinds do not exclude each other, only us: kazoo can be made to wait for Curator's nodes, but
         // Curator passes over kazoo's.

@@ -16,9 +16,8 @@ extension ScaleTests {
             var testDescription: String { "\(count) locks for \(time)" }
         }
 
-        private static let soaks = ProcessInfo.processInfo.environment["DLOCK_SOAK"] != nil
         private static let loads =
-            [Load(count: 2_000, time: .seconds(4))] + (soaks ? [Load(count: 5_000, time: .seconds(30))] : [])
+            [Load(count: 2_000, time: .seconds(4))] + sized([], soak: [Load(count: 5_000, time: .seconds(30))])
         private static let session = Duration.seconds(20)
 
         @Test(arguments: loads)

@@ -9,7 +9,7 @@ import Testing
 extension ScaleTests {
     /// A lock whose node has very many others below it.
     struct ManyNodesTests {
-        private static let count = 20_000
+        private static let count = sized(2_000, soak: 20_000)
 
         /// Changes many nodes below that of a lock, a thousand at a time.
         private func change(
@@ -27,7 +27,7 @@ extension ScaleTests {
             }
         }
 
-        @Test func `Readers pass twenty thousand readers at once, and a writer waits for the last of them`()
+        @Test func `Readers pass thousands of readers at once, and a writer waits for the last of them`()
             async throws
         {
             let folder = SharedZooKeeper.freshPath()

@@ -53,6 +53,12 @@ import ZooKeeperLocks
     {
         let (log, participants) = (try ContestLog(), party.theirs.count + party.ours.count)
         let (addresses, folder) = (try await SharedZooKeeper.server().address, SharedZooKeeper.freshPath())
+        // Where several can hold it, they do.
+        func hasShared() -> Bool {
+            let holds = log.holds.sorted { $0.start < $1.start }
+            return party.ours == [.exclusive, .exclusive]
+                || zip(holds, holds.dropFirst()).contains { $1.start < $0.end && $0.name != $1.name }
+        }
         try await closing(all: OwnClients.connect(party.ours.count, at: addresses, path: folder, recipe: party.recipe))
         { services in
             var peers: [PeerProcess] = []
@@ -64,8 +70,8 @@ import ZooKeeperLocks
             }
             try await PeerProcess.begin(peers)
             let locks = try zip(services, party.ours).map { try $0.lock("x", in: $1) }
-            try await log.run(locks, against: peers, lasting: .seconds(5)...Self.longest) {
-                log.hasTurns(10, for: participants)
+            try await log.run(locks, against: peers, lasting: .seconds(sized(1, soak: 5))...Self.longest) {
+                log.hasTurns(10, for: participants) && hasShared()
             }
             #expect(try await services[0].status(of: "x").isIdle)
         }
@@ -74,9 +80,6 @@ import ZooKeeperLocks
         #expect(log.overlaps == [])
         #expect(log.errors == [])
         #expect(log.hasTurns(10, for: participants), "a client has hardly ever had the lock: \(counts)")
-        // Where several can hold it, they do.
-        guard party.ours != [.exclusive, .exclusive] else { return }
-        let holds = log.holds.sorted { $0.start < $1.start }
-        #expect(zip(holds, holds.dropFirst()).contains { $1.start < $0.end && $0.name != $1.name })
+        #expect(hasShared())
     }
 }

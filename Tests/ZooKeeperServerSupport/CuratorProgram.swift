@@ -28,7 +28,11 @@ enum CuratorProgram {
         Leftovers.remove(atExit: folder)
         let source = "\(PeerProcess.folder)/CuratorPeer.java"
         let javac = try JavaProgram.executable("javac")
-        try ChildProgram.run([javac, "-proc:none", "-cp", classPath, "-d", folder.path, source])
+        try ChildProgram.run(
+            [javac] + JavaProgram.options.map { "-J\($0)" } + [
+                "-proc:none", "-cp", classPath, "-d", folder.path, source,
+            ]
+        )
         return folder.path
     }
 }

@@ -28,12 +28,12 @@ import Testing
         #expect(await eventually { scratch.contains("ready") })
         holder.yield(.terminate)
         #expect(try await exit == .signalled(SIGTERM))
-        #expect(await isGone(try #require(scratch.number("background"))))
+        #expect(isGone(try #require(scratch.number("background"))))
     }
 
     @Test func `An order to terminate ends a stopped child`() async throws {
         async let exit = run("trap 'exit 9' TERM; echo $$ > \(scratch.path("pid")); kill -STOP $$; sleep 60")
-        #expect(await eventually { await scratch.state("pid") == "T" })
+        #expect(await eventually { scratch.state("pid") == "T" })
         holder.yield(.terminate)
         #expect(try await exit == .exited(9))
     }
@@ -44,7 +44,7 @@ import Testing
         #expect(await eventually { scratch.contains("ready") && scratch.contains("stubborn") })
         holder.yield(.terminate)
         #expect(try await exit == .signalled(SIGTERM))
-        #expect(await isGone(try #require(scratch.number("background"))))
+        #expect(isGone(try #require(scratch.number("background"))))
     }
 
     @Test func `A child that ignores the order to end is killed`() async throws {
@@ -53,14 +53,15 @@ import Testing
         holder.yield(.terminate)
         holder.yield(.kill)
         #expect(try await exit == .signalled(SIGKILL))
-        #expect(await isGone(try #require(scratch.number("background"))))
+        #expect(isGone(try #require(scratch.number("background"))))
     }
 
     @Test func `A notice waits until the command handles it`() async throws {
-        let waiting = "touch \(scratch.path("ready")); for i in 1 2 3 4 5; do sleep 0.02; done"
-        async let exit = run("\(waiting); trap 'exit 7' USR1; while :; do sleep 0.01; done")
+        let waiting = "touch \(scratch.path("ready")); until [ -e \(scratch.path("sent")) ]; do sleep 0.02; done"
+        async let exit = run("\(waiting); sleep 0.1; trap 'exit 7' USR1; while :; do sleep 0.01; done")
         #expect(await eventually { scratch.contains("ready") })
         holder.yield(.notify(SIGUSR1))
+        scratch.create("sent")
         #expect(try await exit == .exited(7))
     }
 
@@ -68,7 +69,7 @@ import Testing
         let exit = try await run(script(background: "sleep 60", after: "exit 0"))
         #expect(exit == .exited(0))
         let pid = try #require(scratch.number("background"))
-        #expect(await !isGone(pid))
+        #expect(!isGone(pid))
         sendSignal(SIGKILL, to: pid)
     }
 
@@ -78,6 +79,6 @@ import Testing
         #expect(await eventually { scratch.contains("ready") })
         task.cancel()
         #expect(try await task.value == .signalled(SIGKILL))
-        #expect(await isGone(try #require(scratch.number("background"))))
+        #expect(isGone(try #require(scratch.number("background"))))
     }
 }

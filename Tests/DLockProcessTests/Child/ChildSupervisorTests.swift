@@ -100,11 +100,11 @@ import Testing
     @Test func `A child that another process has stopped stays stopped, and continues on request`() async throws {
         let script = "echo $$ > \(scratch.path("pid")); kill -STOP $$; exit 5"
         async let exit = run(script)
-        #expect(await eventually { await scratch.state("pid") == "T" })
+        #expect(await eventually { scratch.state("pid") == "T" })
         let pid = try #require(scratch.number("pid"))
         // The supervisor reports the stop and goes on; a signal shows that it has not continued the child by itself.
         signals.deliver(SIGWINCH)
-        #expect(await processState(pid) == "T")
+        #expect(processState(pid) == "T")
         kill(pid, SIGCONT)
         #expect(try await exit == .exited(5))
     }
@@ -112,7 +112,7 @@ import Testing
     @Test func `A stopped child whose lock was lost meanwhile is killed`() async throws {
         let script = "echo $$ > \(scratch.path("pid")); kill -STOP $$; exit 5"
         async let exit = run(script, mayContinue: false)
-        #expect(await eventually { await scratch.state("pid") == "T" })
+        #expect(await eventually { scratch.state("pid") == "T" })
         // Repeated, because the supervisor may hear of the stop later than the test.
         let isOver = Mutex(false)
         async let nudging: Bool = eventually {

@@ -88,8 +88,7 @@ import Testing
         for _ in 0..<Self.rounds { try await round("stubborn", ending) }
     }
 
-    /// Two hundred rounds in all: four ways to end two kinds of commands.
-    private static let rounds = 25
+    private static let rounds = sized(2, soak: 25)
 
     @Test(arguments: [("never", ""), ("10s", ", or is killed 10 s after the command")])
     func `Members have as long as the user allows`(_ limit: String, _ end: String) async throws {
@@ -128,7 +127,7 @@ import Testing
         let run = [CommandLineTool.path, "run", "--store", tool.store, "name", "--", "sh", "-c", script]
         #expect(try await runProgram(run).exitCode == 0)
         let background = try #require(scratch.number("background"))
-        #expect(await !isGone(background))
+        #expect(!isGone(background))
         #expect(try await tool.run("run", "--no-wait", "name", "--", "true").exitCode == 0)
         sendSignal(SIGKILL, to: background)
     }

@@ -59,10 +59,10 @@ import Testing
         defer { holder.signal(SIGKILL) }
         // Only the guard can act now. It has to be asleep with its timeout before the time jumps.
         holder.signal(SIGSTOP)
-        let guardian = try #require(await children(of: holder.processID).first { $0 != command })
-        try await waitUntil("the guard sleeps") { await processState(guardian) == "S" }
-        #expect(await !isGone(command))
+        let guardian = try #require(children(of: holder.processID).first { $0 != command })
+        try await waitUntil("the guard sleeps") { processState(guardian) == "S" }
+        #expect(!isGone(command))
         try system.wake(after: .seconds(3_600))
-        #expect(await eventually { await isGone(command) })
+        #expect(await eventually { isGone(command) })
     }
 }

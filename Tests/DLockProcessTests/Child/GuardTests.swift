@@ -19,7 +19,7 @@ import Testing
         // Not to be ended by a request: the guard has to kill it.
         let (process, command) = try await start(["--hold-at-most", "4s"], script: "trap '' TERM; exec sleep 60")
         process.signal(SIGSTOP)
-        #expect(await eventually { await isGone(command) })
+        #expect(await eventually { isGone(command) })
         // The lock has not been given away: its holder lives, and says so when it goes on.
         #expect(try await tool.run("run", "--no-wait", "name", "--", "true").exitCode == 75)
         process.signal(SIGCONT)
@@ -32,7 +32,7 @@ import Testing
         let script = "trap 'touch \(scratch.path("asked")); exit 0' TERM; while :; do sleep 0.02; done"
         let (process, command) = try await start(["--hold-at-most", "8s"], script: script)
         process.signal(SIGSTOP)
-        #expect(await eventually { await isGone(command) })
+        #expect(await eventually { isGone(command) })
         #expect(scratch.contains("asked"))
         process.signal(SIGCONT)
         _ = try await process.finished()
@@ -55,7 +55,7 @@ import Testing
         let (holder, command) = try await start(["--store", store] + options)
         let clock = ContinuousClock()
         if killingGuard {
-            for pid in await children(of: holder.processID) where pid != command { sendSignal(SIGKILL, to: pid) }
+            for pid in children(of: holder.processID) where pid != command { sendSignal(SIGKILL, to: pid) }
         }
         holder.signal(SIGKILL)
         let start = clock.now

@@ -18,7 +18,7 @@ import Testing
             guard let pid = try? await scratch.awaitNumber("command") else { return }
             for _ in 0..<3 {
                 sendSignal(SIGSTOP, to: pid)
-                _ = await eventually { await processState(pid) == "T" }
+                _ = await eventually { processState(pid) == "T" }
                 sendSignal(SIGCONT, to: pid)
             }
             scratch.create("go")
@@ -41,8 +41,8 @@ import Testing
                 return
             }
             sendSignal(SIGTSTP, to: pid)
-            #expect(await eventually { await processState(pid) == "T" })
-            #expect(await processState(shell) != "T")
+            #expect(await eventually { processState(pid) == "T" })
+            #expect(processState(shell) != "T")
             sendSignal(SIGCONT, to: pid)
             holder.send()
         }

@@ -28,13 +28,13 @@ import Testing
         var guardian: Int32?
         let result = try await runProgram(tool.supervising + ["sh", "-c", script]) { pid in
             _ = await eventually { scratch.number("descendant") != nil && scratch.number("child") != nil }
-            guardian = await children(of: pid).first { $0 != scratch.number("child") }
+            guardian = children(of: pid).first { $0 != scratch.number("child") }
             sendSignal(SIGKILL, to: pid)
         }
         #expect(result.exitCode == 128 + SIGKILL)
         let processes = [scratch.number("child"), scratch.number("descendant"), guardian].compactMap { $0 }
         #expect(processes.count == 3)
-        #expect(await eventually(within: .seconds(30)) { await areGone(processes) })
+        #expect(await eventually(within: .seconds(30)) { areGone(processes) })
     }
 
     @Test func `No process remains when the child has ended`() async throws {
@@ -42,9 +42,9 @@ import Testing
         let script = "touch \(scratch.path("ready")); while ! test -e \(scratch.path("go")); do sleep 0.02; done"
         _ = try await runProgram(tool.supervising + ["sh", "-c", script]) { pid in
             _ = await eventually { scratch.contains("ready") }
-            guardian = await children(of: pid).max()
+            guardian = children(of: pid).max()
             scratch.create("go")
         }
-        #expect(await processState(try #require(guardian)).isEmpty)
+        #expect(processState(try #require(guardian)).isEmpty)
     }
 }

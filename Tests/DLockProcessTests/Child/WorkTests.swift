@@ -1,5 +1,6 @@
 import Foundation
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @testable import DLockCommands
@@ -56,7 +57,7 @@ import Testing
     private func expectLeftAlone() async throws {
         for (name, _) in Self.left {
             let number = try #require(scratch.number(name))
-            #expect(await !isGone(number), "\(name) had left the command")
+            #expect(!isGone(number), "\(name) had left the command")
             sendSignal(SIGKILL, to: number)
         }
     }
@@ -81,7 +82,7 @@ import Testing
         // Without its parent it looks like a daemon.
         let session = try #require(scratch.number("session"))
         let workers = try numbers(of: Self.workers).filter { $0 != session }
-        for child in await children(of: holder.processID) where await commandLine(of: child) != "lock-guard" {
+        for child in children(of: holder.processID) where await commandLine(of: child) != "lock-guard" {
             sendSignal(signal, to: child)
         }
         try await expectEndedForNextHolder(workers)
@@ -98,7 +99,7 @@ import Testing
         holder.yield(order)
         _ = try await exit
         let workers = try numbers(of: Self.workers)
-        #expect(await areGone(workers))
+        #expect(areGone(workers))
         try await expectLeftAlone()
     }
 
@@ -117,7 +118,7 @@ import Testing
         """
 
     /// One round; 25 with `DLOCK_SOAK`.
-    private static let rounds = ProcessInfo.processInfo.environment["DLOCK_SOAK"] == nil ? 1 : 25
+    private static let rounds = sized(1, soak: 25)
 
     @Test(arguments: [SIGTERM, SIGKILL])
     func `A command that forks all the time leaves nothing behind`(_ signal: Int32) async throws {
@@ -149,10 +150,10 @@ import Testing
         let script = "echo $PPID > \(scratch.path("inner")); echo $$ > \(scratch.path("command")); exec sleep 300"
         let outer = try tool.start("run", "outer", "--", CommandLineTool.path, "run", "inner", "--", "sh", "-c", script)
         let (inside, command) = (try await scratch.awaitNumber("inner"), try await scratch.awaitNumber("command"))
-        let guardian = try #require(await children(of: inside).first { $0 != command })
+        let guardian = try #require(children(of: inside).first { $0 != command })
         sendSignal(SIGSTOP, to: guardian)
         outer.signal(SIGKILL)
-        #expect(await eventually { await isGone(command) })
+        #expect(await eventually { isGone(command) })
         #expect(try await tool.run("run", "--no-wait", "outer", "--", "true").exitCode == 75)
         sendSignal(SIGCONT, to: guardian)
         #expect(try await tool.run("run", "--wait", "30s", "outer", "--", "true").exitCode == 0)
@@ -163,12 +164,12 @@ import Testing
         let script = "sh -c 'echo $$ > \(scratch.path("member")); exec sleep 300' | cat"
         let holder = try tool.start("run", "name", "--", "sh", "-c", script)
         let member = try await scratch.awaitNumber("member")
-        let group = await children(of: holder.processID)
+        let group = children(of: holder.processID)
         var guardian: Int32?
         for pid in group where await commandLine(of: pid) == "lock-guard" { guardian = pid }
         let both = [try #require(guardian), holder.processID]
         for pid in guardFirst ? both : both.reversed() { sendSignal(SIGKILL, to: pid) }
-        #expect(await eventually { await isGone(member) })
+        #expect(await eventually { isGone(member) })
     }
 
     /// Nothing in it is what users look for when they look for `dlock`, or for a lock.

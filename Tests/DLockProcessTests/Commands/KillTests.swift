@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import DLockTestSupport
@@ -7,7 +8,7 @@ import Testing
 ///
 /// Thirty kills for each store; a thousand with `DLOCK_SOAK`.
 @Suite(.timeLimit(.minutes(60))) struct KillTests {
-    private static let kills = ProcessInfo.processInfo.environment["DLOCK_SOAK"] == nil ? 30 : 1_000
+    private static let kills = sized(30, soak: 1_000)
 
     @Test func `On a file store, in every mode`() async throws {
         try await TestedStore.folder.with { try await kill(on: $0.store, modes: ["exclusive", "shared", "permit"]) }

@@ -18,22 +18,23 @@ import Testing
         #expect(finished.exitCode == 0)
     }
 
-    @Test func `Eight processes with two hundred increments each lose none`() async throws {
+    @Test func `Eight processes that increment a counter lose no update`() async throws {
+        let rounds = sized(15, soak: 200)
         let counter = tool.scratch.create("counter", "0\n")
         let increment = "read n < '\(counter)'; echo $((n + 1)) > '\(counter)'"
         let loop = """
-            i=0; while [ $i -lt 200 ]; do
+            i=0; while [ $i -lt \(rounds) ]; do
             '\(CommandLineTool.path)' run --store '\(tool.store)' counter -- sh -c "$0" || exit 1; i=$((i + 1)); done
             """
         let processes = try (0..<8).map { _ in try RunningProcess(["/bin/sh", "-c", loop, increment]) }
         // A limit for each step: the whole takes as long as the machine needs to start so many processes.
-        for count in stride(from: 50, through: 1_600, by: 50) {
+        for count in stride(from: 40, through: 8 * rounds, by: 40) {
             try await waitUntil("\(count) increments", within: .seconds(60)) {
                 Int(tool.scratch.text("counter").dropLast()) ?? 0 >= count
             }
         }
         for process in processes { #expect(try await process.finished().exitCode == 0) }
-        #expect(tool.scratch.text("counter") == "1600\n")
+        #expect(tool.scratch.text("counter") == "\(8 * rounds)\n")
     }
 
     @Test func `Waiters are served in their order, shared ones together, permits to their number`() async throws {

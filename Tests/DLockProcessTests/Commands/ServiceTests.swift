@@ -30,7 +30,7 @@ import Testing
             """
         let service = try tool.start(["run", "x", "--", "python3", "-c", script], environment: ["INVOCATION_ID": "1"])
         #expect(await eventually { tool.scratch.number("ready") != nil })
-        let others = await children(of: service.processID)
+        let others = children(of: service.processID)
         #expect(others.count == 2)
         // dlock last: it waits only a moment for the others to get theirs, and this test may be held up in between.
         for pid in others + [service.processID] { sendSignal(SIGTERM, to: pid) }
@@ -44,7 +44,7 @@ import Testing
         try await TestedStore.redis.with { tool in
             let service = try tool.start("run", "x", "--", "sh", "-c", "trap '' TERM; echo up; exec sleep 300")
             try await service.waitForOutput("up\n")
-            let others = await children(of: service.processID)
+            let others = children(of: service.processID)
             #expect(others.count == 2)
             for pid in others { sendSignal(SIGTERM, to: pid) }
             service.signal(SIGKILL)

@@ -67,11 +67,11 @@ import Testing
             let step = try tool.start("run", "--lease", lease, "--", "sh", "-c", "echo up; exec sleep 600")
             try await step.waitForOutput("up")
             // The command, and the guard, which releases the lock of any other run.
-            let processes = await children(of: step.processID)
+            let processes = children(of: step.processID)
             #expect(processes.count == 2)
             step.signal(signal)
             #expect(try await step.finished().exitCode == 128 + signal)
-            try await waitUntil("the end of the command and its guard") { await areGone(processes) }
+            try await waitUntil("the end of the command and its guard") { areGone(processes) }
             #expect(try await tool.run("check", lease).exitCode == 0)
         }
     }

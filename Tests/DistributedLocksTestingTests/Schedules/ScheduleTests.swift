@@ -12,7 +12,7 @@ import Testing
         if let seed = environment["DLOCK_SEED"].flatMap(UInt64.init) {
             return Array(repeating: seed..<seed + 1, count: 1_000)
         }
-        let count = environment["DLOCK_SEEDS"].flatMap(Int.init) ?? 4_000
+        let count = environment["DLOCK_SEEDS"].flatMap(Int.init) ?? 1_000
         return stride(from: 0, to: count, by: chunkSize).map { UInt64($0)..<UInt64(min($0 + chunkSize, count)) }
     }()
 

@@ -1,16 +1,25 @@
+import Foundation
 import Glibc
 import TestSupport
 
 /// A C file of this folder, as a library that a program loads before all others. The library may read a time from the
 /// file that `DLOCK_CLOCK` names, and the test can change that time while the program runs.
 final class PreloadedLibrary: Sendable {
+    /// The libraries that this process has compiled, by source.
+    private static let compiled = Shared<[String: Data]>([:])
+
     let folder: TemporaryFolder
 
-    /// Compiles it, and blocks meanwhile. The time is zero.
+    /// Blocks until the library is compiled. The time is zero.
     init(_ source: String) throws {
         folder = try TemporaryFolder()
         let path = "\(PackageRoot.path)/Tests/LinuxTestSupport/Preloading/\(source)"
-        try ChildProgram.run(["cc", "-shared", "-fPIC", "-O1", "-o", folder.file("library.so"), path])
+        let library = URL(fileURLWithPath: folder.file("library.so"))
+        try Self.compiled.withLock { compiled in
+            if let bytes = compiled[source] { return try bytes.write(to: library) }
+            try ChildProgram.run(["cc", "-shared", "-fPIC", "-O1", "-o", library.path, path])
+            compiled[source] = try Data(contentsOf: library)
+        }
         try set(.zero)
     }
 

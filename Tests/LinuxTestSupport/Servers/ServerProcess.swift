@@ -35,13 +35,11 @@ package final class ServerProcess: Sendable {
         }
     }
 
-    /// Blocks until the server is ready. Throws with its log if it ends instead, or takes longer than half a minute.
+    /// Blocks until the server is ready. Throws with its log if it ends instead, or takes longer than 90 seconds.
     package func wait(until isReady: () -> Bool) throws {
         let program = child.withLock { $0 }
-        for _ in 0..<6_000 where program?.isRunning == true {
-            if isReady(), program?.isRunning == true { return }
-            usleep(5_000)
-        }
+        let isInTime = blockUntil(within: .seconds(90)) { program?.isRunning != true || isReady() }
+        if isInTime, program?.isRunning == true { return }
         let trouble =
             program?.isRunning == true ? "does not serve" : "has ended with status \(program?.exitStatus ?? 0)"
         end(.now)

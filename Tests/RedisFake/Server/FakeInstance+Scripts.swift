@@ -1,10 +1,12 @@
+import TestSupport
+
 extension FakeInstance {
     /// Compiles a script, unless it is known.
     ///
     /// - Returns: Its SHA-1.
     /// - Throws: ``FakeRefusal`` if it is no Lua.
     func load(_ source: [UInt8]) throws -> String {
-        let sha = redis.sha1(of: source)
+        let sha = SHA1.ofScript(source)
         if redis.functions[sha] == nil {
             redis.functions[sha] = try redis.lua.compile(
                 redis.options.replacements[sha].map { .init(word: $0) } ?? source

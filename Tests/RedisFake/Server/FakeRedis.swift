@@ -1,14 +1,11 @@
 import DistributedLocks
 import DistributedLocksTesting
 import NIOCore
-import Synchronization
 import TestSupport
 
 /// Redis servers without I/O, in a time that is set from outside: primaries, their replicas, and sentinels. They run
 /// the real scripts on a real Lua, and send the bytes that real servers would send.
 final class FakeRedis {
-    private static let hashes = Mutex<[[UInt8]: String]>([:])
-
     let options: FakeOptions
     let commands: [String: FakeCommand]
     /// One Lua for all servers, and what it has compiled: compiling takes a simulation longer than running.
@@ -91,14 +88,6 @@ final class FakeRedis {
     func makeHistory() -> String {
         lastHistory += 1
         return SHA1.hexadecimal(.init(word: "history \(lastHistory)"))
-    }
-
-    /// The SHA-1 of a script; computed once for all simulations.
-    func sha1(of source: [UInt8]) -> String {
-        if let known = Self.hashes.withLock({ $0[source] }) { return known }
-        let sha = SHA1.hexadecimal(source)
-        Self.hashes.withLock { $0[source] = sha }
-        return sha
     }
 
     // MARK: For servers

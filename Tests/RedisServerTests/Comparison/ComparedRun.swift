@@ -18,7 +18,7 @@ struct ComparedRun {
     /// Times and tokens, in the order in which they were first seen.
     private var times: [String: String] = [:]
     private var markers = 0
-    /// What was seen.
+    /// The index of each step, followed by what was seen.
     private(set) var lines: [String] = []
 
     /// Plays the steps.
@@ -33,7 +33,7 @@ struct ComparedRun {
         try play(0, ["SCRIPT", "FLUSH"])
         lines = []
         for (index, step) in steps.enumerated() {
-            lines.append("\(index): \(step)")
+            lines.append("\(index)")
             switch step {
             case .command(let client, let words): try play(client, words)
             case .memory(let isFull): try server.setMemory(isFull: isFull)
@@ -111,7 +111,7 @@ struct ComparedRun {
 
     private static func hasOrder(_ words: [String]) -> Bool {
         let unordered = ["HKEYS", "SCAN"]
-        return !words.contains { word in unordered.contains { word.contains($0) } && word.count < 200 }
+        return !words.contains { word in word.utf8.count < 200 && unordered.contains { word.contains($0) } }
     }
 
     /// A number without the time in it: microseconds since 1970 by the order in which they were first seen, remaining

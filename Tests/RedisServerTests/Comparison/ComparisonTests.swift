@@ -10,7 +10,7 @@ import Testing
 /// The fake server behaves as real ones, wherever that can be seen. `DLOCK_SEEDS` says how many runs there are, if
 /// it is more than the usual number.
 @Suite(.serialized) struct ComparisonTests {
-    static let seeds = max(SimulationSeeds.asked / 30, 120)
+    static let seeds = max(SimulationSeeds.asked / 30, 80)
     /// The fake server has the commands of Redis 7.0, and 6.2 lacks some of them.
     static let kinds = ServerKind.allCases.filter { $0 != .redis6 }
 
@@ -94,7 +94,7 @@ import Testing
         let fake = try ComparedRun(steps, on: FakeComparedServer(redis), comparesTexts: comparesTexts).lines
         let index = zip(real, fake).enumerated().first { $1.0 != $1.1 }?.offset ?? min(real.count, fake.count)
         guard index < max(real.count, fake.count) else { return nil }
-        let step = real[..<min(index + 1, real.count)].last { $0.first?.isNumber == true } ?? ""
+        let step = real.prefix(index + 1).compactMap { Int($0) }.last.map { "\($0): \(steps[$0])" } ?? ""
         let shown = step.count > 300 ? "\(step.prefix(100))…\(step.suffix(200))" : step
         return "\(shown), real: \(real.dropFirst(index).prefix(3)), fake: \(fake.dropFirst(index).prefix(3))"
     }

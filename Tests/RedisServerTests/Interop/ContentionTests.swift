@@ -43,7 +43,7 @@ struct ContentionTests {
         }
         // Ours rest longer than the peers do. As long as one of ours waits, a release hands the lock over without ever
         // freeing the key; a client that only looks at the key now and then would never find it free.
-        let length = Duration.seconds(10)...Self.longest
+        let length = Duration.seconds(sized(2, soak: 10))...Self.longest
         try await log.run(locks, against: peers, lasting: length, rest: .milliseconds(20), until: allHadTurns)
         print("\(key): \(log.handOvers) changes of hands;", log.counts.sorted { $0.key < $1.key })
         #expect(log.overlaps + log.disorder + log.errors == [], "\(key)")

@@ -19,12 +19,11 @@ extension ScaleTests {
             var testDescription: String { "\(count) leases of \(ttl) for \(time)" }
         }
 
-        private static let soaks = ProcessInfo.processInfo.environment["DLOCK_SOAK"] != nil
         /// Longer than a lease. The renewals take a tenth of a processor, which a busy machine can spare, too.
-        private static let load =
-            soaks
-            ? Load(count: 10_000, ttl: .seconds(30), time: .seconds(60))
-            : Load(count: 2_000, ttl: .seconds(12), time: .seconds(13))
+        private static let load = sized(
+            Load(count: 2_000, ttl: .seconds(12), time: .seconds(13)),
+            soak: Load(count: 10_000, ttl: .seconds(30), time: .seconds(60))
+        )
 
         @Test(arguments: [load])
         func `Thousands of leases are renewed in time by one process`(_ load: Load) async throws {
@@ -61,7 +60,7 @@ extension ScaleTests {
         }
 
         @Test func `A waiter costs its client a few kilobytes, and its task`() async throws {
-            let count = Self.soaks ? 10_000 : 1_000
+            let count = sized(1_000, soak: 10_000)
             try await TestRedisServer.withClients(1) { server, clients in
                 let holder = try await clients[0].acquire("x", ttl: .seconds(30))
                 let queued = Shared(0)

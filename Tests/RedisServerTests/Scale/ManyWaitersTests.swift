@@ -9,7 +9,6 @@ import Testing
 extension ScaleTests {
     @Suite struct ManyWaitersTests {
         private static let ttl = Duration.seconds(20)
-        private static let soaks = ProcessInfo.processInfo.environment["DLOCK_SOAK"] != nil
 
         @Test func `A thousand waiters of ten clients are served in their order, with one message for each release`()
             async throws
@@ -65,10 +64,10 @@ extension ScaleTests {
             var testDescription: String { "\(clients) clients with \(waitersEach) waiters each, \(time)" }
         }
 
-        private static let outage =
-            soaks
-            ? Outage(clients: 2_000, waitersEach: 5, time: .seconds(30))
-            : Outage(clients: 100, waitersEach: 10, time: .seconds(3))
+        private static let outage = sized(
+            Outage(clients: 100, waitersEach: 10, time: .seconds(3)),
+            soak: Outage(clients: 2_000, waitersEach: 5, time: .seconds(30))
+        )
 
         @Test(arguments: [outage])
         func `After an outage all waiters are served in their order, and the server is idle`(_ outage: Outage)

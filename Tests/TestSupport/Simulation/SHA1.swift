@@ -1,5 +1,18 @@
 /// The hash by which Redis knows scripts, and ZooKeeper the passwords of `digest` identities (FIPS 180-4).
 package enum SHA1 {
+    private static let scripts = Shared<[String: String]>([:])
+
+    /// The same as ``hexadecimal(_:)``, but cached: tests load the same few scripts thousands of times.
+    package static func ofScript(_ source: [UInt8]) -> String {
+        scripts.withLock { known in
+            // A string is hashed in one step, an array byte by byte.
+            let text = String(decoding: source, as: UTF8.self)
+            let digest = known[text] ?? hexadecimal(source)
+            known[text] = digest
+            return digest
+        }
+    }
+
     /// The digest as 40 hexadecimal digits.
     package static func hexadecimal(_ message: [UInt8]) -> String {
         digest(message).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()

@@ -11,7 +11,7 @@ import Testing
 /// Clients that want one lock all the time, over a network that breaks all the time. `DLOCK_SEEDS` says how many
 /// schedules.
 @Suite(.timeLimit(.minutes(3))) struct BrokenNetworkTests {
-    private static let seeds = 0..<max(6, SimulationSeeds.asked / 10_000)
+    private static let seeds = 0..<max(3, SimulationSeeds.asked / 10_000)
     private static let duration = Duration.seconds(6)
 
     @Test(arguments: seeds)

@@ -1,15 +1,14 @@
 import Foundation
-import LinuxTestSupport
 import TestSupport
 
 /// Programs in Java, and the libraries that Debian has for them.
-enum JavaProgram {
+package enum JavaProgram {
     /// The path of `java` or `javac`.
     ///
     /// - Parameter name: Which of the two.
     /// - Returns: Its path.
     /// - Throws: ``TestFailure``
-    static func executable(_ name: String) throws -> String {
+    package static func executable(_ name: String) throws -> String {
         let home = ProcessInfo.processInfo.environment["JAVA_HOME"].map { ["\($0)/bin/\(name)"] } ?? []
         let paths = home + PackageRoot.searchPath(name)
         guard let path = paths.first(where: { FileManager.default.isExecutableFile(atPath: $0) }) else {
@@ -26,7 +25,7 @@ enum JavaProgram {
     /// - Parameter libraries: Names of jar files, without `.jar`.
     /// - Returns: The path.
     /// - Throws: ``TestFailure``
-    static func classPath(_ libraries: [String]) throws -> String {
+    package static func classPath(_ libraries: [String]) throws -> String {
         let folder = ProcessInfo.processInfo.environment["DLOCK_TEST_JARS"] ?? "/usr/share/java"
         let paths = libraries.map { "\(folder)/\($0).jar" }
         if let path = paths.first(where: { !FileManager.default.fileExists(atPath: $0) }) {
@@ -35,6 +34,9 @@ enum JavaProgram {
         return paths.joined(separator: ":")
     }
 
-    /// Options for a machine that starts quickly and stays small.
-    static let options = ["-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
+    /// Options for a machine that starts quickly and stays small. Most live for seconds, so they compile only hot code.
+    package static let options = [
+        "-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-XX:CompileThresholdScaling=10",
+        "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+    ]
 }
