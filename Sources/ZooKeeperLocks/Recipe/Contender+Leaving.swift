@@ -42,13 +42,14 @@ extension Contender {
         guard let own else { return .left(contention) }
         let holders = Array(holders.prefix(Self.describedHolders))
         phase = .leaving(order, holders)
-        let looks = order == nil ? [listing] : holders.map { .getData(path: $0) }
-        return .send(looks + own.paths.map { .delete(path: $0) })
+        let deletions = own.paths.map { Operation.delete(path: $0) }
+        // The listing comes last, so that waits that expire together can share it.
+        return .send(order == nil ? deletions + [listing] : holders.map { .getData(path: $0) } + deletions)
     }
 
     mutating func leaving(_ order: ContenderOrder?, _ holders: [String], _ outcomes: [Outcome]) throws(Detour) -> Step {
-        let looks = order == nil ? 1 : holders.count
-        for outcome in outcomes.dropFirst(looks) {
+        let looks = holders.count
+        for outcome in order == nil ? outcomes.dropLast() : outcomes.dropFirst(looks) {
             _ = try answer(outcome) { $0.leave(order, describing: holders) }.reply()
         }
         let nodes = (own?.paths ?? []).map(plan.node)
@@ -61,8 +62,8 @@ extension Contender {
             contention.ahead = order.waitersAhead
             return described(outcomes.prefix(looks))
         }
-        guard case .success(.children(let children)) = outcomes[0].answered,
-            case .present(let order) = ContenderOrder.view(of: children, own: nodes), !order.predecessors.isEmpty
+        guard case .success(let answer)? = outcomes.last, case .success(.children(let children)) = answer.result,
+            let order = ContenderOrder(before: nodes, in: answer.derived({ ContenderList(children) }))
         else { return .left(contention) }
         contention.ahead = order.waitersAhead
         let present = order.holders.prefix(Self.describedHolders)

@@ -4,6 +4,8 @@ struct ContenderList: Sendable {
     let listed: [ContenderNode]
     /// The same in the order of their numbers.
     let ordered: [ContenderNode]
+    /// How many of the first of these have the same form of name, so that each is a claim of its own.
+    let uniformCount: Int
     /// All other nodes.
     let others: [String]
 
@@ -15,7 +17,14 @@ struct ContenderList: Sendable {
         }
         listed = contenders
         ordered = contenders.sorted { $0.sequence < $1.sequence }
+        uniformCount = Self.uniformCount(of: ordered)
         self.others = others
+    }
+
+    static func uniformCount(of contenders: [ContenderNode]) -> Int {
+        guard contenders.count > 1 else { return contenders.count }
+        let isGuarded = ContenderNode.isGuarded(contenders[0].node)
+        return contenders.prefix { ContenderNode.isGuarded($0.node) == isGuarded }.count
     }
 
     /// How many have smaller numbers.

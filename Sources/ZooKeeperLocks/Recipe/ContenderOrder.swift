@@ -2,17 +2,28 @@
 struct ContenderOrder: Hashable, Sendable {
     /// The contenders ahead of the claim, first come first.
     private let ahead: ArraySlice<ContenderNode>
+    private let mayHavePairs: Bool
     /// What the claim wants to be.
     let kind: ContenderNode.Kind
 
     /// Makes an order.
     init(predecessors: [String], kind: ContenderNode.Kind = .exclusive) {
-        self.init(predecessors.compactMap { ContenderNode($0) }[...], kind)
+        let ahead = predecessors.compactMap { ContenderNode($0) }
+        (self.ahead, self.kind) = (ahead[...], kind)
+        mayHavePairs = ContenderList.uniformCount(of: ahead) < ahead.count
     }
 
-    private init(_ ahead: ArraySlice<ContenderNode>, _ kind: ContenderNode.Kind) {
-        self.ahead = ahead
-        self.kind = kind
+    private init(before own: ContenderNode, in list: ContenderList) {
+        (ahead, kind) = (list.ordered[..<list.count(before: own.sequence)], own.kind)
+        mayHavePairs = list.uniformCount < ahead.count
+    }
+
+    /// The contenders before nodes that have been deleted; `nil` if there are none, or the numbers do not tell.
+    init?(before deleted: [String], in list: ContenderList) {
+        guard let first = deleted.compactMap({ ContenderNode($0) }).min(by: { $0.sequence < $1.sequence }),
+            !Self.isAtEnd(list.ordered), list.count(before: first.sequence) > 0
+        else { return nil }
+        self.init(before: first, in: list)
     }
 
     /// The nodes of the contenders ahead, first come first.
@@ -45,22 +56,20 @@ struct ContenderOrder: Hashable, Sendable {
 
     /// The holders: the first contender, and if it is a reader, all that follow it up to the first writer. Each claim
     /// once.
-    var holders: [String] { Self.holders(of: claims) }
+    var holders: [String] { Self.holders(of: claims.lazy.map { $0.node }) }
 
     /// The number of waiters ahead of the claim, the holders not counted.
     var waitersAhead: Int { claims.count - holders.count }
 
     /// The contenders ahead, each claim by its first node: a claim may have two nodes, of different forms.
-    private var claims: [String] {
-        let predecessors = predecessors
-        let guarded = predecessors.count { ContenderNode.isGuarded($0) }
-        guard guarded > 0, guarded < predecessors.count else { return predecessors }
+    private var claims: ArraySlice<ContenderNode> {
+        guard mayHavePairs else { return ahead }
         var seen: Set<String> = []
-        return predecessors.filter { seen.insert(ContenderNode($0)?.claim ?? $0).inserted }
+        return ahead.filter { seen.insert($0.claim).inserted }
     }
 
     /// The holders among the contenders of a lock in their order.
-    static func holders(of order: [String]) -> [String] {
+    static func holders(of order: some Collection<String>) -> [String] {
         guard let first = order.first, let kind = ContenderNode(first)?.kind else { return [] }
         switch kind {
         case .exclusive: return [first]
@@ -101,7 +110,7 @@ struct ContenderOrder: Hashable, Sendable {
         guard mine.count == own.count, let first = mine.min(by: { $0.sequence < $1.sequence }) else { return .absent }
         let isShared = list.contenders(at: first.sequence).contains { !own.contains($0.node) }
         if isShared || isAtEnd(list.ordered) { return .ambiguous(list.listed.map(\.node)) }
-        return .present(ContenderOrder(list.ordered[..<list.count(before: first.sequence)], first.kind))
+        return .present(ContenderOrder(before: first, in: list))
     }
 
     /// Orders contenders by their numbers, and where these do not tell, by when they were made.

@@ -46,7 +46,7 @@ import Testing
 
     @Test func `It leaves when its time is up`() {
         var script = Self.staying()
-        #expect(script.contender.outOfTime() == .send([Script.listing, Self.delete]))
+        #expect(script.contender.outOfTime() == .send([Self.delete, Script.listing]))
     }
 
     @Test func `A holder that shows it, or has waited, is one at once`() {

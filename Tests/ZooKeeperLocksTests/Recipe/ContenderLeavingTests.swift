@@ -43,22 +43,22 @@ import Testing
 
     @Test func `A waiter that has expired names the present holder`() {
         var script = Script.queued
-        #expect(script.contender.outOfTime() == .send([Script.listing, Self.delete]))
-        let step = script.answer(.children([Script.before, "x-9-0000000005", Script.node]), .done())
+        #expect(script.contender.outOfTime() == .send([Self.delete, Script.listing]))
+        let step = script.answer(.done(), .children([Script.before, "x-9-0000000005"]))
         #expect(step == .send([Self.look]))
         #expect(script.answer(.data()) == .left(Self.holder(ahead: 1)))
     }
 
     @Test func `Out of time, and nothing more can be found out`() {
         for outcome in [Script.Outcome.lost, .error(.noNode), .children([]), .children([Script.node])] {
-            #expect(Script.leaving.step(after: outcome, .done()) == .left(Self.holder()))
+            #expect(Script.leaving.step(after: .done(), outcome) == .left(Self.holder()))
         }
-        let describing = Script.leaving.after(.children([Script.before, Script.node]), .done())
+        let describing = Script.leaving.after(.done(), .children([Script.before]))
         #expect(describing.step(after: .error(.noNode)) == .left(Self.holder()))
     }
 
     @Test func `The transactions tell the holder if the numbers do not`() {
-        let step = Script.leaving.step(after: .children(["x-1-2147483647", Script.node]), .done())
+        let step = Script.leaving.step(after: .done(), .children(["x-1-2147483647"]))
         #expect(step == .left(Self.holder()))
     }
 
@@ -78,13 +78,13 @@ import Testing
         ]
         for (outcome, failure) in cases {
             var script = Script.leaving
-            #expect(script.answer(.children([]), outcome) == .failed(failure))
+            #expect(script.answer(outcome, .children([])) == .failed(failure))
             #expect(script.contender.own != nil)
         }
     }
 
     @Test func `In another session the node is gone, or deleted all the same`() {
-        let step = Script.leaving.step(after: .children([Script.before], session: 2), .error(.noNode, session: 2))
+        let step = Script.leaving.step(after: .error(.noNode, session: 2), .children([], session: 2))
         #expect(step == .left(Self.holder()))
     }
 

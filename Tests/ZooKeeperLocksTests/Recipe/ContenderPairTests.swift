@@ -103,9 +103,9 @@ import Testing
     @Test func `Leaving deletes both`() {
         var script = Self.holder()
         let step = script.contender.leave()
-        #expect(step == .send([Script.listing] + Self.paths.map { .delete(path: $0) }))
-        #expect(script.answer(.children(Self.nodes), .done(), .lost).operations.count == 3)
-        #expect(script.answer(.children([]), .error(.noNode), .done()) == .left(Contention()))
+        #expect(step == .send(Self.paths.map { .delete(path: $0) } + [Script.listing]))
+        #expect(script.answer(.done(), .lost, .lost).operations.count == 3)
+        #expect(script.answer(.error(.noNode), .done(), .children([])) == .left(Contention()))
         #expect(script.contender.own == nil)
     }
 }
