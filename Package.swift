@@ -160,11 +160,18 @@ let fuzzTests = tests(
 let portableTests: [Target] = [
     // Runs all tasks on one thread, for the tests with a manual clock.
     .target(name: "COneThread", path: "Tests/COneThread", cSettings: isCheck ? [] : [.define("ALWAYS_ONE_THREAD")]),
+    // Random calls of the whole API. Not a test target, since StoreProbe runs it too.
+    .target(
+        name: "Workload",
+        dependencies: ["DistributedLocksTesting", .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle")],
+        path: "Tests/Workload",
+        swiftSettings: swiftSettings
+    ),
     tests(
         "TestSupport",
         [
-            "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", .logging, .nioCore,
-            .nioPosix,
+            "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", "Workload", .logging,
+            .nioCore, .nioPosix,
         ]
     ),
     tests("FileTestSupport", ["TestSupport"]),
@@ -181,7 +188,7 @@ let portableTests: [Target] = [
             .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle"),
         ]
     ),
-    tests("DistributedLocksTestingTests", ["DistributedLocksTesting", "HistoryChecking"]),
+    tests("DistributedLocksTestingTests", ["DistributedLocksTesting", "HistoryChecking", "Workload"]),
     tests("DLockCommandsTests", ["DLockCommands", "TestSupport"]),
     tests("ExamplesTests", ["DistributedLocksTesting", "Examples"]),
     tests("FileLocksTests", ["FileTestSupport"]),
@@ -212,7 +219,7 @@ let integrationTests: [Target] = [
     // A process that has a store, for tests that stop it or kill it.
     .executableTarget(
         name: "StoreProbe",
-        dependencies: ["DistributedLocks", "DistributedLocksTesting", "LockStores", "SystemCLibrary"],
+        dependencies: ["DistributedLocks", "DistributedLocksTesting", "LockStores", "SystemCLibrary", "Workload"],
         path: "Tests/StoreProbe",
         swiftSettings: swiftSettings
     ),
@@ -330,12 +337,16 @@ if isCheck, Context.environment["DLOCK_SOAK"] != nil {
     ]
 }
 
-// Only scripts/seeds: one simulation alone, for a release build that it can import with `@testable`. The value is its target.
-if let simulation = Context.environment["DISTRIBUTED_LOCKS_SEEDS"] {
-    var (needed, index) = ([simulation], 0)
+// Only scripts/seeds and scripts/optimized: some test targets alone, for a release build that they can import with `@testable`.
+if let roots = Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"]?.split(separator: ",").map(String.init) {
+    var (needed, index) = (roots, 0)
     while index < needed.count {
-        let dependencies = package.targets.first { $0.name == needed[index] }?.dependencies ?? []
-        for case .byNameItem(let name, _) in dependencies where !needed.contains(name) { needed.append(name) }
+        for dependency in package.targets.first(where: { $0.name == needed[index] })?.dependencies ?? [] {
+            switch dependency {
+            case .byNameItem(let name, _), .targetItem(let name, _): if !needed.contains(name) { needed.append(name) }
+            default: break
+            }
+        }
         index += 1
     }
     package.targets.removeAll { !needed.contains($0.name) }
@@ -343,6 +354,7 @@ if let simulation = Context.environment["DISTRIBUTED_LOCKS_SEEDS"] {
     for target in package.targets {
         target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
         // A simulation runs on one thread, so it needs no atomic reference counts. What starts that thread does.
+        guard roots.allSatisfy({ $0.hasSuffix("SimulationTests") }) else { continue }
         guard target.type != .test || target.name == "RedisFake" else { continue }
         target.swiftSettings?.append(
             .unsafeFlags(["-enforce-exclusivity=unchecked", "-Xfrontend", "-assume-single-threaded"])

@@ -4,7 +4,7 @@ import Synchronization
 /// Runs tasks on an event loop: between them and the connection on it no thread switch is needed.
 package final class EventLoopExecutor: TaskExecutor {
     package let eventLoop: any EventLoop
-    private let mayShutDown: Bool
+    let mayShutDown: Bool
     private let isRetired = Atomic(false)
 
     /// Makes an executor.
@@ -17,8 +17,17 @@ package final class EventLoopExecutor: TaskExecutor {
     }
 
     /// Moves the remaining tasks, such as cancelled timers, off a loop that may shut down: it would drop their jobs.
-    package func storeClosed() {
+    func storeClosed() {
         if mayShutDown { isRetired.store(true, ordering: .sequentiallyConsistent) }
+    }
+
+    /// Runs an action on the loop, which an executor preference does not guarantee. Drops it if the loop may be gone.
+    package func onLoop(_ action: @escaping @Sendable () -> Void) {
+        if eventLoop.inEventLoop {
+            action()
+        } else if !isRetired.load(ordering: .sequentiallyConsistent) {
+            eventLoop.execute(action)
+        }
     }
 
     /// Runs a job soon.

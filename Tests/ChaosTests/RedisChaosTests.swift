@@ -64,7 +64,7 @@ import Testing
                 options,
                 faults: [],
                 peers: [ChaosPeers("x", log, [peer])],
-                remains: { try await server.remainsOfLocks() }
+                remains: { [] }
             )
             #expect(report.violations.contains { $0.hasPrefix("exclusion") })
         }

@@ -4,8 +4,11 @@ import Logging
 import NIOCore
 import NIOEmbedded
 import NIOPosix
+import PostgresLocks
+import RedisLocks
 import TestSupport
 import Testing
+import ZooKeeperLocks
 
 @testable import RedisServerSupport
 
@@ -29,11 +32,33 @@ import Testing
         #expect(await Task(executorPreference: store.executor) { true }.value)
     }
 
+    /// Closes a store twice at once, at several points of its handshake.
+    private static func closeEarly(_ url: String) async throws {
+        for delay in [0, 1, 2, 4, 8, 100] {
+            let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+            let store: any LockStore =
+                switch url.prefix(5) {
+                case "redis": try RedisStore(url, eventLoopGroup: group)
+                case "postg": try PostgresStore(url, eventLoopGroup: group)
+                default: try ZooKeeperStore(url, eventLoopGroup: group)
+                }
+            #expect(await Task(executorPreference: store.executor) { group.next().inEventLoop }.value)
+            let work = Task { try await LockService(store).withLock("early-\(delay)") {} }
+            try await Task.sleep(for: .milliseconds(delay))
+            async let first: Void = store.close()
+            await store.close()
+            _ = await work.result
+            try await group.shutdownGracefully()
+            await first
+        }
+    }
+
     /// SwiftNIO only prints a message about work for a loop that has shut down, so this needs a process of its own.
-    private func expectCleanShutdown(_ url: String) async {
+    private func expectCleanShutdown(_ url: String, isSilent: Bool = false) async {
         let result = await #expect(processExitsWith: .success, observing: [\.standardErrorContent]) {
-            [url = url as String] in
-            try await EventLoopGroupTests.useAndShutDown(url)
+            [url = url as String, isSilent = isSilent as Bool] in
+            if !isSilent { try await EventLoopGroupTests.useAndShutDown(url) }
+            try await EventLoopGroupTests.closeEarly(url)
             // Time for late work to show.
             try await Task.sleep(for: .milliseconds(200))
         }
@@ -56,5 +81,15 @@ import Testing
         let registry = StoreRegistry(eventLoopGroup: NIOAsyncTestingEventLoop())
         let error = #expect(throws: LockError.self) { try LockService(url: url, registry: registry) }
         #expect(error?.description.contains("pass a MultiThreadedEventLoopGroup") == true)
+    }
+
+    @Test(arguments: ["redis", "zookeeper", "postgres"])
+    func `A store closes while a silent server holds up its handshake`(_ scheme: String) async throws {
+        let server = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton).bind(
+            host: "127.0.0.1",
+            port: 0
+        ).get()
+        await expectCleanShutdown("\(scheme)://127.0.0.1:\(try #require(server.localAddress?.port))", isSilent: true)
+        try await server.close()
     }
 }

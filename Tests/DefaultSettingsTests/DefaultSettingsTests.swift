@@ -10,7 +10,7 @@ import Testing
         func save() async throws { saves += 1 }
 
         func save(under lock: DistributedLock) async throws {
-            try await lock.withLockInCurrentTask { _ in try await save() }
+            try await lock.withLockInCurrentTask { @concurrent _ in try await save() }
         }
     }
 
@@ -34,20 +34,21 @@ import Testing
 
     private let locks = LockService(MemoryStore())
 
-    @Test func `Every form in the current task takes an async method of a non-Sendable object`() async throws {
+    @Test func `A concurrent body in the current task can call an async method of a non-Sendable object`() async throws
+    {
         let (account, catalog) = (Account(), try locks.readWriteLock("catalog"))
         var modes: [LockMode] = []
         func work(_ lease: Lease) async throws {
             try await account.save()
             modes.append(lease.mode)
         }
-        try await locks.lock("a").withLockInCurrentTask { _ in try await account.save() }
+        try await locks.lock("a").withLockInCurrentTask { @concurrent _ in try await account.save() }
         try await account.save(under: locks.lock("a"))
-        try await catalog.withReadLockInCurrentTask { try await work($0) }
-        try await catalog.withWriteLockInCurrentTask { try await work($0) }
-        try await locks.semaphore("s", permits: 2).withPermitInCurrentTask { try await work($0) }
-        try await locks.lock(all: ["a", "b"]).withLockInCurrentTask { _ in try await account.save() }
-        try await locks.pool("p", of: [1]).withResourceInCurrentTask { _, _ in try await account.save() }
+        try await catalog.withReadLockInCurrentTask { @concurrent in try await work($0) }
+        try await catalog.withWriteLockInCurrentTask { @concurrent in try await work($0) }
+        try await locks.semaphore("s", permits: 2).withPermitInCurrentTask { @concurrent in try await work($0) }
+        try await locks.lock(all: ["a", "b"]).withLockInCurrentTask { @concurrent _ in try await account.save() }
+        try await locks.pool("p", of: [1]).withResourceInCurrentTask { @concurrent _, _ in try await account.save() }
         #expect(account.saves == 7 && modes == [.shared, .exclusive, .permit(of: 2)])
         #expect(try await locks.list().isEmpty)
     }
@@ -66,5 +67,16 @@ import Testing
         let lease = try await locks.lock("a").acquire()
         await #expect(throws: LockError.self) { try await locks.withLock("a", timeout: .zero) {} }
         await lease.release()
+    }
+
+    @Test func `Other bodies of 4e0df35 need no change`() async throws {
+        let (account, catalog, bank) = (Account(), try locks.readWriteLock("catalog"), Bank())
+        try await locks.lock("b").withLockInCurrentTask { _ in account.saves += try await bank.deposit(locks) }
+        try await catalog.withReadLockInCurrentTask { _ in account.saves += 1 }
+        try await catalog.withWriteLockInCurrentTask { _ in account.saves += 1 }
+        try await locks.semaphore("s", permits: 2).withPermitInCurrentTask { _ in account.saves += 1 }
+        try await locks.lock(all: ["a", "b"]).withLockInCurrentTask { _ in account.saves += 1 }
+        try await locks.pool("p", of: [1]).withResourceInCurrentTask { number, _ in account.saves += number }
+        #expect(account.saves == 7)
     }
 }

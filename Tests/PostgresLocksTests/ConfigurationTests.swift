@@ -92,4 +92,13 @@ import Testing
         _ = try home.file(".pgpass", lines[0], mode: 0o644)
         await expectError("invalid", saying: "chmod") { try password("db:1") }
     }
+
+    @Test func `A host, user and password need no URL`() throws {
+        let made = PostgresConfiguration(host: "::1", port: 6432, user: "app", password: "p@ss/%", database: "shop")
+        #expect(made.publicURL == "postgres://app@[::1]:6432/shop")
+        #expect(try made.password(for: made.serverNames[0]) == "p@ss/%")
+        for (host, port) in [("", 5432), ("db1", 0), ("db 1", 5432)] {
+            #expect(throws: LockError.self) { try PostgresStore(.init(host: host, port: port, user: "app")) }
+        }
+    }
 }

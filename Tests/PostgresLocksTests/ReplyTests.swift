@@ -48,4 +48,13 @@ import Testing
         let batches = (0..<5).map { _ in queue.nextBatch().map { $0.request.operation } }
         #expect(batches == [[.renew, .acquire], [.status], Array(repeating: .release, count: 64), [.release], []])
     }
+
+    @Test func `Names take turns, and the calls of each keep their order`() throws {
+        var queue = CallQueue()
+        let calls = try (Array(repeating: "busy", count: 200) + ["other"]).map {
+            Call(Request(.acquire, try LockName($0)), until: .init(offset: .zero), silenceLimit: .zero)
+        }
+        for call in calls { _ = queue.add(call) }
+        #expect(queue.nextBatch().map { call in calls.firstIndex { $0 === call } } == [0, 200] + (1...62).map { $0 })
+    }
 }

@@ -16,7 +16,7 @@ extension TestRedisServer {
                 remains += fields.filter { $0 != "mode" && $0 != "limit" }.map { "\(key) \($0)" }
             } else if key.hasSuffix(":queue") {
                 remains += try await command(["ZRANGE", key, "0", "-1"]).items.compactMap(\.text).map { "\(key) \($0)" }
-            } else if !key.hasSuffix(":fence") {
+            } else if !key.hasSuffix(":fence"), !key.hasSuffix(":note") || expires == -1 {
                 remains.append(key)
             }
         }

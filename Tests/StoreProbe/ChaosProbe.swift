@@ -16,6 +16,7 @@ import Synchronization
 /// releasing ID TIME              it was valid for the last time, and is given back
 /// released ID TIME RESULT
 /// denied ID TIME REASON
+/// workload JSON                  an event of the ``WorkloadProbe``
 /// finished                       all requests have ended, and the store is closed
 /// ```
 ///
@@ -50,7 +51,6 @@ final class ChaosProbe: Sendable {
             }
         }
         await locks.close()
-        Output.say("finished")
     }
 
     /// Lets all users end what they have begun.
@@ -76,7 +76,6 @@ final class ChaosProbe: Sendable {
         let longest = Int.random(in: 0..<30, using: &random) == 0 ? 1_500 : 10
         let hold = Duration.milliseconds(Int.random(in: 0...longest, using: &random))
         let id = lastID.wrappingAdd(1, ordering: .relaxed).newValue
-        if kind == 8, usual == .exclusive { return await lead(name, id, for: hold) }
         let task = Task { [locks] () throws -> Lease? in
             let lock =
                 switch mode {
@@ -106,36 +105,15 @@ final class ChaosProbe: Sendable {
         }
     }
 
-    /// Has a lock as the leader of an election. If the leadership is lost the campaign begins anew, which counts as
-    /// another request.
-    private func lead(_ name: String, _ first: Int, for hold: Duration) async {
-        Output.say("asked \(first) \(name) x unlimited \(Self.now)")
-        let terms = Atomic(0)
-        do {
-            try await locks.election(name).lead { [self] leadership in
-                var id = first
-                if terms.wrappingAdd(1, ordering: .relaxed).newValue > 1 {
-                    id = lastID.wrappingAdd(1, ordering: .relaxed).newValue
-                    Output.say("asked \(id) \(name) x unlimited \(Self.now)")
-                }
-                // The election gives the lock back.
-                await use(leadership.lease, id, for: hold, releases: false)
-            }
-        } catch {
-            if terms.load(ordering: .relaxed) == 0 { Output.say("denied \(first) \(Self.now) \(error)") }
-        }
-    }
-
     private func use(
         _ lease: Lease,
         _ id: Int,
         for hold: Duration,
-        releases: Bool = true,
-        changesMode: Bool = false
+        changesMode: Bool
     ) async {
         let start = Self.now
         guard lease.state.isValid else {
-            if releases { await lease.release() }
+            await lease.release()
             return Output.say("denied \(id) \(start) the lease is \(lease.state)")
         }
         Output.say("granted \(id) \(lease.fencingToken) \(start)")
@@ -145,7 +123,7 @@ final class ChaosProbe: Sendable {
             let time = Self.now
             guard lease.state.isValid else {
                 Output.say("lost \(id) \(time) \(lease.state)")
-                if releases { await lease.release() }
+                await lease.release()
                 return
             }
             guard locks.clock.now < end else {
@@ -155,7 +133,6 @@ final class ChaosProbe: Sendable {
             Output.say("valid \(id) \(time)")
             await rest(.milliseconds(3))
         }
-        guard releases else { return }
         let result = await lease.release()
         Output.say("released \(id) \(Self.now) \(result)")
     }

@@ -35,10 +35,15 @@ enum StoreProbe {
             configuration.ttl = .milliseconds(Int64(words[3]) ?? 0)
             let probe = ChaosProbe(try LockService(url: words[0], configuration: configuration), names: words[2])
             Output.say("ready")
+            let workload = WorkloadProbe(url: words[0], configuration: configuration, seed: UInt64(words[5]) ?? 0)
+            let calls = Task { try await workload.run() }
             async let users: Void = probe.run(users: Int(words[4]) ?? 1, seed: UInt64(words[5]) ?? 0)
             for await _ in Input.lines() { break }
             probe.stop()
+            calls.cancel()
             await users
+            try await calls.value
+            Output.say("finished")
         case "claims" where words.count == 2:
             let probe = ClaimProbe(try FileStoreLoad.makeStore(words[0]))
             for await line in Input.lines() { try await probe.obey(line) }

@@ -24,6 +24,6 @@ import Testing
     }
 
     @Test func `A run that fails is made smaller, and the report says how to repeat it`() async throws {
-        try await ZooKeeperSimulation.expectSmallerRun(with: .earlyToken)
+        try await ZooKeeperSimulation.expectSmallerRun(with: .earlyToken, firstSeed: 2)
     }
 }

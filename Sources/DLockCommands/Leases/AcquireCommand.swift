@@ -70,18 +70,36 @@ struct AcquireCommand: AsyncParsableCommand {
     /// The leases, in the order of the command line.
     private func acquire(_ service: LockService) async throws -> [DetachedLease] {
         let names = try ([lock.name] + also).map(NameArgument.lockName)
-        let group = try service.group(names, permits: permits, isShared: shared, options: LockOptions(ttl: ttl))
-        let (line, heir) = (WaitingLine(isEnabled: !waiting.quiet), LockHeir())
+        try service.check(ttl: ttl)
+        // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
+        let options = LockOptions(ttl: min(ttl, LockConfiguration().ttl))
+        let group = try service.group(names, permits: permits, isShared: shared, options: options)
+        let heir = LockHeir()
         defer { heir.dismiss() }
-        let held = try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
-            try await group.acquireForLater(timeout: waiting.timeout, onQueued: onQueued) { [store, ttl] held in
-                if let lockReturn = LockReturn(held, store: store.writtenStore, retryingFor: ttl) {
-                    heir.appoint(lockReturn)
+        let held = try await wait(for: group, service, heir)
+        let leases = try await held.detach(ttl: ttl)
+        return LeaseArgument.unique(names.compactMap { name in leases.first { $0.name == name } })
+    }
+
+    /// Queues again if an outage outlasts the ordinary lease of one lock while another is awaited.
+    private func wait(for group: LockGroup, _ service: LockService, _ heir: LockHeir) async throws -> LeaseGroup {
+        let start = service.clock.now
+        var timeout = waiting.timeout
+        while true {
+            do {
+                let line = WaitingLine(isEnabled: !waiting.quiet)
+                return try await line.whileWaiting(status: { try await service.status(of: $0) }) { [timeout] onQueued in
+                    try await group.acquireForLater(timeout: timeout, onQueued: onQueued) { [store, ttl] held in
+                        if let lockReturn = LockReturn(held, store: store.writtenStore, retryingFor: ttl) {
+                            heir.appoint(lockReturn)
+                        }
+                    }
                 }
+            } catch LockError.lost(let name, let reason) {
+                timeout = waiting.timeout.map { $0 - start.duration(to: service.clock.now) }
+                guard reason.isExpiry, timeout.map({ $0 > .zero }) ?? true else { throw LockError.lost(name, reason) }
             }
         }
-        let leases = try await held.detach()
-        return LeaseArgument.unique(names.compactMap { name in leases.first { $0.name == name } })
     }
 
     /// Prints the leases. If that fails, releases the locks, since no user knows their leases.

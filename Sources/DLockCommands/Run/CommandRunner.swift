@@ -186,6 +186,8 @@ struct CommandRunner {
             ending: ending(leases, watch),
             clock: service.clock
         )
+        // Marking a slot may have taken long.
+        if let loss = leases.lossError { throw loss }
         let watching = Task { await watch.run() }
         defer { watching.cancel() }
         let exit = try await supervisor.run(

@@ -20,6 +20,10 @@
         @usableFromInline package var place: Place
         @usableFromInline package var state: State
         @usableFromInline let number: UInt64
+        /// How many leases have attached the claim.
+        @usableFromInline var attachments: Int32 = 0
+        /// Whether it stays held when the store closes.
+        @usableFromInline var isBorrowed = false
 
         @inlinable init(claim: LockClaim, place: Place, state: State, number: UInt64) {
             (self.claim, self.place, self.state, self.number) = (claim, place, state, number)

@@ -45,8 +45,8 @@ public struct LockConfiguration: Sendable {
 
     /// Called when a task waits for a lock whose holder waits for it.
     package var onDeadlock: (@Sendable (LockName, Contention.Deadlock) -> Void)?
-    /// Runs the tasks of scoped bodies; the default executor if `nil`. A simulation decides here when they go on.
-    package var bodyExecutor: (any TaskExecutor)?
+    /// Runs the tasks of bodies and requests; the default executor if `nil`. A simulation decides here when they go on.
+    package var taskExecutor: (any TaskExecutor)?
 
     /// The defaults.
     public init() {}

@@ -5,7 +5,7 @@
 /// time should work under it.
 ///
 /// ```swift
-/// let lease = try await locks.lock("deploy", options: LockOptions(ttl: .seconds(600))).acquire().detach()
+/// let lease = try await locks.lock("deploy").acquire().detach(ttl: .seconds(600))
 /// print(lease)                                                  // in another process: DetachedLease(text)
 /// try await locks.renew(lease)
 /// try await locks.release(lease)

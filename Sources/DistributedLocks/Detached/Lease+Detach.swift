@@ -10,59 +10,70 @@ extension Lease {
     ///   the lease stays as it is. ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has ended
     ///   already. After any other error, and after a cancellation, the lock has been released.
     public func detach() async throws -> DetachedLease {
-        try await keeper.detach(record)
-        return DetachedLease(claim: record.claim, fencingToken: record.token, ttl: record.ttl)
+        try await LeaseGroup(leases: [self]).detach()[0]
+    }
+
+    /// Leaves the lock held without this process for `ttl`; see ``detach()``.
+    ///
+    /// Prefer this to a long ``LockOptions/ttl``: a process that dies while it waits then blocks others only for an
+    /// ordinary lease.
+    ///
+    /// - Throws: As ``detach()``; ``LockError/invalid(_:)`` for a time that the store does not take, and the lease
+    ///   stays as it is.
+    public func detach(ttl: Duration) async throws -> DetachedLease {
+        try await LeaseGroup(leases: [self]).detach(ttl: ttl)[0]
     }
 }
 
 extension LeaseKeeper {
-    /// Throws if the store has no leases without a process.
-    func checkDetaching() throws(LockError) {
-        guard !store.capabilities.detachesLeases else { return }
-        throw .unsupported(
-            store: store.label,
-            feature: "leases without a process: its locks end with the client that holds them"
-        )
+    /// Throws if the store has no leases without a process, or none of this length.
+    func checkDetaching(ttl: Duration? = nil) throws(LockError) {
+        guard store.capabilities.detachesLeases else {
+            throw .unsupported(
+                store: store.label,
+                feature: "leases without a process: its locks end with the client that holds them"
+            )
+        }
+        if let ttl { try check(ttl: ttl) }
     }
 
-    /// Stops renewing a lease, and leaves its claim in the store.
-    fileprivate func detach(_ record: LeaseRecord) async throws {
-        try checkDetaching()
+    /// Stops renewing a lease. The caller has to end its record.
+    func beginDetaching(_ record: LeaseRecord) throws(LockError) {
         let change = handle(record) { machine, now in machine.detach(at: now) }
-        if let reason = change.state.lossReason { throw LockError.lost(record.name, reason) }
+        if let reason = change.state.lossReason { throw .lost(record.name, reason) }
         // Another call has released or detached the lease before.
-        guard change.effects.contains(.announce) else { throw LockError.released(record.name) }
+        guard change.effects.contains(.announce) else { throw .released(record.name) }
+    }
+
+    /// Restarts the time to live of a lease that is being detached.
+    func restart(_ record: LeaseRecord, ttl: Duration) async throws -> Grant.Validity {
         let ends = [outages.requestLimit.deadline, record.end].compactMap(\.self)
-        let limit = ends.min().map(WaitLimit.until) ?? .none
-        // The whole time to live begins now; the last renewal may have been some time ago.
-        switch await renew(record.claim, ttl: record.ttl, limit) {
-        case .confirmed where !Task.isCancelled:
-            store.detach(record.claim)
-            ended(record, .released)
-        case .refused(let reason):
+        // A renewal or a change of the mode that arrives later would restore the former time to live.
+        if ttl != record.ttl {
+            try await record.renewals?.idle.value()
+            try await record.beginModeChange()
+            record.endModeChange()
+        }
+        switch await renew(record.claim, ttl: ttl, ends.min().map(WaitLimit.until) ?? .none) {
+        case .confirmed(let validity): return validity
+        case .refused(let refusal):
+            let reason = isClosed ? .closed : refusal
             ended(record, .alreadyLost(reason))
             throw LockError.lost(record.name, reason)
-        case .confirmed:
-            await giveBackDetached(record)
-            throw CancellationError()
-        case .unknown(let error):
-            await giveBackDetached(record)
-            throw Task.isCancelled ? CancellationError() : error
+        case .unknown(let error): throw Task.isCancelled ? CancellationError() : error
         }
     }
 
-    private func giveBackDetached(_ record: LeaseRecord) async {
+    /// Releases a lease whose detach has failed, also in a cancelled task.
+    func abortDetaching(_ record: LeaseRecord, ttl: Duration) async {
+        guard record.result == nil else { return }
         if record.isBorrowed {
             store.detach(record.claim)
         } else {
-            await giveBack(detached: record.claim, ttl: record.ttl)
+            let end = clock.now.advanced(by: configuration.cleanupTimeout)
+            await withdraw(record.claim, ttl: max(ttl, record.ttl), until: end)
         }
         ended(record, .released)
-    }
-
-    /// Releases a claim that no user has got as a detached lease, also in a cancelled task.
-    func giveBack(detached claim: LockClaim, ttl: Duration) async {
-        await withdraw(claim, ttl: ttl, until: clock.now.advanced(by: configuration.cleanupTimeout))
     }
 
     /// Renews one lease, and retries during an outage.

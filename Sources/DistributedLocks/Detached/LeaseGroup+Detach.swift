@@ -4,18 +4,40 @@ extension LeaseGroup {
     /// - Returns: The leases, in the order of ``leases``.
     /// - Throws: ``LockError/unsupported(store:feature:)``; the leases stay as they are. After any other error of
     ///   ``Lease/detach()`` all locks have been released.
-    public func detach() async throws -> [DetachedLease] {
-        for lease in leases { try lease.keeper.checkDetaching() }
-        var detached: [DetachedLease] = []
+    public func detach() async throws -> [DetachedLease] { try await detach(for: nil) }
+
+    /// Leaves all locks held without this process for `ttl`, or none; see ``detach()`` and ``Lease/detach(ttl:)``.
+    public func detach(ttl: Duration) async throws -> [DetachedLease] { try await detach(for: ttl) }
+
+    private func detach(for ttl: Duration?) async throws -> [DetachedLease] {
+        for lease in leases { try lease.keeper.checkDetaching(ttl: ttl) }
+        var begun = 0
         do {
-            for lease in leases { detached.append(try await lease.detach()) }
-            return detached
+            var validities: [Grant.Validity] = []
+            for lease in leases {
+                try lease.keeper.beginDetaching(lease.record)
+                begun += 1
+                let validity = try await LeaseGroup(leases: Array(leases[begun...])).whileHeld {
+                    try await lease.keeper.restart(lease.record, ttl: ttl ?? lease.record.ttl)
+                }
+                validities.append(validity)
+            }
+            try Task.checkCancellation()
+            // The first may have expired while the last waited for the store.
+            for case (let lease, .until(let end)) in zip(leases, validities) where end <= lease.keeper.clock.now {
+                throw LockError.lost(lease.name, .expired)
+            }
+            for part in leases.groups(by: { ObjectIdentifier($0.keeper) }) {
+                try part[0].keeper.leaveInStore(part.map(\.record.claim))
+            }
         } catch {
-            await release()
-            for (lease, done) in zip(leases, detached) {
-                await lease.keeper.giveBack(detached: done.claim, ttl: done.ttl)
+            await LeaseGroup(leases: leases[begun...].filter(\.state.isValid)).release()
+            for lease in leases[..<begun] {
+                await lease.keeper.abortDetaching(lease.record, ttl: ttl ?? lease.record.ttl)
             }
             throw error
         }
+        for lease in leases { lease.keeper.ended(lease.record, .released) }
+        return leases.map(\.record).map { DetachedLease(claim: $0.claim, fencingToken: $0.token, ttl: ttl ?? $0.ttl) }
     }
 }

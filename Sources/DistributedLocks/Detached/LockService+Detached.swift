@@ -89,14 +89,15 @@ extension LockService {
         try checkOpen()
         try checkDetaching()
         try check(ttl: lease.ttl)
-        let request = RenewalRequest(claim: lease.claim, ttl: lease.ttl)
+        var request = RenewalRequest(claim: lease.claim, ttl: lease.ttl)
+        request.isBorrowed = isBorrowed
         let token = lease.fencingToken.lowered(by: configuration.tokenOffset)
         let grant = try await outages.retrying(lease.name, outages.requestLimit) { _ in
             try await store.attach(request, token: token)
         }
         guard let grant else { throw LockError.lost(lease.name, .ended) }
         var adopted = LockRequest(claim: lease.claim, holder: configuration.holder, ttl: lease.ttl, waitLimit: .none)
-        adopted.isBorrowed = isBorrowed
+        (adopted.isAttached, adopted.isBorrowed) = (true, isBorrowed)
         return adopt(grant, request: adopted, options: LockOptions(ttl: lease.ttl), at: clock.now)
     }
 }

@@ -7,6 +7,9 @@ extension LockService {
     /// ``DistributedLock/withLock(timeout:_:)``. No error and no cancellation releases the lock, and neither does
     /// ``Lease/release()`` in the body: that only stops the renewals.
     ///
+    /// Calls for one lease may be nested or concurrent; their bodies do not exclude each other. A body cannot change
+    /// the mode of the lease.
+    ///
     /// - Parameters:
     ///   - lease: The lease, from ``Lease/detach()``.
     ///   - body: Receives the lease as this process holds it, with the same fencing token.
@@ -47,8 +50,10 @@ extension LockService {
         var borrowed: [Lease] = []
         do {
             for lease in leases where !borrowed.contains(where: { $0.owner == lease.owner }) {
-                borrowed.append(try await attach(lease, isBorrowed: true))
+                let held = LeaseGroup(leases: borrowed)
+                borrowed.append(try await held.whileHeld { try await self.attach(lease, isBorrowed: true) })
             }
+            if let loss = LeaseGroup(leases: borrowed).lossError { throw loss }
         } catch {
             await LeaseGroup(leases: borrowed).release()
             throw error

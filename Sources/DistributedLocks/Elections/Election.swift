@@ -44,10 +44,7 @@ public struct Election: Sendable {
         _ body: @escaping @isolated(any) @Sendable (Leadership) async throws -> Result
     ) async throws -> Result {
         while true {
-            guard !Task.isShuttingDownGracefully else { throw CancellationError() }
-            // A simulation has no shutdown, and its runs would not repeat: the watch for one uses other threads.
-            let isSimulated = lock.service.configuration.bodyExecutor != nil
-            let lease = try await isSimulated ? campaign() : cancelWhenGracefulShutdown { try await campaign() }
+            let lease = try await lock.service.untilShutdown { try await campaign() }
             // The grant may have crossed the shutdown.
             guard !Task.isShuttingDownGracefully else {
                 await lease.release()
@@ -81,7 +78,8 @@ public struct Election: Sendable {
     /// If the store reports changes (``StoreCapabilities/signalsChanges``), they arrive at once; otherwise the store is
     /// read once a second (``Leaders/interval``). The sequence may skip a leader that led for a short time, but never
     /// the latest one. While the store cannot be reached, the last known leader remains current. The sequence ends when
-    /// the task is cancelled, the service is closed, or the store denies access, which is logged.
+    /// the task is cancelled, graceful shutdown begins, the service is closed, or the store denies access, which is
+    /// logged.
     public var leaders: Leaders { Leaders(service: lock.service, name: name) }
 
     /// Runs `body` as long as the lease is held.

@@ -1,4 +1,5 @@
 import Logging
+import ServiceLifecycle
 
 /// The leaders of an ``Election`` in sequence; `nil` while there is none.
 public struct Leaders: AsyncSequence, Sendable {
@@ -36,7 +37,9 @@ public struct Leaders: AsyncSequence, Sendable {
                     let signal = service.store.capabilities.signalsChanges ? ChangeSignal() : nil
                     // Without an answer there will be no signal.
                     look = (service.clock.now, nil)
-                    let leader = try await service.status(of: name, raising: signal).holders.first.map(Leader.init)
+                    let leader = try await service.untilShutdown { [service, name] in
+                        try await service.status(of: name, raising: signal).holders.first.map(Leader.init)
+                    }
                     look?.signal = signal
                     guard last != .some(leader) else { continue }
                     last = .some(leader)
@@ -51,7 +54,7 @@ public struct Leaders: AsyncSequence, Sendable {
                     return nil
                 } catch {
                     // Until the store answers again, the last leader stands.
-                    if Task.isCancelled { return nil }
+                    if Task.isCancelled || Task.isShuttingDownGracefully { return nil }
                 }
             }
         }
@@ -59,11 +62,13 @@ public struct Leaders: AsyncSequence, Sendable {
         /// Waits until the next look is due.
         private func pause() async throws {
             guard let look else { return }
-            if let signal = look.signal {
-                await signal.wait(until: look.time.advanced(by: Leaders.longestInterval), on: service.clock)
+            try await service.untilShutdown { [service] in
+                if let signal = look.signal {
+                    await signal.wait(until: look.time.advanced(by: Leaders.longestInterval), on: service.clock)
+                }
+                let interval = look.signal == nil ? Leaders.interval : Leaders.shortestInterval
+                try await service.clock.sleep(until: look.time.advanced(by: interval))
             }
-            let interval = look.signal == nil ? Leaders.interval : Leaders.shortestInterval
-            try await service.clock.sleep(until: look.time.advanced(by: interval))
         }
     }
 }

@@ -79,13 +79,11 @@ extension LockGroup {
                 if !leases.isEmpty, limit != .none { await beforeWaiting?(LeaseGroup(leases: leases)) }
                 leases.append(try await wait(for: lock, limit, holding: leases, onQueued: onQueued))
             }
-            for lease in leases { if let loss = lease.lossError { throw loss } }
+            if let loss = LeaseGroup(leases: leases).lossError { throw loss }
             return LeaseGroup(leases: leases)
         } catch {
-            // The loss of a lease ends the wait for the next one.
-            let loss = error is CancellationError && !Task.isCancelled ? leases.lazy.compactMap(\.lossError).first : nil
             await LeaseGroup(leases: leases).release()
-            throw loss ?? error
+            throw error
         }
     }
 
@@ -96,18 +94,21 @@ extension LockGroup {
     /// - Throws: The error of the first lock that is busy, if its caller does not wait, and any other error.
     private func takeFree(_ limits: [WaitLimit]) async throws -> [Lease] {
         let attempts = locks.map { lock in
-            Task.begun { try await lock.service.acquire(lock, waitLimit: .none, isHandedOut: false) }
+            Task.begun(on: lock.service.configuration.taskExecutor) {
+                try await lock.service.acquire(lock, waitLimit: .none, isHandedOut: false)
+            }
         }
         var leases: [Lease] = []
         var surplus: [Lease] = []
         var failure: (any Error)?
         var mustWait = false
-        for (attempt, limit) in zip(attempts, limits) {
+        for (lock, (attempt, limit)) in zip(locks, zip(attempts, limits)) {
             let result = await attempt.resultPassingCancellation
             switch result {
             case .success(let lease) where mustWait || failure != nil: surplus.append(lease)
             case .success(let lease): leases.append(lease)
-            case .failure(let error) where limit != .none && error.endsWithWaiting: mustWait = true
+            case .failure(let error) where limit != .none && lock.service.outages.isWorthWaiting(after: error):
+                mustWait = true
             case .failure(let error): failure = failure ?? error
             }
         }
@@ -126,26 +127,10 @@ extension LockGroup {
     ) async throws -> Lease {
         let onQueued = onQueued.map { report in { @Sendable (contention: Contention) in report(lock.name, contention) }
         }
-        guard !leases.isEmpty else {
-            return try await lock.service.acquire(lock, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
-        }
-        let waiting = HeldLeases.$current.withValue(HeldLeases.current.adding(leases)) {
-            Task.begun {
+        return try await LeaseGroup(leases: leases).whileHeld {
+            try await HeldLeases.$current.withValue(HeldLeases.current.adding(leases)) {
                 try await lock.service.acquire(lock, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
             }
-        }
-        let observations = leases.map { $0.onLoss { _ in waiting.cancel() } }
-        defer { for observation in observations { observation.cancel() } }
-        return try await waiting.resultPassingCancellation.get()
-    }
-}
-
-extension Error {
-    /// Whether waiting may solve the error: the lock becomes free, or the store can be reached again.
-    fileprivate var endsWithWaiting: Bool {
-        switch self as? LockError {
-        case .busy, .unreachable: true
-        default: false
         }
     }
 }

@@ -57,7 +57,7 @@ extension LockGroup {
     ///   lease was lost and the body returned anyway.
     public func withLockInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: @concurrent (LeaseGroup) async throws -> Result
+        _ body: (LeaseGroup) async throws -> Result
     ) async throws -> Result {
         let (covering, rest) = covered()
         return try await hold(rest.acquire(timeout: timeout), besides: covering).runInCurrentTask(body)
@@ -85,6 +85,6 @@ extension LockGroup {
         let sorted = locks.compactMap { lock in
             all.first { $0.name == lock.name && $0.keeper === lock.service.keeper }
         }
-        return ScopedHold(leases: new.leases, argument: LeaseGroup(leases: sorted))
+        return ScopedHold(leases: new.leases, argument: LeaseGroup(leases: sorted), covering: covering)
     }
 }

@@ -4,6 +4,7 @@ struct ClaimReturn: Sendable {
     let outages: OutagePolicy
     let random: RandomSource
     let log: LeaseLog
+    let tasks: BackgroundTasks
 
     /// The number of attempts at a store that denies access: the store may hold the claim, but further requests do not
     /// help.
@@ -52,7 +53,8 @@ struct ClaimReturn: Sendable {
             // A claim to be kept is not renewed meanwhile: the request must reach the store well before the lease ends.
             let longest = rest > .zero ? min(Self.longestPause, max(Self.firstPause, ttl / 10)) : Self.longestPause
             let pause = min(longest, Self.firstPause * (1 << min(attempts - 1, 7)))
-            try? await store.clock.sleep(for: pause / 2 + random.jitter(upTo: pause / 2))
+            let jittered = pause / 2 + random.jitter(upTo: pause / 2)
+            guard await tasks.pause(for: jittered, on: store.clock) else { return .pending }
         }
     }
 

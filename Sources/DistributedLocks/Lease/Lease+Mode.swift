@@ -8,8 +8,9 @@ extension Lease {
     /// store knows of the change.
     ///
     /// - Throws: ``LockError/unsupported(store:feature:)`` if the store cannot do that, ``LockError/invalid(_:)`` for
-    ///   the permit of a semaphore; ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has ended.
-    ///   `CancellationError` if the task is cancelled while another change of the same lease is in progress.
+    ///   the permit of a semaphore, and in ``LockService/withLease(_:_:)``; ``LockError/lost(_:_:)`` or
+    ///   ``LockError/released(_:)`` if the lease has ended. `CancellationError` if the task is cancelled while another
+    ///   change of the same lease is in progress.
     public func downgrade() async throws {
         try await keeper.downgrade(record)
         try checkHeld()
@@ -37,7 +38,7 @@ extension Lease {
 extension LeaseKeeper {
     /// Treats a lease as a read lock, and has the store do so, too.
     fileprivate func downgrade(_ record: LeaseRecord) async throws {
-        try checkModeChange(of: record)
+        try checkModeChange(of: record, to: .shared)
         try await record.beginModeChange()
         guard record.claim.mode == .exclusive else { return record.endModeChange() }
         record.setMode(.shared, record.token)
@@ -49,7 +50,7 @@ extension LeaseKeeper {
     ///
     /// - Returns: Whether the lease is exclusive now.
     fileprivate func tryUpgrade(_ record: LeaseRecord) async throws -> Bool {
-        try checkModeChange(of: record)
+        try checkModeChange(of: record, to: .exclusive)
         try await record.beginModeChange()
         guard record.claim.mode == .shared, record.state(at: clock.now).isValid else {
             defer { record.endModeChange() }
@@ -71,10 +72,16 @@ extension LeaseKeeper {
         }
     }
 
-    private func checkModeChange(of record: LeaseRecord) throws(LockError) {
+    private func checkModeChange(of record: LeaseRecord, to mode: LockMode) throws(LockError) {
         guard record.claim.mode.kind != .permit else {
             throw .invalid(
                 "\"\(record.claim.name)\" is held as a semaphore; only read and write locks can be upgraded or downgraded"
+            )
+        }
+        // The text of the detached lease would keep the former mode and token.
+        guard !record.isBorrowed || record.claim.mode == mode else {
+            throw .invalid(
+                "the mode of \"\(record.name)\" cannot change in withLease; attach the lease, change its mode, and detach it again"
             )
         }
         guard store.capabilities.changesModes else {
@@ -114,7 +121,7 @@ extension LeaseKeeper {
             } catch {
                 return nil
             }
-            try? await clock.sleep(for: backoff.next())
+            guard await renewals.pause(for: backoff.next(), on: clock) else { break }
         }
         return nil
     }

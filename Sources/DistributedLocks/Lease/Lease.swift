@@ -1,3 +1,5 @@
+import Synchronization
+
 /// A held lock: its fencing token, the time for which it is valid, and the means to release it.
 ///
 /// A lease is renewed in the background for as long as it is referenced. A lease that is dropped without a release is
@@ -5,8 +7,11 @@
 public final class Lease: Sendable {
     let record: LeaseRecord
     let keeper: LeaseKeeper
+    /// The entry of a pool's resource. Without it the resource does not exclude a drain of the pool.
+    private let entry: Lease?
 
-    init(record: LeaseRecord, keeper: LeaseKeeper) {
+    init(record: LeaseRecord, keeper: LeaseKeeper, entry: Lease? = nil) {
+        self.entry = entry
         self.record = record
         self.keeper = keeper
     }
@@ -14,6 +19,9 @@ public final class Lease: Sendable {
     deinit {
         keeper.abandon(record)
     }
+
+    /// The same lease, which also counts as lost when `entry` is.
+    func depending(on entry: Lease) -> Lease { Lease(record: record, keeper: keeper, entry: entry) }
 
     /// The name that is held.
     public var name: LockName { record.name }
@@ -36,20 +44,26 @@ public final class Lease: Sendable {
 
     /// Whether the lease may be relied on at this moment, by the clock.
     public var state: LeaseState {
-        keeper.checkClock(of: record)
+        let state = keeper.checkClock(of: record)
+        guard let entry, state.isValid else { return state }
+        return state.weaker(entry.state)
     }
 
     /// The state at an instant of the store's clock, without a change of the lease if it has expired by then.
-    package func state(at instant: LeaseClock.Instant) -> LeaseState { record.state(at: instant) }
+    package func state(at instant: LeaseClock.Instant) -> LeaseState {
+        let state = record.state(at: instant)
+        guard let entry, state.isValid else { return state }
+        return state.weaker(entry.state(at: instant))
+    }
 
     /// How long the lease stays valid if no renewal succeeds; zero if it has ended, `nil` if it does not expire.
     public var remaining: Duration? {
         guard state.isValid else { return .zero }
-        return record.end.map { max(.zero, keeper.clock.now.duration(to: $0)) }
+        return validUntil.map { max(.zero, keeper.clock.now.duration(to: $0)) }
     }
 
     /// When the lease ends at the latest unless it is renewed, on the store's clock; `nil` if it does not expire.
-    public var validUntil: LeaseClock.Instant? { record.end }
+    public var validUntil: LeaseClock.Instant? { record.end.map { min($0, entry?.validUntil ?? $0) } }
 
     /// Throws if the lease has ended. Call it right before a step that must not happen without the lock.
     ///
@@ -64,7 +78,7 @@ public final class Lease: Sendable {
 
     /// The current state, then each change. A slow reader gets only the latest state. Ends after `released` or `lost`.
     public var states: LeaseStates {
-        LeaseStates(record: record, clock: keeper.clock)
+        LeaseStates(record: record, entry: entry?.record, clock: keeper.clock)
     }
 
     /// Releases the lock. Only the first call releases; every call waits for the result.
@@ -105,10 +119,15 @@ public final class Lease: Sendable {
     /// - Returns: The observation, to cancel it; it may be ignored.
     @discardableResult
     public func onLoss(_ action: @escaping @Sendable (LossReason) -> Void) -> LossObservation {
-        let number = record.observe(at: keeper.clock.now) { state in
-            if case .lost(let reason) = state { action(reason) }
+        let hasEnded = Atomic(false)
+        let observers = [record, entry?.record].compactMap { $0 }.map { record in
+            let number = record.observe(at: keeper.clock.now) { state in
+                guard !state.isValid, !hasEnded.exchange(true, ordering: .relaxed) else { return }
+                if let reason = state.lossReason { action(reason) }
+            }
+            return LossObservation.Observer(record: record, number: number)
         }
-        return LossObservation(record: record, number: number)
+        return LossObservation(observers: observers)
     }
 
     /// Calls `action` once when another client waits for the name, at once if one waits already, and never after the

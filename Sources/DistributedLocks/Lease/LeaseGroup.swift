@@ -60,7 +60,7 @@ public struct LeaseGroup: Sendable {
 
 extension LeaseState {
     /// The state of two leases that are relied on together.
-    fileprivate func weaker(_ other: LeaseState) -> LeaseState {
+    func weaker(_ other: LeaseState) -> LeaseState {
         switch (self, other) {
         case (.lost, _): self
         case (_, .lost): other

@@ -14,9 +14,8 @@ final class LeaseKeeper: Sendable {
     }
 
     private struct Leases {
-        var young: [OwnerID: LeaseRecord] = [:]
-        var mature: [OwnerID: LeaseRecord] = [:]
-        var isSweepPlanned = false
+        var table = LeaseTable()
+        var sweep: TimerQueue<Timer>.Ticket?
         /// The latest instant until which a user waits for a release; closing waits no longer.
         var lastReturnEnd: LeaseClock.Instant
     }
@@ -65,7 +64,13 @@ final class LeaseKeeper: Sendable {
         renewals = BackgroundTasks(executor: store.executor)
         log = LeaseLog(logger: configuration.logger)
         outages = OutagePolicy(store: store, random: configuration.random)
-        claimReturn = ClaimReturn(store: store, outages: outages, random: configuration.random, log: log)
+        claimReturn = ClaimReturn(
+            store: store,
+            outages: outages,
+            random: configuration.random,
+            log: log,
+            tasks: releases
+        )
         promptStore = store as? any PromptReleasing
         servers = store as? any ServerNaming
         metrics = LockMetrics(store: store.label, factory: configuration.metricsFactory)
@@ -101,7 +106,7 @@ final class LeaseKeeper: Sendable {
         )
         // Twice the time: the sweep may have been planned for a lease that was granted a moment later.
         let (wake, youngUntil) = (machine.nextWake, now.advanced(by: Self.youth).advanced(by: Self.youth))
-        let isYoung = wake.map { youngUntil < $0 } ?? false
+        let isYoung = wake.map { youngUntil < $0 && !isClosed } ?? false
         let record = LeaseRecord(
             grant,
             request,
@@ -112,17 +117,13 @@ final class LeaseKeeper: Sendable {
             keeper: reference
         )
         leases.withLock { leases in
-            guard isYoung else {
-                leases.mature[record.owner] = record
-                return
-            }
-            leases.young[record.owner] = record
+            leases.table.add(record, isYoung: isYoung)
+            guard isYoung, leases.sweep == nil else { return }
             // Under the lock: other leases rely on this timer from now on.
-            if !leases.isSweepPlanned { timers.schedule(.sweep, at: now.advanced(by: Self.youth)) }
-            leases.isSweepPlanned = true
+            leases.sweep = timers.schedule(.sweep, at: now.advanced(by: Self.youth))
         }
         if !isYoung, wake != nil { record.reschedule(in: timers) }
-        grant.lossSignal?.listen { reason in
+        grant.lossSignal?.listen(as: record.sharedSignal == nil ? nil : ObjectIdentifier(record)) { reason in
             record.reference.keeper?.handle(record) { machine, _ in machine.lossReported(reason) }
         }
         if isClosed { handle(record) { machine, now in machine.close(at: now) } }
@@ -142,15 +143,6 @@ final class LeaseKeeper: Sendable {
         let state = record.state(at: now)
         if case .lost = state { handle(record) { machine, now in machine.clockReached(now) } }
         return state
-    }
-
-    /// The leases in the order of their grants, so that each run handles them in the same order.
-    private var inOrder: [LeaseRecord] {
-        Self.inOrder(leases.withLock { Array($0.mature.values) + $0.young.values })
-    }
-
-    private static func inOrder(_ records: some Sequence<LeaseRecord>) -> [LeaseRecord] {
-        records.sorted { ($0.start, $0.owner.high, $0.owner.low) < ($1.start, $1.owner.high, $1.owner.low) }
     }
 
     /// Releases a lease for its user. Bounded in time, and unaffected by cancellation.
@@ -191,7 +183,7 @@ final class LeaseKeeper: Sendable {
     /// Waits until the leases that this process keeps for `holdAtLeast`, and all releases under way, are done, or the
     /// task is cancelled.
     func drain() async {
-        for record in inOrder where record.isLingering {
+        for record in leases.withLock({ $0.table }).all where record.isLingering {
             _ = try? await record.released.value()
         }
         try? await releases.idle.value()
@@ -201,7 +193,7 @@ final class LeaseKeeper: Sendable {
     /// ``LockConfiguration/cleanupTimeout``, and no longer than the users of the claims.
     func close() async {
         closed.store(true, ordering: .sequentiallyConsistent)
-        for record in inOrder {
+        for record in leases.withLock({ $0.table }).all {
             handle(record) { machine, now in machine.close(at: now) }
         }
         // The timers stay open: they limit the waits of releases under way. A second call does not wait for the same
@@ -211,6 +203,23 @@ final class LeaseKeeper: Sendable {
             return leases.lastReturnEnd
         }
         _ = await value(of: releases.idle, until: end)
+    }
+
+    /// Ends the retries and timers that are left.
+    func storeClosed() {
+        releases.close()
+        renewals.close()
+        sweep()
+        timers.stopWhenEmpty()
+    }
+
+    /// Leaves claims in the store. Throws if the service is closing, since the store then releases them.
+    func leaveInStore(_ claims: [LockClaim]) throws(LockError) {
+        // Closing takes this lock before it closes the store.
+        try leases.withLock { _ throws(LockError) in
+            guard !isClosed else { throw .closed(store: store.label) }
+            for claim in claims { store.detach(claim) }
+        }
     }
 
     private func extendClosing(to end: LeaseClock.Instant) {
@@ -266,16 +275,18 @@ extension LeaseKeeper {
     /// Sets the timers of the young leases.
     private func sweep() {
         let young = leases.withLock { leases in
-            defer { (leases.young, leases.isSweepPlanned) = ([:], false) }
-            leases.mature.merge(leases.young) { $1 }
-            return leases.young
+            timers.cancel(leases.sweep.take())
+            return leases.table.sweep()
         }
-        for record in Self.inOrder(young.values) { record.mature(in: timers) }
+        for record in young { record.mature(in: timers) }
     }
 
     /// Sends the renewals of several leases in one batch.
     private func renew(_ records: [LeaseRecord]) {
         renewals.start {
+            let records = records.filter { $0.beginRenewal() }
+            guard !records.isEmpty else { return }
+            defer { for record in records { record.renewals?.end() } }
             let requests = records.map { RenewalRequest(claim: $0.claim, ttl: $0.ttl) }
             let answers = await self.store.renew(requests)
             for (record, answer) in zip(records, answers) {
@@ -290,11 +301,8 @@ extension LeaseKeeper {
 
     /// The store no longer holds the claim.
     func ended(_ record: LeaseRecord, _ result: Lease.ReleaseResult) {
-        leases.withLock { leases in
-            if leases.young.isEmpty || leases.young.removeValue(forKey: record.owner) == nil {
-                leases.mature[record.owner] = nil
-            }
-        }
+        leases.withLock { $0.table.remove(record) }
+        record.sharedSignal?.removeListener(ObjectIdentifier(record))
         record.ended(result, timers)
     }
 
@@ -309,6 +317,11 @@ extension LeaseKeeper {
             return giveBackInTask(record, keptUntil: change.keptUntil, onCallersThread: onCallersThread)
         }
         releases.begin()
+        // Closing may not have counted this release, and the store keeps track only of those in a task.
+        guard !isClosed else {
+            giveBackInTask(record, onCallersThread: true)
+            return releases.end()
+        }
         promptStore.release(record.claim) { [self] attempt in
             defer { releases.end() }
             switch attempt {

@@ -118,6 +118,11 @@ struct LeaseMachine: ~Copyable, Sendable {
         if case .lingering = phase { true } else { false }
     }
 
+    /// Whether nothing is renewed any more.
+    var hasEnded: Bool {
+        if case .ended = phase { true } else { false }
+    }
+
     /// How much before ``nextWake`` the machine may be woken: renewals may be batched, deadlines are exact.
     var wakeSlack: Duration {
         if case .due(let instant) = plan, instant == nextWake { pace.slack } else { .zero }

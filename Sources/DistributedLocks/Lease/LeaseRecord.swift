@@ -17,6 +17,7 @@ final class LeaseRecord: Sendable {
         var token: FencingToken
         /// Opens when the present change of the mode has ended; `nil` if there is none.
         var modeChange: Latch<Void>?
+        var renewals: BackgroundTasks?
         var renewalFailure: LockError?
         var releaseFailure: LockError?
         var result: Lease.ReleaseResult?
@@ -43,6 +44,8 @@ final class LeaseRecord: Sendable {
     let isBorrowed: Bool
     let start: LeaseClock.Instant
     let contentionSignal: ContentionSignal?
+    /// The signal of an attached claim, which may outlive this lease.
+    let sharedSignal: LossSignal?
     let span: LockSpan?
     let reference: LeaseKeeper.Reference
     private let inner: Mutex<Inner>
@@ -62,6 +65,7 @@ final class LeaseRecord: Sendable {
         ttl = request.ttl
         isBorrowed = request.isBorrowed
         contentionSignal = grant.contentionSignal
+        sharedSignal = request.isAttached ? grant.lossSignal : nil
         self.start = start
         self.span = span
         reference = keeper
@@ -244,6 +248,19 @@ final class LeaseRecord: Sendable {
 }
 
 extension LeaseRecord {
+    /// The renewals in flight; `nil` before the first.
+    var renewals: BackgroundTasks? { inner.withLock { $0.renewals } }
+
+    /// Counts a renewal among ``renewals``. Returns `false` if the lease has ended.
+    func beginRenewal() -> Bool {
+        inner.withLock { inner in
+            guard !inner.machine.hasEnded else { return false }
+            if inner.renewals == nil { inner.renewals = BackgroundTasks() }
+            inner.renewals?.begin()
+            return true
+        }
+    }
+
     /// Waits until earlier changes of the mode have ended, and begins one.
     ///
     /// - Throws: `CancellationError`.

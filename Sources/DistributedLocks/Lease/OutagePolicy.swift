@@ -66,6 +66,11 @@ package struct OutagePolicy: Sendable {
         }
     }
 
+    /// Whether a request that has failed without waiting may succeed if it waits.
+    func isWorthWaiting(after error: any Error) -> Bool {
+        (error as? LockError).map { $0.isConflict || isOutage($0) } ?? false
+    }
+
     /// Sends an idempotent request until the store answers it.
     ///
     /// - Parameters:
@@ -99,6 +104,6 @@ package struct OutagePolicy: Sendable {
 }
 
 extension LockError {
-    /// Whether a server has answered the request with this error.
-    var isServerReply: Bool { if case .server = cause { true } else { false } }
+    /// Whether a server has refused the request with this error, and so has not carried it out.
+    var isServerReply: Bool { if case .server = cause { cause != .unconfirmed } else { false } }
 }

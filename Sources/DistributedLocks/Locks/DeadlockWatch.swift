@@ -58,7 +58,9 @@ final class DeadlockWatch: Sendable {
     func acquire(_ request: LockRequest) async throws -> Acquisition {
         let store = lock.service.store
         guard lock.options.yieldsInDeadlock else { return try await store.acquire(request) }
-        let task = Task { try await store.acquire(request) }
+        let task = Task(executorPreference: lock.service.configuration.taskExecutor) {
+            try await store.acquire(request)
+        }
         state.withLock { $0.request = task }
         return try await task.resultPassingCancellation.get()
     }
@@ -78,7 +80,7 @@ final class DeadlockWatch: Sendable {
     func begin() {
         state.withLock { state in
             guard !state.hasEnded, state.task == nil else { return }
-            state.task = Task { await self.run() }
+            state.task = Task(executorPreference: lock.service.configuration.taskExecutor) { await self.run() }
         }
     }
 

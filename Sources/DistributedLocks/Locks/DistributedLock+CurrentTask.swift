@@ -1,11 +1,12 @@
-// The bodies of all forms in the current task are `@concurrent`. Otherwise a package without
-// NonisolatedNonsendingByDefault could not call an async method of a non-Sendable object there.
 extension DistributedLock {
-    /// Runs `body` in the caller's own task while holding the lock.
+    /// Runs `body` in the caller's own task and on its actor, while holding the lock.
     ///
     /// The body may use and return values that are not `Sendable`; it does not escape. A loss of the lease does not
     /// cancel it, since that would cancel the caller: call ``Lease/checkHeld()`` before each step that must not happen
     /// without the lock. If the body can run in a task of its own, prefer ``withLock(timeout:_:)``, which cancels it.
+    ///
+    /// Without `NonisolatedNonsendingByDefault`, an async method leaves the caller's actor. To call one on an object
+    /// that is not `Sendable`, write the body as `{ @concurrent lease in … }`.
     ///
     /// The lock is released when the body returns or throws; the release is awaited, for at most
     /// ``LockConfiguration/releaseTimeout``.
@@ -18,10 +19,10 @@ extension DistributedLock {
     ///   lease was lost and the body returned anyway.
     public func withLockInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: @concurrent (Lease) async throws -> Result
+        _ body: (Lease) async throws -> Result
     ) async throws -> Result {
         if options.reentrant, let lease = HeldLeases.current.covering(self) {
-            return try await body(lease)
+            return try await ScopedHold(covering: lease).runInCurrentTask(body)
         }
         return try await ScopedHold(acquire(timeout: timeout)).runInCurrentTask(body)
     }

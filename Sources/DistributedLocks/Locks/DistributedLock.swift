@@ -71,7 +71,7 @@ public struct DistributedLock: Sendable {
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result {
         if options.reentrant, let lease = HeldLeases.current.covering(self) {
-            return try await body(lease)
+            return try await ScopedHold(covering: lease).run(body)
         }
         return try await ScopedHold(acquire(timeout: timeout)).run(body)
     }
@@ -89,7 +89,7 @@ public struct DistributedLock: Sendable {
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result {
         if options.reentrant, let lease = HeldLeases.current.covering(self) {
-            return try await body(lease)
+            return try await ScopedHold(covering: lease).run(body)
         }
         return try await ScopedHold(acquire(until: deadline)).run(body)
     }
@@ -103,7 +103,7 @@ public struct DistributedLock: Sendable {
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result? {
         if options.reentrant, let lease = HeldLeases.current.covering(self) {
-            return try await body(lease)
+            return try await ScopedHold(covering: lease).run(body)
         }
         guard let lease = try await tryAcquire() else { return nil }
         return try await ScopedHold(lease).run(body)

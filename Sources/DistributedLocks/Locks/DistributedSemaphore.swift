@@ -36,7 +36,7 @@ public struct DistributedSemaphore: Sendable {
     /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
     public func withPermitInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: @concurrent (Lease) async throws -> Result
+        _ body: (Lease) async throws -> Result
     ) async throws -> Result {
         try await permit.withLockInCurrentTask(timeout: timeout, body)
     }

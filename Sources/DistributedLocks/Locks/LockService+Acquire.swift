@@ -95,6 +95,9 @@ extension LockService {
                 contention.observedAt = configuration.wallClock.now
                 throw LockError.busy(lock.name, contention)
             }
+            if case LockError.timedOut(_, _, let contention) = error {
+                throw conflict(contention, lock, request.waitLimit, since: start, watch)
+            }
             throw naming(lock.name, in: error)
         }
         switch acquisition {
@@ -105,13 +108,24 @@ extension LockService {
                 throw LockError.unreachable(store: store.label, reason: "its reply arrived after the lease had expired")
             }
             return adopt(grant, request: request, options: lock.options, at: now)
-        case .unavailable(var contention):
-            contention.heldByCaller = HeldLeases.current.haveBlocked(lock)
-            contention.deadlock = watch?.found
-            contention.observedAt = configuration.wallClock.now
-            if request.waitLimit == .none { throw LockError.busy(lock.name, contention) }
-            throw LockError.timedOut(lock.name, after: start.duration(to: store.clock.now), contention)
+        case .unavailable(let contention): throw conflict(contention, lock, request.waitLimit, since: start, watch)
         }
+    }
+
+    /// The error of a request that was not granted within its limit.
+    private func conflict(
+        _ contention: Contention,
+        _ lock: DistributedLock,
+        _ limit: WaitLimit,
+        since start: LeaseClock.Instant,
+        _ watch: DeadlockWatch?
+    ) -> LockError {
+        var contention = contention
+        contention.heldByCaller = HeldLeases.current.haveBlocked(lock)
+        contention.deadlock = watch?.found
+        contention.observedAt = configuration.wallClock.now
+        guard limit != .none else { return .busy(lock.name, contention) }
+        return .timedOut(lock.name, after: start.duration(to: store.clock.now), contention)
     }
 
     /// Makes a lease of a grant, and keeps it.

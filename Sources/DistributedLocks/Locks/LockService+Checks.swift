@@ -23,8 +23,12 @@ extension LockService {
     }
 
     /// Refuses a time to live that the store does not take.
-    package func check(ttl: Duration) throws(LockError) {
-        if case .expiring(let range) = keeper.capabilities.lifetime, !range.contains(ttl) {
+    package func check(ttl: Duration) throws(LockError) { try keeper.check(ttl: ttl) }
+}
+
+extension LeaseKeeper {
+    func check(ttl: Duration) throws(LockError) {
+        if case .expiring(let range) = capabilities.lifetime, !range.contains(ttl) {
             throw .invalid(
                 "\(store.label) takes leases from \(range.lowerBound.shortText) to \(range.upperBound.shortText); "
                     + "\(ttl.shortText) was requested"

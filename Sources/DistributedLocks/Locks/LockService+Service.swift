@@ -8,4 +8,15 @@ extension LockService: Service {
         try? await gracefulShutdown()
         await close()
     }
+
+    /// Runs a wait that graceful shutdown cancels.
+    func untilShutdown<Value: Sendable>(_ wait: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        guard !Task.isCancelled, !Task.isShuttingDownGracefully else { throw CancellationError() }
+        let task = Task.begun(on: configuration.taskExecutor, wait)
+        return try await withGracefulShutdownHandler {
+            try await task.resultPassingCancellation.get()
+        } onGracefulShutdown: {
+            task.cancel()
+        }
+    }
 }

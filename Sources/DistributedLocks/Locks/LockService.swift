@@ -32,6 +32,8 @@ public final class LockService: Sendable {
     /// How many releases are under way in the background.
     package var pendingReleases: Int { keeper.releases.count }
 
+    package var capabilities: StoreCapabilities { store.capabilities }
+
     /// Whether the store reports waiters to holders; see ``Lease/onContention(_:)``.
     public var signalsContention: Bool { store.capabilities.signalsContention }
 
@@ -104,12 +106,16 @@ public final class LockService: Sendable {
     }
 
     /// Ends the service. Held leases are lost (``LossReason/closed``) and released; waits and later requests end with
-    /// ``LockError/closed(store:)``. Waits for the store, for up to ``LockConfiguration/cleanupTimeout`` and a second.
+    /// ``LockError/closed(store:)``. Waits for the store, for up to ``LockConfiguration/cleanupTimeout`` and a second;
+    /// for a DNS lookup under way, one more second.
+    ///
+    /// A healthy store keeps no claim afterwards, even of a request in flight. Detached leases stay held.
     ///
     /// A name whose ``LockOptions/holdAtLeast`` has not passed stays locked for the rest of that time if the store can
     /// keep it (``StoreCapabilities/releasesLater``). Otherwise it is released now: call ``drain()`` first there.
     public func close() async {
         await keeper.close()
         await store.close()
+        keeper.storeClosed()
     }
 }

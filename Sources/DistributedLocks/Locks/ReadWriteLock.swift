@@ -64,7 +64,7 @@ public struct ReadWriteLock: Sendable {
     /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
     public func withReadLockInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: @concurrent (Lease) async throws -> Result
+        _ body: (Lease) async throws -> Result
     ) async throws -> Result {
         try await read.withLockInCurrentTask(timeout: timeout, body)
     }
@@ -73,7 +73,7 @@ public struct ReadWriteLock: Sendable {
     /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
     public func withWriteLockInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: @concurrent (Lease) async throws -> Result
+        _ body: (Lease) async throws -> Result
     ) async throws -> Result {
         try await write.withLockInCurrentTask(timeout: timeout, body)
     }

@@ -5,23 +5,27 @@ struct ScopedHold<Argument: Sendable> {
     let leases: [Lease]
     /// The argument of the body: the lease, or the group of leases.
     let argument: Argument
+    /// The leases of an outer body, on which a re-entrant one relies too. They are not released here.
+    var covering: [Lease] = []
 
     func run<Result: Sendable>(
         _ body: sending @escaping @isolated(any) (Argument) async throws -> Result
     ) async throws -> Result {
         let held = HeldLeases.current.adding(leases)
-        let (context, argument) = (context, argument)
+        let (context, argument, all) = (context, argument, all)
         // A task of its own, so that a loss can cancel the body but not the caller. It does not begin on the caller's
         // thread: until the body first suspended, neither a loss nor the caller could cancel it.
         let work: @concurrent () async throws -> Result = {
             try await HeldLeases.$current.withValue(held) {
+                // The task may have waited long for a thread.
+                if let loss = all.lossError { throw loss }
                 guard let context else { return try await body(argument) }
                 return try await ServiceContext.$current.withValue(context) { try await body(argument) }
             }
         }
         // Even a preference of `nil` makes each suspension of a task slower.
         let task =
-            if let executor = leases.first?.keeper.configuration.bodyExecutor {
+            if let executor = all.leases.first?.keeper.configuration.taskExecutor {
                 Task(executorPreference: executor, operation: work)
             } else {
                 Task(operation: work)
@@ -30,6 +34,8 @@ struct ScopedHold<Argument: Sendable> {
         for lease in leases {
             lease.record.observe(at: lease.keeper.clock.now) { if case .lost = $0 { task.cancel() } }
         }
+        let observations = covering.isEmpty ? [] : LeaseGroup(leases: covering).onLoss { _, _ in task.cancel() }
+        defer { for observation in observations { observation.cancel() } }
         return try await releasing {
             try await withTaskCancellationHandler {
                 try await task.value
@@ -39,12 +45,23 @@ struct ScopedHold<Argument: Sendable> {
         }
     }
 
-    /// Runs `body` in the caller's task, which a loss does not cancel.
+    /// Runs `body` in the caller's task and on its actor. A loss does not cancel it.
     func runInCurrentTask<Result>(_ body: (Argument) async throws -> Result) async throws -> Result {
-        try await releasing {
-            try await HeldLeases.$current.withValue(HeldLeases.current.adding(leases)) {
-                guard let context else { return try await body(argument) }
-                return try await ServiceContext.$current.withValue(context) { try await body(argument) }
+        try await releasing { try await runInContext(body) }
+    }
+
+    private func runInContext<Result>(
+        _ body: (Argument) async throws -> Result,
+        isolation: isolated (any Actor)? = #isolation
+    ) async throws -> Result {
+        // The closure of `withValue` leaves the actor unless it captures the isolation.
+        try await HeldLeases.$current.withValue(HeldLeases.current.adding(leases)) {
+            _ = isolation
+            if let loss = all.lossError { throw loss }
+            guard let context else { return try await body(argument) }
+            return try await ServiceContext.$current.withValue(context) {
+                _ = isolation
+                return try await body(argument)
             }
         }
     }
@@ -64,6 +81,8 @@ struct ScopedHold<Argument: Sendable> {
         return value
     }
 
+    private var all: LeaseGroup { LeaseGroup(leases: covering.isEmpty ? leases : covering + leases) }
+
     /// The context of the innermost lock's span; `nil` without tracing.
     private var context: ServiceContext? { leases.last?.record.span?.context }
 
@@ -72,7 +91,7 @@ struct ScopedHold<Argument: Sendable> {
     /// - Returns: The loss of a lease on which the body relied.
     @inline(always)
     private func release() async -> LockError? {
-        if leases.count == 1 {
+        if leases.count == 1, covering.isEmpty {
             let (lease, state) = (leases[0], leases[0].state)
             return Self.loss(of: lease, in: state, await lease.release())
         }
@@ -80,9 +99,11 @@ struct ScopedHold<Argument: Sendable> {
     }
 
     private func releaseGroup() async -> LockError? {
+        let outerLoss = covering.lazy.compactMap { Self.loss(of: $0, in: $0.state, .released) }.first
         let states = leases.map { $0.state }
         let results = await LeaseGroup(leases: leases).release()
-        return leases.indices.lazy.compactMap { Self.loss(of: leases[$0], in: states[$0], results[$0]) }.first
+        return outerLoss
+            ?? leases.indices.lazy.compactMap { Self.loss(of: leases[$0], in: states[$0], results[$0]) }.first
     }
 
     /// The loss of a lease, by its state before the release and the result of that.
@@ -98,5 +119,10 @@ extension ScopedHold<Lease> {
     /// For one lease.
     init(_ lease: Lease) {
         self.init(leases: [lease], argument: lease)
+    }
+
+    /// For a re-entrant body under the lease of an outer one.
+    init(covering lease: Lease) {
+        self.init(leases: [], argument: lease, covering: [lease])
     }
 }

@@ -93,7 +93,7 @@ package struct OnceMarker: Sendable {
         do {
             let (note, isUnderWay) = try await store.noteOfRuns(lock.name)
             if case .done(let run) = try finding(note, isUnderWay: isUnderWay) { return run }
-        } catch LockError.unreachable {
+        } catch let error as LockError where keeper.outages.isOutage(error) {
             // The acquire that follows waits for the store, and looks again.
         }
         return nil

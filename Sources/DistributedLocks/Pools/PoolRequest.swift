@@ -18,7 +18,21 @@ struct PoolRequest: Sendable {
     /// The limit for a request that begins now.
     private var rest: WaitLimit { limit.deadline.map(service.waitLimit(until:)) ?? limit }
 
+    /// Queues again whenever the resource is lost before the work can begin.
     func run() async throws -> PoolLocks.Hold {
+        while true {
+            do {
+                let hold = try await attempt()
+                guard let loss = hold.leases.lossError else { return hold }
+                await hold.leases.release()
+                throw loss
+            } catch LockError.lost(_, let reason) where limit != .none && reason != .heldTooLong {
+                guard rest != .none else { throw busy }
+            }
+        }
+    }
+
+    private func attempt() async throws -> PoolLocks.Hold {
         // A request that does not wait stays out of the queue: of several at a time, all but one would fail there.
         guard limit != .none else {
             guard try await hasSpareResource(), let found = try await findFree() else { throw busy }
@@ -118,10 +132,11 @@ struct PoolRequest: Sendable {
             let entry: Lease
             do {
                 entry = try await service.acquirePart(lock, .none)
-            } catch let error as LockError where rest != .none && (error.isConflict || service.outages.isOutage(error))
-            {
+            } catch  where rest != .none && service.outages.isWorthWaiting(after: error) {
                 await beforeWaiting?(LeaseGroup(leases: others + [found.lease]))
-                entry = try await service.acquirePart(lock, rest, onQueued)
+                entry = try await LeaseGroup(leases: [found.lease]).whileHeld {
+                    try await service.acquirePart(lock, rest, onQueued)
+                }
             }
             return PoolLocks.Hold(index: found.index, lease: found.lease, entry: entry)
         } catch {

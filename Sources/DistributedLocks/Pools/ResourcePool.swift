@@ -64,7 +64,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     /// ``DistributedLock/withLockInCurrentTask(timeout:_:)``.
     public func withResourceInCurrentTask<Result>(
         timeout: Duration? = nil,
-        _ body: @concurrent (Resource, Lease) async throws -> Result
+        _ body: (Resource, Lease) async throws -> Result
     ) async throws -> Result {
         try await hold(locks.service.waitLimit(timeout: timeout)).runInCurrentTask { try await body($0, $1) }
     }
@@ -73,7 +73,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
         let hold = try await locks.acquire(limit)
         return ScopedHold(
             leases: try await hold.leases.handedOut().leases,
-            argument: (resources[hold.index], hold.lease)
+            argument: (resources[hold.index], hold.lease.depending(on: hold.entry))
         )
     }
 }

@@ -19,12 +19,7 @@ public final class ChangeSignal: Sendable {
 
     /// Waits until the signal is raised, until an instant, or until the task is cancelled.
     package func wait(until instant: LeaseClock.Instant, on clock: LeaseClock) async {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { try? await self.latch.value() }
-            group.addTask { try? await clock.sleep(until: instant) }
-            await group.next()
-            group.cancelAll()
-        }
+        await latch.wait(until: instant, on: clock)
     }
 }
 

@@ -14,7 +14,9 @@ public struct LockRequest: Sendable {
     /// Whether the work under the lock begins some time after the grant, as that of a command does. A store may take a
     /// moment longer then to make sure of the grant.
     package var beginsLater = false
-    /// Whether the claim is that of a detached lease, and stays in the store when its lease ends in this process.
+    /// Whether the claim is that of a detached lease.
+    var isAttached = false
+    /// Whether it also stays in the store when its lease ends in this process.
     var isBorrowed = false
 
     /// Makes a request.

@@ -34,7 +34,8 @@ public protocol LockStore: Sendable {
     /// - An attempt with ``WaitLimit/none`` acquires the claim only if no other request waits for the name, unless the
     ///   store is ``StoreCapabilities/Ordering/unordered``.
     ///
-    /// - Throws: ``LockError`` (unreachable, denied, …) or `CancellationError`.
+    /// - Throws: ``LockError`` (unreachable, denied, …) or `CancellationError`; `timedOut` if the wait has expired and
+    ///   the claim may still be in the store.
     func acquire(_ request: LockRequest) async throws -> Acquisition
 
     /// Extends leases that expire, all of them in one exchange where the protocol allows it.
@@ -70,6 +71,9 @@ public protocol LockStore: Sendable {
 
     /// Attaches a claim that this or another store object has detached: it is renewed, and watched like an acquired
     /// one. Only called if the store has ``StoreCapabilities/detachesLeases``.
+    ///
+    /// A claim may be attached several times at once, and is then detached as often. If a store does not count that,
+    /// only renewals find a loss after the first detach.
     ///
     /// - Parameters:
     ///   - request: The claim, and its lease from now on.
@@ -144,6 +148,7 @@ public protocol LockStore: Sendable {
     /// - Throws: ``LockError``, after which the note may be written or not, or `CancellationError`.
     func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool
 
-    /// Closes the store: waits end with ``LockError/closed(store:)``, and held claims are released.
+    /// Closes the store: waits end with ``LockError/closed(store:)``, and all claims are released, also those whose
+    /// request is in flight.
     func close() async
 }

@@ -5,9 +5,12 @@ import Synchronization
 /// A store never calls into the core; it makes a signal with the grant and raises it when it learns of a loss. Raising
 /// it twice, or before a listener is set, does no harm: the first reason counts and is kept.
 public final class LossSignal: Sendable {
+    package typealias Listener = @Sendable (LossReason) -> Void
+
     private struct State {
         var reason: LossReason?
-        var listener: (@Sendable (LossReason) -> Void)?
+        var listener: Listener?
+        var shared: [(key: ObjectIdentifier, listener: Listener)]?
     }
 
     private let state = Mutex(State())
@@ -17,20 +20,21 @@ public final class LossSignal: Sendable {
 
     /// Reports the loss. May be called from anywhere; returns at once.
     public func raise(_ reason: LossReason) {
-        let listener = state.withLock { state -> (@Sendable (LossReason) -> Void)? in
-            guard state.reason == nil else { return nil }
-            state.reason = reason
-            return state.listener.take()
-        }
-        listener?(reason)
+        let former = state.withLock { state in exchange(&state, with: State(reason: state.reason ?? reason)) }
+        former.listener?(reason)
+        for (_, listener) in former.shared ?? [] { listener(reason) }
     }
 
-    /// Calls `listener` once, with the first reason, at once if it is known already.
-    package func listen(_ listener: @escaping @Sendable (LossReason) -> Void) {
+    /// Calls `listener` once, with the first reason, at once if it is known already. If several leases share the
+    /// signal, each needs a key.
+    package func listen(as key: ObjectIdentifier? = nil, _ listener: @escaping Listener) {
         let known = state.withLock { state -> LossReason? in
-            if state.reason == nil { state.listener = listener }
-            return state.reason
+            guard state.reason == nil else { return state.reason }
+            if let key { state.shared = (state.shared ?? []) + [(key, listener)] } else { state.listener = listener }
+            return nil
         }
         if let known { listener(known) }
     }
+
+    func removeListener(_ key: ObjectIdentifier) { state.withLock { $0.shared?.removeAll { $0.key == key } } }
 }

@@ -4,6 +4,8 @@ public struct RenewalRequest: Sendable {
     public let claim: LockClaim
     /// The requested time to live, counted from now.
     public let ttl: Duration
+    /// For an attach: whether the claim stays held when the store closes.
+    package var isBorrowed = false
 
     /// Makes a request.
     public init(claim: LockClaim, ttl: Duration) {

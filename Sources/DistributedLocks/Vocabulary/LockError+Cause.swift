@@ -4,8 +4,12 @@ extension LockError {
     public enum Cause: Hashable, Sendable {
         /// A system call has failed, for example with `ECONNREFUSED` or `ENOSPC`.
         case system(errno: Int32)
-        /// A server has refused a request, with its own code: `OOM` on Redis, `-102` on ZooKeeper.
+        /// A server has refused a request, with its own code: `OOM` on Redis, `-102` on ZooKeeper. `UNCONFIRMED`
+        /// stands for a Redis `WAIT` that has counted too few replicas.
         case server(code: String)
+
+        /// The primary has carried out a request, and too few replicas have confirmed it.
+        package static let unconfirmed = Cause.server(code: "UNCONFIRMED")
     }
 
     /// The report behind an error that is `unreachable`, `denied` or `storeFailed`; the last one if several addresses

@@ -19,6 +19,14 @@ public enum LossReason: Hashable, Sendable {
     case ended
     /// The store, or the lock service, was closed while the lease was held.
     case closed
+
+    /// Whether the lease has ended because no renewal was confirmed.
+    package var isExpiry: Bool {
+        switch self {
+        case .expired, .denied, .storeFailed: true
+        default: false
+        }
+    }
 }
 
 extension LossReason: CustomStringConvertible {

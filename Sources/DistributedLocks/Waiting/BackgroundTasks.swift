@@ -11,7 +11,7 @@ package final class BackgroundTasks: Sendable {
     }
 
     private let state = Mutex(State())
-
+    private let closed = Latch<Void>()
     private let executor: (any TaskExecutor)?
 
     /// Makes an empty set.
@@ -51,15 +51,26 @@ package final class BackgroundTasks: Sendable {
         }
     }
 
+    /// The pause of a task before a retry.
+    ///
+    /// - Returns: Whether to retry; `false` as soon as ``close()`` is called.
+    package func pause(for time: Duration, on clock: LeaseClock) async -> Bool {
+        await closed.wait(until: clock.now.advanced(by: time), on: clock)
+        return closed.current == nil
+    }
+
+    /// Ends all pauses, also later ones.
+    package func close() { closed.open(()) }
+
     private func perform(_ work: @Sendable () async -> Void) async {
         await work()
         end()
     }
 
     /// Counts work that has no task as running, until ``end()``.
-    func begin() { state.withLock { $0.running += 1 } }
+    package func begin() { state.withLock { $0.running += 1 } }
 
-    func end() {
+    package func end() {
         let idle = state.withLock { state in
             state.running -= 1
             return state.running == 0 ? state.idle.take() : nil

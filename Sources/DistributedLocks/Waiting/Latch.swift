@@ -75,4 +75,15 @@ package final class Latch<Value: Sendable>: Sendable {
         guard let value else { throw CancellationError() }
         return value
     }
+
+    /// Waits for the value until an instant, or until the task is cancelled.
+    package func wait(until instant: LeaseClock.Instant, on clock: LeaseClock) async {
+        guard current == nil else { return }
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { _ = try? await self.value() }
+            group.addTask { try? await clock.sleep(until: instant) }
+            await group.next()
+            group.cancelAll()
+        }
+    }
 }

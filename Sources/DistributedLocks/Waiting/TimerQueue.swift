@@ -30,6 +30,7 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
         var sleeper: (number: UInt64, task: Task<Void, Never>, due: LeaseClock.Instant)?
         var deliver: (@Sendable ([Payload]) -> Void)?
         var isClosed = false
+        var stopsWhenEmpty = false
         var deliveries = 0
     }
 
@@ -82,6 +83,15 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
         state.withLock { state in
             guard state.payloads.removeValue(forKey: ticket.number) != nil else { return }
             compactIfNeeded(&state)
+            if state.stopsWhenEmpty, state.payloads.isEmpty { state.sleeper.take()?.task.cancel() }
+        }
+    }
+
+    /// From now on no task sleeps while no timer is set.
+    func stopWhenEmpty() {
+        state.withLock { state in
+            state.stopsWhenEmpty = true
+            if state.payloads.isEmpty { state.sleeper.take()?.task.cancel() }
         }
     }
 

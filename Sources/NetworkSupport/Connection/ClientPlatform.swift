@@ -3,7 +3,7 @@ package import Logging
 
 /// What a client runs on: the clock, the event loop and the network of this machine, or those of a simulation.
 ///
-/// A store that consists of several stores gives all of them the same one.
+/// All connections of a store share one.
 package struct ClientPlatform: Sendable {
     /// The clock of deadlines. It has to run as real time does, since the server's leases end by its own.
     package let clock: LeaseClock
@@ -13,7 +13,9 @@ package struct ClientPlatform: Sendable {
     /// The event loop of the connections, and of everything that is done for them.
     package let executor: EventLoopExecutor
     /// Finds the addresses of servers, and opens connections to them.
-    package let dialer: any Dialer
+    package private(set) var dialer: any Dialer
+    /// All tasks of the store, which closing waits for.
+    package let tasks: BackgroundTasks
 
     /// Puts the parts together.
     package init(
@@ -28,10 +30,13 @@ package struct ClientPlatform: Sendable {
         self.logger = logger.escaping
         self.executor = executor
         self.dialer = dialer
+        tasks = BackgroundTasks(executor: executor)
     }
 
     /// The same platform with another dialer, if there is one.
     package func dialing(by other: (any Dialer)?) -> ClientPlatform {
-        ClientPlatform(clock: clock, random: random, logger: logger, executor: executor, dialer: other ?? dialer)
+        var platform = self
+        platform.dialer = other ?? dialer
+        return platform
     }
 }

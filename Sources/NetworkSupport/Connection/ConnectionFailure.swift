@@ -26,6 +26,8 @@ package struct ConnectionFailure: Error, Hashable, Sendable {
     package var address: String?
     /// Whether the other side has reset the connection.
     package private(set) var isReset = false
+    /// Whether the other side has closed it.
+    package var isClosedByServer = false
     /// Whether the server is there, and only takes no more connections: it is worth to wait for longer than for one
     /// that is not.
     package var isFull = false
@@ -46,6 +48,7 @@ package struct ConnectionFailure: Error, Hashable, Sendable {
         default:
             self.init(words.isHopeless(error) ? .unusable : .passing, words.describe(error))
             isReset = (error as? IOError)?.errnoCode == ECONNRESET
+            isClosedByServer = error is ChannelPipelineError || error as? ChannelError == .ioOnClosedChannel
         }
     }
 

@@ -49,6 +49,7 @@ package final class Reconnector<Connection: Sendable> {
     private let words: NetworkErrorText
     private let clock: LeaseClock
     private let timer: WakeTimer
+    private let tasks: BackgroundTasks
     /// The driver; to be set before ``start()``.
     package weak var owner: (any ConnectionOwner)?
 
@@ -71,7 +72,7 @@ package final class Reconnector<Connection: Sendable> {
         plan = ConnectionPlan(names: names, terms: terms, random: platform.random)
         clock = platform.clock
         gate = ConnectionGate(configuration, clock: clock, timers: timers, logger: platform.logger, onDenied: onDenied)
-        dialer = platform.dialer
+        (dialer, tasks) = (platform.dialer, platform.tasks)
         words = NetworkErrorText(tlsScheme: Configuration.tlsScheme)
         timer = WakeTimer(timers: timers, eventLoop: platform.executor.eventLoop)
     }
@@ -147,7 +148,10 @@ package final class Reconnector<Connection: Sendable> {
     }
 
     private func resolve(_ name: ServerName, _ round: Int) {
-        dialer.resolve(name).assumeIsolated().whenComplete { [weak self] result in
+        // The resolver answers on the event loop, which must still run then.
+        tasks.begin()
+        dialer.resolve(name).assumeIsolated().whenComplete { [weak self, tasks] result in
+            tasks.end()
             guard let self else { return }
             let result = result.mapError { ConnectionFailure($0, self.words) }
             perform(plan.resolved(name, in: round, result, at: clock.now))

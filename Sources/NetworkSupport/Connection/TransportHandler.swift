@@ -50,23 +50,25 @@ final class TransportHandler: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end("the server closed the connection")
+        var closed = ConnectionFailure(.passing, "the server closed the connection")
+        closed.isClosedByServer = true
+        end(closed)
         context.fireChannelInactive()
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        end("the connection was closed")
+        end(ConnectionFailure(.passing, "the connection was closed"))
     }
 
     private func succeed(_ context: ChannelHandlerContext) {
         opened.take()?.succeed(ChannelTransport(channel: context.channel, isEncrypted: isEncrypted, upgrade: upgrade))
     }
 
-    private func end(_ reason: String) {
+    private func end(_ cause: ConnectionFailure) {
         // Before the connection is active, the attempt to open it reports the failure.
         guard isActive, !hasEnded else { return }
         hasEnded = true
-        let failure = failure ?? ConnectionFailure(.passing, reason)
+        let failure = failure ?? cause
         if let opened = opened.take() { opened.fail(failure) } else { receiver.onEnd(failure) }
     }
 }

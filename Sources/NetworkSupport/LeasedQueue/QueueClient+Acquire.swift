@@ -6,8 +6,6 @@ import Synchronization
 private struct AcquireRetries {
     /// What the wait limit of the caller means for each step.
     let effort: AcquireEffort
-    /// The time of the call.
-    let start: LeaseClock.Instant
     var backoff: Backoff
     /// The error of the last attempt.
     var refusal: (any Error)?
@@ -18,22 +16,40 @@ private struct AcquireRetries {
 extension QueueClient {
     /// Takes a claim, or waits in the queue for it; see `LockStore.acquire`.
     package func acquire(_ lock: LockRequest, by request: some QueueRequest) async throws -> Acquisition {
-        guard !isClosed else { throw LockError.closed(store: label) }
-        let start = clock.now
-        let effort = AcquireEffort(lock.waitLimit, now: start, requestTimeout: requestTimeout)
-        var retries = AcquireRetries(effort: effort, start: start, backoff: Backoff(random: random))
-        var (attempt, onQueued, hasFailed) = (QueueAttempt(), lock.onQueued, true)
-        defer { if hasFailed { request.failed(isUntouched: retries.isUntouched) } }
+        try begin(UnsettledClaim(claim: lock.claim, isAcquiring: true))
+        let effort = AcquireEffort(lock.waitLimit, now: clock.now, requestTimeout: requestTimeout)
+        var retries = AcquireRetries(effort: effort, backoff: Backoff(random: random))
+        do {
+            let acquisition = try await acquire(lock, by: request, &retries)
+            end(lock.claim.owner, isSettled: true)
+            return acquisition
+        } catch {
+            request.failed(isUntouched: retries.isUntouched)
+            end(lock.claim.owner, isSettled: retries.isUntouched)
+            throw isClosed && !Task.isCancelled ? LockError.closed(store: label) : error
+        }
+    }
+
+    @inline(always)
+    private func acquire(_ lock: LockRequest, by request: some QueueRequest, _ retries: inout AcquireRetries)
+        async throws -> Acquisition
+    {
+        let effort = retries.effort
+        var (attempt, onQueued) = (QueueAttempt(), lock.onQueued)
         while true {
             let answer: QueueAnswer
             let wasUntouched = retries.isUntouched
             do {
                 if !request.isConnected { try await request.connect(effort.connectionWait(at: clock.now)) }
+                // Closing skips the servers that it has no connection to.
+                guard !isClosed else { throw RequestFailure.closed }
                 retries.isUntouched = false
                 answer = try await request.ask(attempt, until: effort.replyDeadline(at: clock.now))
             } catch {
                 if wasUntouched, request.classify(error).isCertain { retries.isUntouched = true }
                 if !retries.isUntouched { attempt.advance() }
+                let isRefused = retries.refusal.map { !($0 is RequestFailure) } ?? false
+                if !isRefused, let timeout = timeout(after: error, lock, request, effort) { throw timeout }
                 try await recover(from: error, request, &retries)
                 continue
             }
@@ -46,7 +62,7 @@ extension QueueClient {
             case .queued(let queued):
                 onQueued.take()?(queued.contention)
                 attempt.advance(queuedAt: queued.queuedAt)
-                switch try await wait(in: queued.slot, lock, request) {
+                switch try await wait(in: queued.slot, lock, request, effort) {
                 case .granted(let handedOver): grant = handedOver
                 case .again: continue
                 case .outOfTime(let contention): return .unavailable(contention)
@@ -65,7 +81,6 @@ extension QueueClient {
                 grant = confirmed
             }
             let signals = try request.hold(grant)
-            hasFailed = false
             let deadline = LeaseTerm(ttl: lock.ttl).deadline(confirmedBySending: grant.confirmed)
             return .granted(signals.grant(lock.claim, grant.token, .until(deadline)))
         }
@@ -97,7 +112,7 @@ extension QueueClient {
             guard effort.end != nil else { throw reason }
             try await pause(or: reason, effort, &retries.backoff)
         case .afterPause(let warns):
-            if warns, effort.isPatient(at: clock.now), isTimeToWarn(refusedSince: retries.start) {
+            if warns, effort.isPatient(at: clock.now), isTimeToWarn(refusedSince: effort.start) {
                 logger.warning("waiting for the store: \(reason)")
             }
             try await pause(or: reason, effort, &retries.backoff)
@@ -126,7 +141,8 @@ extension QueueClient {
     private func wait(
         in slot: WaitSlot<ServerGrant>,
         _ lock: LockRequest,
-        _ request: some QueueRequest
+        _ request: some QueueRequest,
+        _ effort: AcquireEffort
     ) async throws -> WaitOutcome<ServerGrant> {
         let ticket = lock.waitLimit.deadline.map { timers.schedule(at: $0) { slot.open(.outOfTime(Contention())) } }
         defer { timers.cancel(ticket) }
@@ -134,7 +150,7 @@ extension QueueClient {
             switch try await slot.value() {
             // If most of the lease has passed already, the server has to confirm it first.
             case .granted(let grant) where clock.now >= grant.confirmed.advanced(by: lock.ttl * 4 / 5): return .again
-            case .outOfTime: return .outOfTime(try await withdraw(lock.claim.owner, request))
+            case .outOfTime: return .outOfTime(try await withdraw(lock, request, effort))
             case let outcome: return outcome
             }
         } catch {
@@ -147,15 +163,36 @@ extension QueueClient {
     /// is given back: the caller's time ended first.
     ///
     /// - Returns: The holders and the waiters ahead, as far as they are known.
-    private func withdraw(_ owner: OwnerID, _ request: some QueueRequest) async throws -> Contention {
-        let last = removeWaiter(owner)?.contention ?? Contention()
+    private func withdraw(_ lock: LockRequest, _ request: some QueueRequest, _ effort: AcquireEffort) async throws
+        -> Contention
+    {
+        let last = removeWaiter(lock.claim.owner)?.contention ?? Contention()
         do {
             // Without a connection the answer would come too late: the claim is withdrawn after the reconnect.
             guard request.isConnected else { throw RequestFailure.overdue }
             return try await request.withdraw(until: clock.now.advanced(by: AcquireEffort.grace)) ?? last
         } catch {
-            throw request.translate(error)
+            throw timeout(after: error, lock, request, effort, last) ?? request.translate(error)
         }
+    }
+
+    /// See ``AcquireEffort/timeout(of:_:at:lastAnswer:requests:)``.
+    private func timeout(
+        after error: any Error,
+        _ lock: LockRequest,
+        _ request: some QueueRequest,
+        _ effort: AcquireEffort,
+        _ contention: Contention = Contention()
+    ) -> LockError? {
+        guard error as? RequestFailure == .overdue else { return nil }
+        let requests = state.withLock { $0.unsettled.count }
+        return effort.timeout(
+            of: lock.claim.name,
+            contention,
+            at: clock.now,
+            lastAnswer: request.lastAnswer,
+            requests: requests
+        )
     }
 
     private func confirm(

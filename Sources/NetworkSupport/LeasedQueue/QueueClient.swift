@@ -20,6 +20,7 @@ package final class QueueClient: Sendable {
     struct State {
         var table = ClaimTable<Void, WaitSlot<ServerGrant>, Never>()
         var queues: [LockName: Queue] = [:]
+        var unsettled: [OwnerID: UnsettledClaim] = [:]
         var lastQueue: UInt64 = 0
         /// The earliest time of the next warning about a server that refuses claims for the moment.
         var nextWarning: LeaseClock.Instant?
@@ -53,12 +54,11 @@ package final class QueueClient: Sendable {
         _ configuration: some ServerConfiguration,
         server: any HeartbeatSending,
         on platform: ClientPlatform,
-        timers: Timers,
-        tasks: BackgroundTasks
+        timers: Timers
     ) {
         (label, requestTimeout) = (configuration.label, configuration.requestTimeout)
         (clock, random, logger) = (platform.clock, platform.random, platform.logger)
-        (self.server, self.timers, self.tasks) = (server, timers, tasks)
+        (self.server, self.timers, tasks) = (server, timers, platform.tasks)
     }
 
     /// Whether no further claim can wait.
@@ -139,18 +139,6 @@ package final class QueueClient: Sendable {
             state.table.inOrder.filter { isMeant($0.claim.name) }.compactMap { remove($0.claim.owner, &state) }
         }
         for wait in waits { wait.open(.failed(error)) }
-    }
-
-    /// Ends all waits, also those that begin later.
-    ///
-    /// - Returns: The claims that waited; `nil` if the client was closed before.
-    package func close() -> [LockClaim]? {
-        let entries = state.withLock { state in
-            state.queues = [:]
-            return state.table.isClosed ? nil : state.table.close().entries
-        }
-        for entry in entries ?? [] { entry.wait?.open(.closed(label)) }
-        return entries?.map(\.claim)
     }
 
     func remove(_ owner: OwnerID, _ state: inout State) -> WaitSlot<ServerGrant>? {

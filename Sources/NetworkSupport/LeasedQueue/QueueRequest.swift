@@ -6,6 +6,8 @@ package import DistributedLocks
 package protocol QueueRequest: AnyObject {
     /// Whether there is a connection to the server of the lock at this moment.
     var isConnected: Bool { get }
+    /// When that connection has last delivered an answer; `nil` without one.
+    var lastAnswer: LeaseClock.Instant? { get }
     /// Whether a grant counts only after ``confirm(_:since:)``.
     var needsConfirmation: Bool { get }
 
@@ -24,7 +26,7 @@ package protocol QueueRequest: AnyObject {
     /// Enters the holder.
     func hold(_ grant: ServerGrant) throws(LockError) -> HolderSignals
 
-    /// The acquire has ended without a grant. With `isUntouched` none of its requests was carried out.
+    /// The acquire has thrown an error. With `isUntouched` none of its requests was carried out.
     func failed(isUntouched: Bool)
 
     /// What an error means for a retry.

@@ -21,13 +21,12 @@ package final class ReleaseRepeater: Sendable {
     private let clock: LeaseClock
     private let random: RandomSource
     private let tasks: BackgroundTasks
-    private let timers: Timers
     private let state = Mutex(State())
 
     /// Makes an instance that knows of no release.
-    package init(on platform: ClientPlatform, timers: Timers, tasks: BackgroundTasks, send: @escaping Send) {
+    package init(on platform: ClientPlatform, send: @escaping Send) {
         (clock, random) = (platform.clock, platform.random)
-        (self.timers, self.tasks, self.send) = (timers, tasks, send)
+        (tasks, self.send) = (platform.tasks, send)
     }
 
     /// Whether there is a release that a failover could undo.
@@ -58,11 +57,7 @@ package final class ReleaseRepeater: Sendable {
 
     /// Waits until no release is left to repeat, or until the deadline.
     package func finish(until deadline: LeaseClock.Instant) async {
-        guard let done = state.withLock({ $0.done }) else { return }
-        let waiter = done.enter()
-        let ticket = timers.schedule(at: deadline) { done.giveUp(waiter) }
-        defer { timers.cancel(ticket) }
-        _ = await done.value(for: waiter)
+        await state.withLock { $0.done }?.wait(until: deadline, on: clock)
     }
 
     private func next() -> RecentReleases.Release? {
@@ -80,7 +75,7 @@ package final class ReleaseRepeater: Sendable {
         while clock.now < release.time.advanced(by: RecentReleases.lifetime) {
             let rest = release.keptUntil.map { clock.now.duration(to: $0) } ?? .zero
             guard await send(release.claim, rest > .zero ? rest : nil) else { return }
-            try? await clock.sleep(for: backoff.next())
+            guard await tasks.pause(for: backoff.next(), on: clock) else { return }
         }
     }
 }

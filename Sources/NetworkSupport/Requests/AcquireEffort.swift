@@ -4,7 +4,11 @@ package import DistributedLocks
 package struct AcquireEffort: Sendable {
     /// How much longer than the caller's wait limit a reply may take that is under way.
     package static let grace = Duration.milliseconds(500)
+    /// So many requests at a time can use up the ``grace`` in the client's own queue.
+    private static let burst = 256
 
+    /// The time of the call.
+    let start: LeaseClock.Instant
     private let waitLimit: WaitLimit
     private let requestTimeout: Duration
     private var isInGrace = false
@@ -18,7 +22,7 @@ package struct AcquireEffort: Sendable {
     ///   - now: The present.
     ///   - requestTimeout: After how long a reply counts as lost.
     package init(_ waitLimit: WaitLimit, now: LeaseClock.Instant, requestTimeout: Duration) {
-        self.waitLimit = waitLimit
+        (start, self.waitLimit) = (now, waitLimit)
         self.requestTimeout = requestTimeout
         end =
             switch waitLimit {
@@ -53,6 +57,28 @@ package struct AcquireEffort: Sendable {
     /// Whether a request whose reply got lost can be repeated: the first one may have been carried out.
     package func mayRepeat(at now: LeaseClock.Instant) -> Bool {
         end.map { now < $0 } ?? true
+    }
+
+    /// The error of an expired wait whose last request is overdue, although the server answers.
+    ///
+    /// - Parameters:
+    ///   - name: The lock.
+    ///   - contention: What was last known to be in the way.
+    ///   - now: The present.
+    ///   - lastAnswer: When the present connection has last delivered an answer.
+    ///   - requests: How many claims the client is acquiring or releasing.
+    /// - Returns: `timedOut`; `nil` if the wait has not expired, or the server is silent.
+    package func timeout(
+        of name: LockName,
+        _ contention: Contention,
+        at now: LeaseClock.Instant,
+        lastAnswer: LeaseClock.Instant?,
+        requests: Int
+    ) -> LockError? {
+        guard let limit = waitLimit.deadline, limit <= now, let lastAnswer,
+            lastAnswer >= (requests < Self.burst ? limit : start)
+        else { return nil }
+        return .timedOut(name, after: start.duration(to: now), contention)
     }
 
     /// Whether the caller still waits, so that a refused request is sent again later.

@@ -1,8 +1,10 @@
 import DequeModule
+import DistributedLocks
 
 /// The calls that wait for the next batch: a value without I/O.
 ///
-/// They leave in their order, so a release never overtakes its acquire. Only renewals go first.
+/// The calls of one name leave in their order, so a release never overtakes its acquire. Names take turns, so a burst
+/// on one does not delay the others. Renewals go first.
 struct CallQueue: Sendable {
     /// A batch holds an advisory lock for each name, and the server's lock table has room for 64 a transaction.
     static let batchSize = 64
@@ -10,9 +12,9 @@ struct CallQueue: Sendable {
 
     private var singles: Deque<Call> = []
     private var renewals: Deque<Call> = []
-    private var others: Deque<Call> = []
+    private var others = CallsByName()
 
-    var all: [Call] { Array(singles) + renewals + others }
+    var all: [Call] { Array(singles) + renewals + others.all }
 
     /// Returns `false` if the queue is full.
     mutating func add(_ call: Call) -> Bool {
@@ -31,15 +33,38 @@ struct CallQueue: Sendable {
         var batch: [Call] = []
         // Without a backlog, half a batch: the server then works on one half while the tasks of the other one run.
         let limit = renewals.count + others.count > Self.batchSize ? Self.batchSize : Self.batchSize / 2
-        while batch.count < limit, let call = renewals.popFirst() ?? others.popFirst() {
+        while batch.count < limit, let call = renewals.first ?? others.first {
+            if call.request.isBulky, !call.isDone, !batch.isEmpty { break }
+            if renewals.popFirst() == nil { others.removeFirst() }
             guard !call.isDone else { continue }
-            if call.request.isBulky {
-                guard !batch.isEmpty else { return [call] }
-                others.prepend(call)
-                break
-            }
+            if call.request.isBulky { return [call] }
             batch.append(call)
         }
         return batch
+    }
+}
+
+/// A queue for each name, served round-robin.
+private struct CallsByName {
+    private var queues: [LockName?: Deque<Call>] = [:]
+    private var turns: Deque<LockName?> = []
+    private(set) var count = 0
+
+    var all: [Call] { turns.flatMap { queues[$0] ?? [] } }
+    var first: Call? { turns.first.flatMap { queues[$0]?.first } }
+
+    mutating func append(_ call: Call) {
+        if queues[call.request.name] == nil { turns.append(call.request.name) }
+        queues[call.request.name, default: []].append(call)
+        count += 1
+    }
+
+    mutating func removeFirst() {
+        guard let name = turns.popFirst(), var queue = queues.removeValue(forKey: name) else { return }
+        queue.removeFirst()
+        count -= 1
+        guard !queue.isEmpty else { return }
+        queues[name] = queue
+        turns.append(name)
     }
 }

@@ -9,7 +9,9 @@ final class Session: Sendable {
         var queue = CallQueue()
         /// Whether a batch is under way, or about to be sent.
         var isBusy = false
+        var isClosed = false
         var batch: [Call] = []
+        var lastAnswer: LeaseClock.Instant?
         /// The connection ends then, unless that batch is answered.
         var silenceEnd: LeaseClock.Instant?
         /// One timer serves all deadlines.
@@ -34,18 +36,34 @@ final class Session: Sendable {
         self.onMessage = onMessage
     }
 
+    /// When a batch was last answered.
+    var lastAnswer: LeaseClock.Instant? { state.withLock { $0.lastAnswer } }
+
     /// Queues a call. It reads no answer in this step, so the caller may hold a mutex.
     func send(_ call: Call) {
-        let wasBusy = state.withLock { state -> Bool? in
-            guard state.queue.add(call) else { return nil }
-            state.silenceEnd = state.silenceEnd.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
-            scheduleCheck(at: min(call.deadline, state.silenceEnd ?? call.deadline), &state)
-            return exchange(&state.isBusy, with: true)
+        do {
+            let wasBusy = try state.withLock { state throws(RequestFailure) in
+                guard !state.isClosed else { throw .closed }
+                guard state.queue.add(call) else {
+                    throw .refused("\(CallQueue.capacity) requests are waiting already")
+                }
+                state.silenceEnd = state.silenceEnd.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
+                scheduleCheck(at: min(call.deadline, state.silenceEnd ?? call.deadline), &state)
+                return exchange(&state.isBusy, with: true)
+            }
+            if !wasBusy { connection.bound.eventLoop.execute { self.flush() } }
+        } catch {
+            call.fail(error)
         }
-        guard let wasBusy else {
-            return call.fail(RequestFailure.refused("\(CallQueue.capacity) requests are waiting already"))
+    }
+
+    /// Fails all calls, also later ones, without the event loop.
+    func close() {
+        let calls = state.withLock { state in
+            state.isClosed = true
+            return state.batch + exchange(&state.queue, with: CallQueue()).all
         }
-        if !wasBusy { connection.bound.eventLoop.execute { self.flush() } }
+        for call in calls { call.fail(RequestFailure.closed) }
     }
 
     private func flush() {
@@ -60,10 +78,12 @@ final class Session: Sendable {
         connection.bound.value.send(caller.statement(batch.map { $0.request })) { reply in
             switch reply {
             case .success(let rows):
+                self.state.withLock { $0.lastAnswer = self.clock.now }
                 self.flush()
                 self.answer(batch, rows.first?.first.flatMap { $0 } ?? "")
             case .failure(let error):
                 self.fail(batch, error)
+                guard !self.state.withLock({ $0.isClosed }) else { return }
                 self.connection.bound.eventLoop.execute { self.flush() }
             }
         }

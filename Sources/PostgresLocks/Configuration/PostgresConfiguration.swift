@@ -1,7 +1,7 @@
 public import DistributedLocks
 package import NetworkSupport
 
-/// The servers of a ``PostgresStore``, and how to talk to them. Start from a URL, and change what you need.
+/// The servers of a ``PostgresStore``, and how to talk to them. Start from a URL or a host.
 public struct PostgresConfiguration: Hashable, Sendable {
     /// Whether TLS is used and verified: libpq's `sslmode`.
     public enum SSLMode: String, CaseIterable, Sendable {
@@ -78,6 +78,22 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var connectWait: Duration = .seconds(30)
     /// The request timeout: a later reply counts as lost.
     public var requestTimeout: Duration = .seconds(5)
+}
+
+extension PostgresConfiguration {
+    /// Describes one server. Unlike ``init(url:)``, it reads no `PG*` variable and no file.
+    ///
+    /// - Parameters:
+    ///   - host: A host name, an IP address, or the folder of a Unix socket.
+    ///   - port: The port.
+    ///   - user: The role.
+    ///   - password: Its password, without percent-encoding.
+    ///   - database: The database; by default the one with the name of the role.
+    public init(host: String, port: Int = 5432, user: String, password: String? = nil, database: String? = nil) {
+        self.init(serverNames: [ServerName(host: host, port: port)])
+        (self.user, self.database) = (user, database)
+        credentials = password.map { ServerCredentials(password: $0) }
+    }
 }
 
 extension PostgresConfiguration: CustomStringConvertible {

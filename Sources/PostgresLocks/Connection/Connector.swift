@@ -34,15 +34,13 @@ final class Connector<Ready: Sendable>: Sendable {
         return try await gate.connection(wait)
     }
 
-    /// The future is complete when the server has been sent a goodbye; it would log the end of TLS without one.
-    ///
-    /// - Returns: `nil` after the first call, since the event loop may have shut down by then.
-    @discardableResult
-    func close() -> EventLoopFuture<Void>? {
-        guard !isClosed.exchange(true, ordering: .relaxed) else { return nil }
+    /// Sends the server a goodbye; it would log the end of TLS without one.
+    func close() {
+        // After the first call the event loop may shut down.
+        guard !isClosed.exchange(true, ordering: .relaxed) else { return }
         mayStart.store(false, ordering: .relaxed)
         gate.close()
-        return loop.eventLoop.submit { [loop] in loop.value.take()?.stop() }
+        loop.eventLoop.execute { [loop] in loop.value.take()?.stop() }
     }
 }
 
@@ -134,12 +132,12 @@ private final class ConnectorLoop<Ready: Sendable>: ConnectionOwner {
         guard let link = links[number] else { return }
         let handle = ConnectionHandle(link.connection, to: link.endpoint.name, on: eventLoop)
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        Task.detached(executorPreference: platform.executor) { [handlers, epoch] in
+        platform.tasks.start { [handlers, epoch, executor = platform.executor] in
             do throws(ConnectionFailure) {
                 let ready = try await handlers.prepare(handle, epoch)
-                bound.eventLoop.execute { bound.value.accept(number, ready) }
+                executor.onLoop { bound.value.accept(number, ready) }
             } catch {
-                bound.eventLoop.execute { handle.bound.value.end(error) }
+                executor.onLoop { handle.bound.value.end(error) }
             }
         }
     }

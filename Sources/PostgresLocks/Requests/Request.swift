@@ -9,10 +9,11 @@ struct Request: Sendable {
     }
 
     let operation: Operation
+    let name: LockName?
     private var fields: [UInt8] = []
 
     init(_ operation: Operation, _ name: LockName? = nil) {
-        self.operation = operation
+        (self.operation, self.name) = (operation, name)
         fields.reserveCapacity(400)
         append(#"{"op":""#, operation.rawValue, "\"")
         add("name", bytes: name?.bytes)

@@ -24,13 +24,20 @@ final class PostgresHolders: Sendable {
         return signals
     }
 
+    func attach(_ request: RenewalRequest) throws(LockError) -> HolderSignals {
+        guard let signals = table.withLock({ $0.attach(request, at: (), .removed) }) else {
+            throw .closed(store: client.configuration.label)
+        }
+        return signals
+    }
+
+    func detach(_ owner: OwnerID) { table.withLock { if $0.detach(owner) { $0[owner] = nil } } }
+
     func acquireFailed(_ claim: LockClaim, isUntouched: Bool) {
         table.withLock { $0.acquireFailed(claim, at: (), isUntouched: isUntouched) }
     }
 
-    /// Takes a claim out. Returns whether the server may have it.
-    @discardableResult
-    func remove(_ owner: OwnerID) -> Bool { table.withLock { $0.remove(owner).map { $0.hold != nil } ?? true } }
+    func remove(_ owner: OwnerID) -> ClaimTable<Void, Never, LossReason>.Entry? { table.withLock { $0.remove(owner) } }
 
     /// Asks the server about a claim, and raises its signals. Returns why it is lost; `nil` if it is held.
     @discardableResult
@@ -64,11 +71,11 @@ final class PostgresHolders: Sendable {
         for entry in table.withLock({ $0.inOrder }) where entry.hold != nil { check(entry.claim) }
     }
 
-    /// Reports the loss to all holders, and returns their claims.
+    /// Reports the loss to all holders, and returns the claims to release.
     func close() -> [LockClaim] {
         let ended = table.withLock { $0.close() }
         ended.announce(.closed) { _ in }
-        return ended.entries.filter { $0.hold != nil }.map(\.claim)
+        return ended.toRelease
     }
 
     private func check(_ claim: LockClaim) { tasks.start { _ = try? await self.confirm(claim) } }

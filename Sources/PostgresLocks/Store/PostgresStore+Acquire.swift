@@ -21,6 +21,7 @@ private final class PostgresAcquire: QueueRequest, Sendable {
     }
 
     var isConnected: Bool { store.client.session != nil }
+    var lastAnswer: LeaseClock.Instant? { store.client.session?.lastAnswer }
 
     func connect(_ wait: ConnectionWait) async throws { _ = try await store.client.connector.connection(wait) }
 

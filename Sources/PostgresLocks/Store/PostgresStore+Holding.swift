@@ -23,12 +23,12 @@ extension PostgresStore {
     }
 
     /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
-    public func detach(_ claim: LockClaim) { holders.remove(claim.owner) }
+    public func detach(_ claim: LockClaim) { holders.detach(claim.owner) }
 
     /// Attaches a detached claim; see `LockStore.attach`.
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
         // First: a loss may be reported at once.
-        let signals = try hold(request.claim)
+        let signals = try holders.attach(request)
         switch await renew(request) {
         case .confirmed(let validity):
             poller.schedule()

@@ -9,9 +9,17 @@ extension PostgresStore {
 
     /// A deferred release: the server releases the claim after `delay`; see `LockStore.release`.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        let mayBeStored = holders.remove(claim.owner)
+        let kept = delay > .zero ? delay : nil
+        return try await waiters.releasing(claim, keptFor: kept) { try await release(claim, keptFor: kept) }
+    }
+
+    private func release(_ claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval {
+        let entry = holders.remove(claim.owner)
+        let mayBeStored = entry == nil || entry?.hold != nil
         guard waiters.endWait(of: claim.owner, with: .withdrawn) || mayBeStored else { return .notFound }
-        let (start, kept) = (clock.now, delay > .zero ? delay : nil)
+        // Not earlier: the caller may be the body that this cancels.
+        defer { entry?.endAttachments(.ended) }
+        let start = clock.now
         let removal = try await client.ask(Request(.release, claim, for: kept)) { answer -> ClaimRemoval? in
             switch answer {
             case .released: .removed

@@ -20,6 +20,7 @@ public final class PostgresStore: LockStore {
     /// The event loop of the connection. Tasks that run there must not block.
     public var executor: (any TaskExecutor)? { loop }
     private let loop: EventLoopExecutor
+    private let shutdown: StoreShutdown
 
     let client: PostgresClient
     let waiters: QueueClient
@@ -47,16 +48,16 @@ public final class PostgresStore: LockStore {
         logger: Logger = .current
     ) throws(LockError) {
         let platform = try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
-        let (tasks, receiver) = (BackgroundTasks(executor: platform.executor), Receiver())
+        let (tasks, receiver) = (platform.tasks, Receiver())
         let client = try PostgresClient(configuration, on: platform) { event in
             receiver.reference.withLock { $0.store }?.handle(event)
         }
         (label, self.clock, self.random, self.client) = (configuration.label, clock, random, client)
-        loop = platform.executor
-        waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers, tasks: tasks)
+        (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
+        waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers)
         holders = PostgresHolders(client, tasks: tasks)
         poller = MailPoller(client, waiters: waiters, holders: holders, tasks: tasks)
-        repeater = ReleaseRepeater(on: platform, timers: client.timers, tasks: tasks, send: client.repeatRelease)
+        repeater = ReleaseRepeater(on: platform, send: client.repeatRelease)
         receiver.reference.withLock { $0.store = self }
     }
 
@@ -68,24 +69,39 @@ public final class PostgresStore: LockStore {
         try self.init(PostgresConfiguration(url: url))
     }
 
+    /// Makes a store for a URL, with the application's event loops and logger.
+    ///
+    /// - Parameters:
+    ///   - url: See ``PostgresConfiguration/init(url:)``.
+    ///   - eventLoopGroup: SwiftNIO's shared group by default. Close the store before the group shuts down.
+    ///   - logger: Gets warnings for operators, and details at the debug level.
+    /// - Throws: `LockError.invalid` for a URL or a group that cannot work.
+    public convenience init(_ url: String, eventLoopGroup: (any EventLoopGroup)? = nil, logger: Logger = .current)
+        throws(LockError)
+    {
+        try self.init(PostgresConfiguration(url: url), eventLoopGroup: eventLoopGroup, logger: logger)
+    }
+
     deinit {
-        client.connector.close()
-        client.timers.close()
+        disconnect()
     }
 
     /// Ends all waits, releases all claims, and closes the connection; see `LockStore.close`.
     public func close() async {
-        guard let waiting = waiters.close() else { return }
-        let (claims, deadline) = (waiting + holders.close(), clock.now.advanced(by: .seconds(1)))
-        if let session = client.session {
-            let calls = claims.map { Call(Request(.release, $0), until: deadline, silenceLimit: .seconds(1)) }
-            for call in calls { session.send(call) }
-            // In a task of its own: a cancelled caller still releases.
-            await Task { for call in calls { _ = try? await call.reply() } }.value
-            await repeater.finish(until: deadline)
+        await shutdown.run(release: releaseAll, disconnect: disconnect)
+    }
+
+    private func releaseAll() async {
+        let deadline = await waiters.close(closeHolders: holders.close) { [client] claim, kept, deadline in
+            guard client.session != nil else { return false }
+            return (try? await client.send(Request(.release, claim, for: kept), until: deadline)) != nil
         }
-        try? await client.connector.close()?.get()
-        loop.storeClosed()
+        if client.session != nil { await repeater.finish(until: deadline) }
+    }
+
+    private func disconnect() {
+        client.session?.close()
+        client.connector.close()
         client.timers.close()
         observers.raiseAll()
     }

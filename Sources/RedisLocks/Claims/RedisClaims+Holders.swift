@@ -54,10 +54,27 @@ extension RedisClaims {
         }
     }
 
-    /// Takes a claim out, if it is held.
+    /// Adds a lease of a detached claim.
+    func attach(_ request: RenewalRequest, _ keys: LockKeys) throws(LockError) -> HolderSignals {
+        try state.withLock { state throws(LockError) in
+            let isNew = state.table[request.claim.owner]?.hold == nil
+            guard let signals = state.table.attach(request, at: keys, Holding(ttl: request.ttl, isUncontended: false))
+            else { throw .closed(store: calls.configuration.label) }
+            if isNew, request.claim.mode == .exclusive { watchLater(request.claim.owner, &state) }
+            return signals
+        }
+    }
+
+    func detach(_ owner: OwnerID) {
+        state.withLock { if $0.table.detach(owner) { _ = remove(owner, &$0) } }
+    }
+
+    /// Takes a claim out that the server no longer holds.
     @discardableResult
     func removeHolder(_ owner: OwnerID) -> Table.Entry? {
-        state.withLock { $0.table[owner]?.hold == nil ? nil : remove(owner, &$0) }
+        let entry = state.withLock { $0.table[owner]?.hold == nil ? nil : remove(owner, &$0) }
+        if let reason = entry?.hold?.lossReason { entry?.endAttachments(reason) }
+        return entry
     }
 
     /// Takes a claim out, if it holds a lock that no other claim wanted.

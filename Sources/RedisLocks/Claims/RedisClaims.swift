@@ -42,10 +42,10 @@ final class RedisClaims: Sendable {
 
     /// Takes a claim out, in whatever state; a wait ends with a cancellation.
     ///
-    /// - Returns: Whether the server may have the claim.
-    func remove(_ owner: OwnerID) -> Bool {
+    /// - Returns: Whether the server may have the claim, and its entry.
+    func remove(_ owner: OwnerID) -> (mayBeStored: Bool, entry: Table.Entry?) {
         let entry = state.withLock { remove(owner, &$0) }
-        return waiters.endWait(of: owner, with: .withdrawn) || entry == nil || entry?.hold != nil
+        return (waiters.endWait(of: owner, with: .withdrawn) || entry == nil || entry?.hold != nil, entry)
     }
 
     func remove(_ owner: OwnerID, _ state: inout State) -> Table.Entry? {
@@ -82,16 +82,13 @@ final class RedisClaims: Sendable {
         waiters.confirmWaiters { slots(calls.slot(of: $0)) }
     }
 
-    /// Ends all waits, also those that begin later, and reports the loss to all holders.
-    ///
-    /// - Returns: The claims that the server has, waiters first; `nil` if the store was closed before.
-    func close() -> [LockClaim]? {
-        guard let waiting = waiters.close() else { return nil }
+    /// Reports the loss to all holders, and returns the claims to release.
+    func close() -> [LockClaim] {
         let ended = state.withLock { state in
             state.checks = HolderChecks()
             return state.table.close()
         }
         ended.announce(.closed) { _ in }
-        return waiting + ended.entries.filter { $0.hold != nil }.map(\.claim)
+        return ended.toRelease
     }
 }

@@ -115,9 +115,7 @@ final class ConnectionLoop: ConnectionOwner {
             if purpose == .slotMap { return greetedSeed(number, profile, at: endpoint) }
             guard let identity = profile.identity else { return accept(number, profile) }
             survey(number, profile, (endpoint, identity))
-        case .failure(var failure):
-            failure.mayLeadElsewhere = failure.reason == Handshake.replicaReason && configuration.topology == .server
-            fail(number, failure.at("\(endpoint)"))
+        case .failure(let failure): fail(number, failure.at("\(endpoint)"))
         }
     }
 

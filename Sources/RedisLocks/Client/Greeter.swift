@@ -20,31 +20,38 @@ struct Greeter: Sendable {
         done: @escaping (Result<ServerProfile, ConnectionFailure>) -> Void
     ) {
         let done = NIOLoopBound(done, eventLoop: connection.eventLoop)
-        Task(executorPreference: platform.executor) {
-            let result: Result<ServerProfile, ConnectionFailure>
-            do throws(LockError) {
-                result = .success(try await profile(connection, after: former))
-            } catch {
-                result = .failure(ConnectionFailure(error))
-            }
-            done.value(result)
+        platform.tasks.start {
+            let result = await profile(connection, after: former)
+            platform.executor.onLoop { done.value(result) }
         }
     }
 
     private func profile(
         _ connection: RedisConnection,
         after former: ServerConnection?
-    ) async throws(LockError) -> ServerProfile {
-        let handshake = try Handshake(configuration: configuration, purpose: purpose, former: former)
+    ) async -> Result<ServerProfile, ConnectionFailure> {
+        var isReplica = false
+        do throws(LockError) {
+            let handshake = try Handshake(configuration: configuration, purpose: purpose, former: former)
+            let replies = try await replies(to: handshake, on: connection)
+            isReplica = replies.first.map { handshake.refusesAsReplica(ServerProfile(hello: $0)) } ?? false
+            return .success(try handshake.evaluate(replies))
+        } catch {
+            var failure = ConnectionFailure(error)
+            failure.mayLeadElsewhere = isReplica && failure.kind == .passing && configuration.topology == .server
+            return .failure(failure)
+        }
+    }
+
+    private func replies(to handshake: Handshake, on connection: RedisConnection) async throws(LockError) -> [RESPValue]
+    {
         let now = platform.clock.now
         let deadline = now.advanced(by: configuration.attemptTimeout)
-        let replies: [RESPValue]
         do {
-            replies = try await connection.replies(to: handshake.steps.map(handshake.command), at: now, until: deadline)
+            return try await connection.replies(to: handshake.steps.map(handshake.command), at: now, until: deadline)
         } catch {
             throw .unreachable(store: configuration.label, reason: silence(error))
         }
-        return try handshake.evaluate(replies)
     }
 
     private func silence(_ failure: RequestFailure) -> String {
@@ -56,7 +63,7 @@ struct Greeter: Sendable {
 
     /// Adds the usual causes to the failure of a connection that the server closed without a reply.
     static func explain(_ end: ConnectionFailure, hasHeard: Bool) -> ConnectionFailure {
-        guard end.kind == .passing, !hasHeard, end.reason.contains("closed the connection") else { return end }
+        guard end.kind == .passing, !hasHeard, end.isClosedByServer else { return end }
         var end = end
         let guess = "it may have no room for another client (max number of clients), or require TLS"
         end.reason += " without a reply: \(guess)"

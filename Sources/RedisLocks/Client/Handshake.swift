@@ -12,9 +12,6 @@ struct Handshake: Sendable {
     /// The password as it is now, if there are credentials.
     let password: String?
 
-    /// Why a replica is refused.
-    static let replicaReason = "it is a read-only replica"
-
     /// Reads the password.
     ///
     /// - Throws: `LockError.unreachable` if that cannot be done at the moment.
@@ -141,10 +138,14 @@ struct Handshake: Sendable {
         if let reason = profile.objection(expecting: mode) {
             throw .unsupported(store: configuration.label, feature: "this server: \(reason)")
         }
-        // A replica in a cluster redirects to its primary.
-        if profile.isReplica, mode == .standalone, purpose != .inspection {
-            throw .unreachable(store: configuration.label, reason: Self.replicaReason)
+        if refusesAsReplica(profile) {
+            throw .unreachable(store: configuration.label, reason: "it is a read-only replica")
         }
+    }
+
+    /// A replica in a cluster is accepted: it redirects to its primary.
+    func refusesAsReplica(_ profile: ServerProfile) -> Bool {
+        profile.isReplica && purpose.mode(in: configuration.topology) == .standalone && purpose != .inspection
     }
 
     private func refusal(of error: RESPError) -> LockError {

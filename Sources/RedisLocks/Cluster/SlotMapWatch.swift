@@ -48,7 +48,7 @@ final class SlotMapWatch: Sendable {
         self.configuration = configuration
         self.platform = platform
         self.timers = timers
-        tasks = BackgroundTasks(executor: platform.executor)
+        tasks = platform.tasks
     }
 
     /// Sets the owner; `nil` ends the watch.

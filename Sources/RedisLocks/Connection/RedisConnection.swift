@@ -36,6 +36,10 @@ final class RedisConnection: Sendable {
     private let timers: Timers
     private let silenceTime: Duration?
     private let outbox = Mutex(Outbox())
+    private let arrival = Mutex<LeaseClock.Instant?>(nil)
+
+    /// When the server has last sent something.
+    var lastArrival: LeaseClock.Instant? { arrival.withLock { $0 } }
 
     /// The name of the server, once it has accepted the client.
     var server: ServerName? { outbox.withLock { $0.server } }
@@ -106,7 +110,9 @@ final class RedisConnection: Sendable {
     /// Bytes have arrived. To be called on the event loop.
     func received(_ bytes: ByteBuffer) {
         registerWrittenRequest()
-        reader.value.received(bytes)
+        let reader = reader.value
+        reader.received(bytes)
+        arrival.withLock { $0 = reader.lastArrival }
     }
 
     /// Ends the connection; requests without a reply fail.

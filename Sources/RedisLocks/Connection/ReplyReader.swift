@@ -18,7 +18,7 @@ final class ReplyReader {
     private var owed = ReplyQueue<ScriptBatch>()
     /// How many requests these batches have.
     private var owedRequests = 0
-    private var lastArrival: LeaseClock.Instant
+    private(set) var lastArrival: LeaseClock.Instant
     private var hasServed = false
     private var hasEnded = false
     /// Why the connection cannot be used, if this reader has found that out.

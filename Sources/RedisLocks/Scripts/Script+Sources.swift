@@ -5,13 +5,13 @@ extension Script {
     static let acquire = Script(
         "acquire",
         dlock_acquire_lua,
-        sha1: "d174fd3e5f5af58b73d6439653b2b038d4965eff"
+        sha1: "7eae96972dd689830331817d428ca8491e745a09"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
         dlock_heartbeat_lua,
-        sha1: "f1abdbb50fada6e54cd72b3fb1dc7e471ea9cfc2"
+        sha1: "2c28386d1600afef3ccaa8d3196e0c1386cc7fa6"
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
     static let free = Script("free", dlock_free_lua, sha1: "785f9fbf488ecc0402f3d5d527f3879b62cad214")
@@ -19,14 +19,14 @@ extension Script {
     static let release = Script(
         "release",
         dlock_release_lua,
-        sha1: "79d3331e305386813d4a11a426d50c7e478a3a1b"
+        sha1: "6e4486095dabd81c7ed57ab9bb543a92d98605e7"
     )
     /// Extends leases.
     static let renew = Script("renew", dlock_renew_lua, sha1: "b879abe42ac577c03316ab580a327184cd64e3f5")
     /// Reads the holders and the waiters.
     static let status = Script("status", dlock_status_lua, sha1: "c9bdbd672d75ef5981c3b5944b1bed28215f9a0c")
     /// Takes the lock away from its holders.
-    static let force = Script("force", dlock_force_lua, sha1: "88f1d0fa09f4c78b88fe4b270b84998602712f00")
+    static let force = Script("force", dlock_force_lua, sha1: "7ce46db74afaae54e52586f7b481e2c43473378e")
     /// Reads the note beside the lock, and the time.
     static let note = Script("note", dlock_note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
@@ -40,7 +40,7 @@ extension Script {
     static let setMode = Script(
         "set-mode",
         dlock_set_mode_lua,
-        sha1: "e713a884ba1c3a82554754a96502d1da2d561262"
+        sha1: "05dec8b86788ca2130c93f3de37047f9bef370a3"
     )
 
     /// All of them.

@@ -46,7 +46,7 @@ final class SentinelDialer: Dialer {
     init(_ sentinels: SentinelGroup, _ platform: ClientPlatform) {
         self.sentinels = sentinels
         self.platform = platform
-        tasks = BackgroundTasks(executor: platform.executor)
+        tasks = platform.tasks
         timers = Timers(clock: platform.clock, executor: platform.executor)
         sentinels.listen { [weak self] in self?.heard($0) }
     }

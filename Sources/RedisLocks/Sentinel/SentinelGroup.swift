@@ -36,7 +36,7 @@ final class SentinelGroup: Sendable {
         self.primaryName = primaryName
         self.configuration = configuration
         self.platform = platform
-        tasks = BackgroundTasks(executor: platform.executor)
+        tasks = platform.tasks
     }
 
     /// The open connections.

@@ -71,6 +71,7 @@ private final class RedisAcquire: QueueRequest, Sendable {
 
     var owner: OwnerID { claimant.claim.owner }
     var isConnected: Bool { store.isConnected(for: keys) }
+    var lastAnswer: LeaseClock.Instant? { store.calls.router.target(for: keys.slot)?.client.current?.lastArrival }
     var needsConfirmation: Bool { store.replication != nil }
 
     init(_ request: borrowing LockRequest, on store: RedisStore) throws(LockError) {

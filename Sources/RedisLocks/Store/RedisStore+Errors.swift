@@ -7,9 +7,11 @@ extension RedisStore {
         let translated: LockError
         switch error {
         case RequestFailure.cancelled: return CancellationError()
+        case is RequestFailure where waiters.isClosed: return LockError.closed(store: label)
         case let failure as RequestFailure: translated = failure.lockError(store: label)
         case let error as RESPError: translated = error.lockError(store: label, doing: "a script")
-        case let error as TooFewReplicas: translated = .storeFailed(store: label, reason: error.reason)
+        case let error as TooFewReplicas:
+            translated = .storeFailed(store: label, reason: error.reason).caused(by: .unconfirmed)
         default: return error
         }
         guard let node = slot.flatMap(calls.router.target)?.node else { return translated }

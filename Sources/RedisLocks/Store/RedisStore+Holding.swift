@@ -77,12 +77,12 @@ extension RedisStore {
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
         let (claim, keys) = (request.claim, try keys(of: request.claim.name))
         // First: a loss may be reported at once.
-        let signals = try claims.hold(claim, keys, .init(ttl: request.ttl, isUncontended: false))
+        let signals = try claims.attach(request, keys)
         switch await renew([request]).first {
         case .confirmed(let validity): return signals.grant(claim, token, validity)
         case .refused, nil: return nil
         case .unknown(let error):
-            claims.removeHolder(claim.owner)
+            detach(claim)
             throw Task.isCancelled ? CancellationError() : error
         }
     }

@@ -19,6 +19,6 @@ extension RedisStore: Reconnecting {
 
     /// A new primary lacks replicas for a while: it refuses writes, or too few replicas confirm them.
     package func isPartOfFailover(_ failure: LockError) -> Bool {
-        failure.cause == .server(code: "NOREPLICAS") || (replication != nil && failure.cause == nil)
+        failure.cause == .server(code: "NOREPLICAS") || failure.cause == .unconfirmed
     }
 }

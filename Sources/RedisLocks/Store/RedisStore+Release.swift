@@ -4,7 +4,9 @@ import NetworkSupport
 extension RedisStore {
     /// Releases a claim, or withdraws it; see `LockStore.release`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
-        try await release(claim, keptFor: nil) == .nothing ? .notFound : .removed
+        try await waiters.releasing(claim, keptFor: nil) {
+            try await release(claim, keptFor: nil) == .nothing ? .notFound : .removed
+        }
     }
 
     /// A deferred release: the server releases the claim after `delay`; see `LockStore.release`.
@@ -13,14 +15,18 @@ extension RedisStore {
     /// queue gets the lock when the key expires. A repeated request may shorten the time, and never extends it.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
         guard delay > .zero else { return try await release(claim) }
-        let found = try await release(claim, keptFor: delay)
-        // The claim was a waiter and has left the queue: no key is kept.
-        return found == .held ? .removed : .notFound
+        return try await waiters.releasing(claim, keptFor: delay) {
+            // A waiter only leaves the queue: no key is kept.
+            try await release(claim, keptFor: delay) == .held ? .removed : .notFound
+        }
     }
 
     private func release(_ claim: LockClaim, keptFor kept: Duration?) async throws -> ReleaseAnswer {
         let keys = try keys(of: claim.name)
-        guard claims.remove(claim.owner) else { return .nothing }
+        let (mayBeStored, entry) = claims.remove(claim.owner)
+        guard mayBeStored else { return .nothing }
+        // Not earlier: the caller may be the body that this cancels.
+        defer { entry?.endAttachments(.ended) }
         let start = clock.now
         // Not every server reports changes.
         defer { observers.raise(keys.lock) }
@@ -40,7 +46,7 @@ extension RedisStore {
 
     /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
     public func detach(_ claim: LockClaim) {
-        claims.removeHolder(claim.owner)
+        claims.detach(claim.owner)
     }
 
     /// Forces the release of a lock, even that of another library; see `LockStore.forceRelease`.

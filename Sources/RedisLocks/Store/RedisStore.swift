@@ -23,6 +23,7 @@ public final class RedisStore: LockStore {
     /// reach the server without switching threads; they must not block.
     public var executor: (any TaskExecutor)? { loop }
     private let loop: EventLoopExecutor
+    private let shutdown: StoreShutdown
 
     let configuration: RedisConfiguration
     private let routers: RouterFactory
@@ -68,28 +69,40 @@ public final class RedisStore: LockStore {
         try self.init(RedisConfiguration(url: url))
     }
 
-    /// Makes a store on a platform, which several stores can share. Sentinels have a dialer of their own, for their
-    /// TLS.
+    /// Makes a store for a URL, with the application's event loops and logger.
+    ///
+    /// - Parameters:
+    ///   - url: See ``RedisConfiguration/init(url:)``.
+    ///   - eventLoopGroup: SwiftNIO's shared group by default. Close the store before the group shuts down.
+    ///   - logger: Gets warnings for operators, and details at the debug level.
+    /// - Throws: `LockError.invalid` for a URL or a group that cannot work.
+    public convenience init(_ url: String, eventLoopGroup: (any EventLoopGroup)? = nil, logger: Logger = .current)
+        throws(LockError)
+    {
+        try self.init(RedisConfiguration(url: url), eventLoopGroup: eventLoopGroup, logger: logger)
+    }
+
+    /// Makes a store on a platform. Sentinels have a dialer of their own, for their TLS.
     init(_ configuration: RedisConfiguration, on platform: ClientPlatform, sentinelDialer: (any Dialer)? = nil) {
         self.configuration = configuration
         label = configuration.label
         clock = platform.clock
         logger = platform.logger
         random = platform.random
-        loop = platform.executor
+        (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
         texts = ClientTextWriter(client: OwnerID(from: random), prefix: configuration.keyPrefix)
-        tasks = BackgroundTasks(executor: platform.executor)
+        tasks = platform.tasks
         timers = Timers(clock: clock, executor: platform.executor)
         let router = PushRouter()
         routers = RouterFactory(configuration, platform, sentinelDialer: sentinelDialer)
         calls = routers.calls(for: .scripts(channel: texts.channel), events: router.events)
         replication = Replication(configuration, routers)
         let heartbeats = RedisHeartbeats(calls: calls, texts: texts)
-        waiters = QueueClient(configuration, server: heartbeats, on: platform, timers: timers, tasks: tasks)
+        waiters = QueueClient(configuration, server: heartbeats, on: platform, timers: timers)
         claims = RedisClaims(calls: calls, waiters: waiters, timers: timers, tasks: tasks)
         let mayFailOver = configuration.topology != .server || configuration.namesGroup
         repeater =
-            mayFailOver ? ReleaseRepeater(on: platform, timers: timers, tasks: tasks, send: calls.repeatRelease) : nil
+            mayFailOver ? ReleaseRepeater(on: platform, send: calls.repeatRelease) : nil
         observers = router.observers
         router.claims = claims
         router.repeater = repeater
@@ -101,21 +114,19 @@ public final class RedisStore: LockStore {
 
     /// Ends all waits, releases all claims, and closes the connection; see `LockStore.close`.
     public func close() async {
-        guard let ended = claims.close() else { return }
-        let deadline = clock.now.advanced(by: Self.closingTime)
-        await withTaskGroup(of: Void.self) { group in
-            for claim in ended {
-                guard let keys = try? keys(of: claim.name), isConnected(for: keys) else { continue }
-                group.addTask {
-                    _ = try? await self.calls.run(ReleaseRequest(owner: claim.owner, keys: keys), until: deadline)
-                    self.repeater?.released(claim)
-                }
-            }
+        await shutdown.run(release: releaseAll, disconnect: disconnect)
+    }
+
+    private func releaseAll() async {
+        let deadline = await waiters.close(closeHolders: claims.close) { [self] claim, kept, deadline in
+            guard let keys = try? keys(of: claim.name), isConnected(for: keys) else { return false }
+            let keptUntil = kept.map(clock.now.advanced(by:))
+            defer { repeater?.released(claim, keptUntil: keptUntil) }
+            let request = ReleaseRequest(owner: claim.owner, keys: keys, keptFor: kept)
+            return (try? await calls.run(request, until: deadline)) != nil
         }
         let extended = await awaitFailover { routers.sentinelConnections }
         await repeater?.finish(until: extended ?? deadline)
-        loop.storeClosed()
-        disconnect()
     }
 
     private func disconnect() {
@@ -123,10 +134,8 @@ public final class RedisStore: LockStore {
         calls.router.close()
         replication?.calls.router.close()
         routers.close()
+        observers.raiseAll()
     }
-
-    /// How long closing waits for the server at the most.
-    private static let closingTime = Duration.seconds(1)
 }
 
 extension RedisStore: ServerNaming {

@@ -227,6 +227,7 @@ extension ClientLoop: ConnectionOwner {
             self.link?.hasSpoken = true
             reconnector.heard(attempt)
         }
+        client?.heard()
         reader.decoder.append(bytes)
         do {
             // What comes after something that ends the connection does not count.

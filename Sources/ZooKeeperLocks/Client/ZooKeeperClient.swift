@@ -20,6 +20,7 @@ final class ZooKeeperClient: Sendable {
         var view: SessionView
         var isStarted = false
         var isClosed = false
+        var lastAnswer: LeaseClock.Instant?
         var outbox: [RequestBatch] = []
         var whenAttached: (@Sendable () -> Void)?
     }
@@ -49,6 +50,9 @@ final class ZooKeeperClient: Sendable {
 
     /// What is known of the session now.
     var view: SessionView { state.withLock { $0.view } }
+
+    /// When the server has last sent something; `nil` without a connection.
+    var lastAnswer: LeaseClock.Instant? { state.withLock { $0.view.isAttached ? $0.lastAnswer : nil } }
 
     /// Whether there has ever been a connection.
     var hasBeenAttached: Bool { gate.hasBeenConnected }
@@ -106,6 +110,7 @@ final class ZooKeeperClient: Sendable {
 
     /// Removes a watch that no longer wants events of these paths.
     func forget(_ watch: Watch, at paths: [String]) {
+        guard !state.withLock({ $0.isClosed }) else { return }
         executor.eventLoop.execute { self.loop.value?.forget(watch, at: paths) }
     }
 
@@ -176,10 +181,12 @@ extension ZooKeeperClient {
 
     /// Everything that is posted within one turn of the event loop leaves in one write, in order.
     private func post(_ batch: RequestBatch) {
-        let isFirst = state.withLock { state in
+        let isFirst = state.withLock { state -> Bool? in
+            guard !state.isClosed else { return nil }
             state.outbox.append(batch)
             return state.outbox.count == 1
         }
+        guard let isFirst else { return batch.end(.closed) }
         guard isFirst else { return }
         executor.eventLoop.execute {
             let batches = self.state.withLock { state in
@@ -207,6 +214,8 @@ extension ZooKeeperClient {
         action?()
         _ = gate.connected(())
     }
+
+    func heard() { state.withLock { $0.lastAnswer = clock.now } }
 
     func detached(_ failure: ConnectionFailure) {
         state.withLock { $0.view.isAttached = false }

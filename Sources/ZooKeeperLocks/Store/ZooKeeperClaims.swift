@@ -35,6 +35,9 @@ final class ZooKeeperClaims: Sendable {
     /// Whether no further claim can wait or be held.
     var isClosed: Bool { state.withLock { $0.table.isClosed } }
 
+    /// About how many claims are being acquired or released.
+    var unsettledCount: Int { state.withLock { $0.table.all.count - $0.owners.count } }
+
     /// Throws `LockError.closed` if the store is closed.
     func checkOpen() throws(LockError) {
         if isClosed { throw closedError }
@@ -61,15 +64,12 @@ final class ZooKeeperClaims: Sendable {
     }
 
     /// Ends all waits, also those that begin later, and reports the loss to all holders.
-    ///
-    /// - Returns: `false` if the store was closed before.
-    func close() -> Bool {
+    func close() {
         let ended = state.withLock { state in
             state.owners = [:]
-            return state.table.isClosed ? nil : state.table.close()
+            return state.table.close()
         }
-        ended?.announce(.closed) { $0.yield(.failed(closedError)) }
-        return ended != nil
+        ended.announce(.closed) { $0.yield(.failed(closedError)) }
     }
 }
 

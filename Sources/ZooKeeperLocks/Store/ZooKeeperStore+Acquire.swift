@@ -145,6 +145,7 @@ extension ZooKeeperStore {
             case .failed(let failure):
                 // The server created nothing, so there is nothing to clean up.
                 if contender.isTurnedDown { claims.remove(owner) }
+                if case .request(.overdue) = failure { throw overdue(attempt) }
                 guard try await isWorthAnother(failure, attempt) else { throw translate(failure) }
                 step = contender.search()
             }
@@ -182,7 +183,7 @@ extension ZooKeeperStore {
         try claims.checkOpen()
         let requests = operations.map { ($0, $0.watchedPaths.isEmpty ? nil : watch) }
         while true {
-            guard attempt.effort.mayRepeat(at: clock.now) else { throw translate(RequestFailure.overdue) }
+            guard attempt.effort.mayRepeat(at: clock.now) else { throw overdue(attempt) }
             do {
                 try await client.attached(attempt.effort.connectionWait(at: clock.now))
                 let deadline = attempt.effort.replyDeadline(at: clock.now)
@@ -245,6 +246,17 @@ extension ZooKeeperStore {
         }
         if view.isShort(deadline, at: now) { keeper.proveNow() }
         return signals.grant(request.claim, nodes.token, .until(deadline))
+    }
+
+    /// The error of an acquire whose request was not answered in time.
+    private func overdue(_ attempt: AcquireAttempt) -> any Error {
+        attempt.effort.timeout(
+            of: attempt.request.claim.name,
+            Contention(),
+            at: clock.now,
+            lastAnswer: client.lastAnswer,
+            requests: claims.unsettledCount
+        ) ?? translate(RequestFailure.overdue)
     }
 
     /// Whether a failure is one that passes.

@@ -11,6 +11,7 @@ extension ZooKeeperStore {
     func translate(_ error: any Error) -> any Error {
         switch error {
         case RequestFailure.cancelled: CancellationError()
+        case is RequestFailure where claims.isClosed: LockError.closed(store: label)
         case let failure as RequestFailure: failure.lockError(store: label)
         case let error as ServerError: translate(error)
         case ClaimFailure.server(let error): translate(error)

@@ -99,7 +99,7 @@ extension ZooKeeperStore {
             while let self, client.view.id == nodes.sessionID {
                 let deadline = requestDeadline
                 if (try? await delete(nodes.paths, until: deadline)) != nil { break }
-                try? await clock.sleep(for: client.view.times.proofInterval)
+                guard await tasks.pause(for: client.view.times.proofInterval, on: clock) else { break }
             }
             self?.claims.cleared(nodes, of: owner)
         }

@@ -22,6 +22,7 @@ public final class ZooKeeperStore: LockStore {
     /// reach the server without switching threads; they must not block.
     public var executor: (any TaskExecutor)? { loop }
     private let loop: EventLoopExecutor
+    private let shutdown: StoreShutdown
 
     let configuration: ZooKeeperConfiguration
     let client: ZooKeeperClient
@@ -63,7 +64,7 @@ public final class ZooKeeperStore: LockStore {
         self.configuration = configuration
         (label, clock, logger, loop) = (configuration.label, platform.clock, platform.logger, platform.executor)
         paths = LockPaths(mapping: configuration.pathMapping, chroot: configuration.chroot)
-        tasks = BackgroundTasks(executor: loop)
+        (tasks, shutdown) = (platform.tasks, StoreShutdown(on: platform))
         timers = Timers(clock: clock, executor: loop)
         claims = ZooKeeperClaims(label: label)
         let handlers = ZooKeeperClient.Handlers(onExpired: claims.sessionEnded, onDenied: claims.failWaiters)
@@ -85,6 +86,19 @@ public final class ZooKeeperStore: LockStore {
         try self.init(ZooKeeperConfiguration(url: url))
     }
 
+    /// Makes a store for a URL, with the application's event loops and logger.
+    ///
+    /// - Parameters:
+    ///   - url: See ``ZooKeeperConfiguration/init(url:)``.
+    ///   - eventLoopGroup: SwiftNIO's shared group by default. Close the store before the group shuts down.
+    ///   - logger: Gets warnings for operators, and details at the debug level.
+    /// - Throws: `LockError.invalid` for a URL or a group that cannot work.
+    public convenience init(_ url: String, eventLoopGroup: (any EventLoopGroup)? = nil, logger: Logger = .current)
+        throws(LockError)
+    {
+        try self.init(ZooKeeperConfiguration(url: url), eventLoopGroup: eventLoopGroup, logger: logger)
+    }
+
     /// Locks and permits, in order, for as long as the session lives. Not all recipes have all of them; see
     /// ``ZooKeeperRecipe``.
     public var capabilities: StoreCapabilities {
@@ -104,10 +118,12 @@ public final class ZooKeeperStore: LockStore {
 
     /// Ends all waits, releases all claims, and ends the session, which deletes all its nodes; see `LockStore.close`.
     public func close() async {
-        guard claims.close() else { return }
-        await client.close()
-        loop.storeClosed()
-        timers.close()
+        await shutdown.run { [self] in
+            claims.close()
+            await client.close()
+        } disconnect: { [timers] in
+            timers.close()
+        }
     }
 
     deinit {

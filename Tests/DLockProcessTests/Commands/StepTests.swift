@@ -132,4 +132,32 @@ import Testing
         let finished = try await CommandLineTool().shell("dlock \(line)", environment: ["L": lease])
         #expect(finished.exitCode == 64 && finished.errors.contains(text), "\(finished)")
     }
+
+    @Test(arguments: stores)
+    func `An acquire holds its first lock with an ordinary lease while it waits`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            let blocker = try await acquire(tool, "--ttl", "1h", "web")
+            let waiter = try tool.start("acquire", "--ttl", "14d", "--also", "db", "web")
+            try await tool.waitUntil("web", waiters: 1)
+            let holders = try await tool.run("status", "--json", "db").json()["holders"] as? [Finished.Members]
+            #expect(try #require(holders?.first?["remaining_seconds"] as? Double) <= 30)
+            #expect(try await tool.run("release", blocker).exitCode == 0)
+            let lease = try #require(try await waiter.finished().output.split(separator: "\n").last)
+            #expect(try await remaining(tool, String(lease)) > 13 * 86_400)
+        }
+    }
+
+    @Test func `An acquire queues again if its first lock expires while it waits`() async throws {
+        try await TestedStore.redis.with { tool in
+            let blocker = try await acquire(tool, "--ttl", "1h", "web")
+            let waiter = try tool.start("acquire", "--ttl", "4s", "--also", "db", "web")
+            try await tool.waitUntil("web", waiters: 1)
+            waiter.signal(SIGSTOP)
+            #expect(try await tool.run("wait", "db").exitCode == 0)
+            waiter.signal(SIGCONT)
+            #expect(try await tool.run("release", blocker).exitCode == 0)
+            let finished = try await waiter.finished()
+            #expect(finished.exitCode == 0 && finished.output.split(separator: "\n").count == 2, "\(finished)")
+        }
+    }
 }

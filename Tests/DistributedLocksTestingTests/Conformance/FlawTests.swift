@@ -28,8 +28,28 @@ import Testing
         }
     }
 
+    /// All clients of a toy store are one object, so it cannot have this flaw.
+    @Test func `A client that leaves its claims when it closes fails the check for that`() async throws {
+        struct Client: LockStore {
+            let base: MemoryStore
+            var label: String { base.label }
+            var clock: LeaseClock { base.clock }
+            var capabilities: StoreCapabilities { base.capabilities }
+            func acquire(_ request: LockRequest) async throws -> Acquisition { try await base.acquire(request) }
+            func release(_ claim: LockClaim) async throws -> ClaimRemoval { try await base.release(claim) }
+            func status(of name: LockName) async throws -> LockStatus { try await base.status(of: name) }
+            func close() {}
+        }
+        let clock = ManualClock()
+        let client = Client(base: MemoryStore(clock: clock.leaseClock))
+        let check = try #require(StoreConformance.checks.first { $0.name == "closing.inFlight" })
+        await #expect(throws: ConformanceFailure.self) {
+            try await check.run(on: StoreFixture(clock: clock) { client })
+        }
+    }
+
     @Test func `Each check fails for some flaw, except the one that does not depend on the store`() {
-        let found = Set(Flaw.allCases.flatMap { $0.seenBy + $0.stuckIn })
+        let found = Set(Flaw.allCases.flatMap { $0.seenBy + $0.stuckIn } + ["closing.inFlight"])
         #expect(Set(StoreConformance.checks.map(\.name)).subtracting(found) == ["services.unsupported"])
         #expect(StoreConformance.checks.count == Set(StoreConformance.checks.map(\.name)).count)
     }

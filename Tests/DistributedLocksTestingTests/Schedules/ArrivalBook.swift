@@ -31,6 +31,16 @@ actor ArrivalBook: LockStore {
 
     func renew(_ requests: [RenewalRequest]) async -> [Renewal] { await base.renew(requests) }
     func release(_ claim: LockClaim) async throws -> ClaimRemoval { try await base.release(claim) }
+    func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
+        try await base.release(claim, after: delay)
+    }
+    nonisolated func detach(_ claim: LockClaim) { base.detach(claim) }
+    func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
+        try await base.attach(request, token: token)
+    }
+    func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
+        try await base.changeMode(of: claim, to: mode)
+    }
     func status(of name: LockName) async throws -> LockStatus { try await base.status(of: name) }
     func list() async throws -> [LockStatus] { try await base.list() }
     func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {

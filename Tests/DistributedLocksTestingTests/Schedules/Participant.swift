@@ -1,11 +1,13 @@
 import DistributedLocks
 import DistributedLocksTesting
 import Synchronization
+import Workload
 
 /// One service with a line of its own to the store.
 struct Participant: Sendable {
     let line: FaultyStore
     let service: LockService
+    let workload: Workload
 }
 
 /// An acquire under way, and its outcome.

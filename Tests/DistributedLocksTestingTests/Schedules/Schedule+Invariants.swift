@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import Workload
 
 /// A violation, with its schedule.
 struct ScheduleFailure: Error, CustomStringConvertible {
@@ -53,19 +54,26 @@ extension Schedule {
             participant.line.resume()
         }
         if seed % 5 == 0 { for trial in trials { trial.cancel() } }
+        let workloads = (participants + crashed).map(\.workload)
+        for workload in workloads { workload.shutDown() }
         var drains: [Chore]?
         for round in 0..<4_000 {
             for lease in trials.compactMap(\.liveLease) { release(lease) }
-            let isQuiet = trials.allSatisfy(\.hasEnded) && releases.allSatisfy(\.hasEnded)
+            let isQuiet =
+                trials.allSatisfy(\.hasEnded) && releases.allSatisfy(\.hasEnded)
+                && workloads.allSatisfy(\.pending.isEmpty)
             if isQuiet, drains == nil { drains = participants.map { one in Chore { await one.service.drain() } } }
             if isQuiet, drains?.allSatisfy(\.hasEnded) == true, try await book.list().isEmpty {
+                var bodies = BodyChecker(forceDelay: Self.ttl * 2)
+                for event in events.all { bodies.take(event) }
+                if let violation = bodies.violations.first { throw failure(violation) }
                 return try await checkInvariants()
             }
             for _ in 0..<10 { await Task.yield() }
             clock.jump(by: .seconds(1))
             if round % 200 == 199 { try await ContinuousClock().sleep(for: .milliseconds(5)) }
         }
-        throw failure("it does not end: \(try await leftovers(drains))")
+        throw failure("it does not end: \(try await leftovers(drains)); \(workloads.flatMap(\.pending))")
     }
 
     private func leftovers(_ drains: [Chore]?) async throws -> String {

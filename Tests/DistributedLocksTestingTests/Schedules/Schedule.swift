@@ -1,6 +1,7 @@
 import DistributedLocks
 import DistributedLocksTesting
 import Logging
+import Workload
 
 /// A random schedule: services that acquire, release, lose their lines and crash, on one memory store under a manual
 /// clock.
@@ -18,6 +19,7 @@ final class Schedule {
     var crashed: [Participant] = []
     var trials: [Trial] = []
     var releases: [Chore] = []
+    let events = Recorder<WorkloadEvent>()
     var history: [Step] = []
     private var generator: SeededGenerator
     private let expires: Bool
@@ -60,13 +62,25 @@ final class Schedule {
         configuration.ttl = Self.ttl
         configuration.logger = Logger(label: "schedule") { _ in SwiftLogNoOpLogHandler() }
         configuration.random = RandomSource(SeededGenerator(seed: generator.next()))
-        return Participant(line: line, service: LockService(line, configuration: configuration))
+        let service = LockService(line, configuration: configuration)
+        var settings = Workload.Settings(lease: Self.ttl, focus: seed)
+        // The clock does not wait for tasks. A body that is never cancelled shows as a call that does not end.
+        settings.cancellationDelay = .seconds(1_000_000)
+        let workload = Workload(
+            service,
+            process: "\(generator.next())",
+            settings,
+            now: { [clock] in Int64(clock.now.offset / .nanoseconds(1)) },
+            record: events.add
+        )
+        return Participant(line: line, service: service, workload: workload)
     }
 
     private func take(_ step: Step) async throws {
         switch step {
         case .acquire(let service, let name, let mode, let timeout):
             trials.append(Trial(try lock(participants[service].service, names[name].text, mode), timeout: timeout))
+        case .call(let service, let seed): participants[service].workload.step(seed: seed)
         case .cancel(let number):
             choose(trials.filter { !$0.hasEnded }, number)?.cancel()
         case .release(let number):

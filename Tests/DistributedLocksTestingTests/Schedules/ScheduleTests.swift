@@ -1,5 +1,7 @@
+import DistributedLocksTesting
 import Foundation
 import Testing
+import Workload
 
 /// `DLOCK_SEEDS` says how many schedules are run; `DLOCK_SEED` runs one of them, many times, since the order in which
 /// tasks run differs from time to time.
@@ -29,12 +31,18 @@ import Testing
 
     private func run(_ seeds: Range<UInt64>, expires: Bool) async throws {
         var tally = Tally()
+        var bodies = BodyChecker(forceDelay: .zero)
         for seed in seeds where (seed % 2 == 0) == expires {
             let schedule = try Schedule(seed: seed)
             try await schedule.run()
             tally.count(schedule.trials)
+            for event in schedule.events.all { bodies.take(event) }
         }
         if seeds.count == Self.chunkSize {
+            for kind in WorkloadCall.Kind.allCases {
+                #expect(bodies.outcomes[kind]?.contains("returned") == true, "\(kind)")
+            }
+            #expect(Set(bodies.outcomes.values.joined()).isSuperset(of: ["cancelled", "busy", "timed out", "lost"]))
             let everything = Tally.everything(expires: expires)
             #expect(Set(tally.counts.keys) == everything, "all of it happens, and nothing else: \(tally.counts)")
         }

@@ -5,6 +5,8 @@ import DistributedLocksTesting
 enum Step: Sendable {
     /// A participant requests a lock; it waits for ever without a timeout, and not at all if the timeout is zero.
     case acquire(service: Int, name: Int, mode: LockMode, timeout: Duration?)
+    /// A step of the `Workload`.
+    case call(service: Int, seed: UInt64)
     case cancel(Int)
     case release(Int)
     case forceRelease(name: Int)
@@ -19,7 +21,8 @@ enum Step: Sendable {
 
     static func random(from generator: inout SeededGenerator, expires: Bool) -> Step {
         func number(_ range: Range<Int>) -> Int { Int.random(in: range, using: &generator) }
-        switch number(0..<100) {
+        switch number(0..<120) {
+        case 100...: return .call(service: number(0..<2), seed: generator.next())
         case 0..<40: return acquire(from: &generator)
         case 40..<46: return .cancel(number(0..<1_000))
         case 46..<66: return .release(number(0..<1_000))

@@ -106,4 +106,32 @@ import Testing
         await #expect(throws: LockError.self) { try await group.detach() }
         #expect(try await other.list().isEmpty)
     }
+
+    @Test func `A step is renewed after another one under the same lease has ended`() async throws {
+        let leases = try await leases(ttl: .seconds(3))
+        let (long, short) = (await step(leases, seconds: 10), await step(leases, seconds: 0))
+        try await short.value
+        await clock.advance(by: .seconds(10))
+        try await long.value
+        #expect(ends.all == [.zero, .seconds(10)])
+    }
+
+    @Test func `A step cannot change the mode of its lease`() async throws {
+        let lease = try await leases()[0]
+        let error = await #expect(throws: LockError.self) {
+            try await locks.withLease(lease) { try await $0.downgrade() }
+        }
+        #expect(error?.description.contains("cannot change in withLease") == true)
+        #expect(try await other.status(of: "a").holders.map(\.mode) == [.exclusive])
+    }
+
+    @Test func `A late renewal does not shorten a lease that is detached for longer`() async throws {
+        let held = try await locks.lock("a").acquire()
+        await #expect(throws: LockError.self) { try await held.detach(ttl: .zero) }
+        try line.inject(.delayedRequest(.seconds(3)), into: .renew)
+        await clock.advance(by: .seconds(10))
+        let detaching = Task { try await held.detach(ttl: .seconds(3_600)) }
+        await clock.advance(by: .seconds(4))
+        #expect(try await other.remainingTime(of: detaching.value) > .seconds(3_590))
+    }
 }

@@ -87,10 +87,9 @@ import Testing
 
     @Test func `A lock is held without a process`() async throws {
         let locks = LockService(MemoryStore(lifetime: .expiring(.milliseconds(1)...(.seconds(3_600)))))
-        let options = LockOptions(ttl: .seconds(600))
         let text: String
         do {
-            let lease = try await locks.lock("deploy", options: options).acquire().detach()
+            let lease = try await locks.lock("deploy").acquire().detach(ttl: .seconds(600))
             print(lease)
             text = lease.description
         }

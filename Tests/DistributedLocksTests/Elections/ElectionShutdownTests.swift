@@ -74,4 +74,18 @@ import Testing
         }
         #expect(store.callCount(of: .acquire) == 1)
     }
+
+    @Test func `The leaders end on graceful shutdown`() async throws {
+        let (election, seen) = (try locks.election("e"), Recorder<String>())
+        await testGracefulShutdown { trigger in
+            let observer = Task {
+                for await _ in election.leaders { seen.add("leader") }
+                seen.add("end")
+            }
+            await clock.advance(by: .seconds(1))
+            trigger.triggerGracefulShutdown()
+            #expect(await clock.settle { seen.all == ["leader", "end"] })
+            observer.cancel()
+        }
+    }
 }

@@ -203,4 +203,17 @@ import Testing
             #expect(inner.fencingToken > outer.fencingToken)
         }
     }
+
+    @Test func `A nested body is cancelled by the loss of the outer lease`() async throws {
+        let locks = LockService(MemoryStore(), configuration: .testing())
+        let lock = try locks.lock("a", options: LockOptions(reentrant: true))
+        await #expect(throws: LockError.lost(lock.name, .revoked)) {
+            try await lock.withLockInCurrentTask { _ in
+                try await lock.withLock { _ in
+                    _ = try await locks.forceRelease("a")
+                    #expect(await ManualClock().settle { Task.isCancelled })
+                }
+            }
+        }
+    }
 }

@@ -229,4 +229,32 @@ import Testing
         #expect(throws: LockError.self) { try locks.pool(String(repeating: "p", count: 1_020), of: [1]) }
         #expect(throws: LockError.self) { try locks.pool("p", of: [1], options: LockOptions(reentrant: true)) }
     }
+
+    @Test func `A waiter that loses its resource behind a drain queues again`() async throws {
+        let (drain, waiter) = (try await locks.lock("gpu").acquire(), try await request([0]))
+        let repair = Task { try await locks.lock("gpu:pool:0").acquire() }
+        await clock.advance(by: .zero)
+        _ = try await locks.forceRelease("gpu:pool:0")
+        await drain.release()
+        await clock.advance(by: .zero)
+        #expect(grants.all == [])
+        try await repair.value.release()
+        await clock.advance(by: .zero)
+        #expect(grants.all == [0])
+        await end(waiter)
+    }
+
+    @Test func `A body in the current task sees the loss of its entry, after which a drain can begin`() async throws {
+        let pool = try locks.pool("gpu", of: [0])
+        await #expect(throws: LockError.lost(pool.name, .revoked)) {
+            try await pool.withResourceInCurrentTask { _, lease in
+                let losses = Recorder<LossReason>()
+                lease.onLoss(losses.add)
+                var states = lease.states.makeAsyncIterator()
+                _ = try await store.forceRelease(pool.name, from: .any)
+                #expect(lease.state == .lost(.revoked) && losses.all == [.revoked])
+                #expect(await states.next() == .lost(.revoked))
+            }
+        }
+    }
 }

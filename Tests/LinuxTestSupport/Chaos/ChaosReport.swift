@@ -1,5 +1,6 @@
 import DistributedLocks
 import HistoryChecking
+import Workload
 
 /// What was found in chaos.
 package struct ChaosReport: Sendable, CustomStringConvertible {
@@ -25,6 +26,7 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
     private var losses: [String: Int] = [:]
     private var promises: [LockViolation.Promise: Int] = [:]
     private let seed: UInt64
+    private(set) var bodies: BodyChecker
 
     init(
         _ options: ChaosOptions,
@@ -36,6 +38,12 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         remains: [String]
     ) {
         seed = options.seed
+        // The longest lease is a detached one of twice the usual length, or a ZooKeeper session.
+        bodies = BodyChecker(forceDelay: options.ttl * 3)
+        for event in transcripts.flatMap(\.workload) { bodies.take(event) }
+        for record in records where record.fault.loss == .everything {
+            bodies.take(.dataLost(Int64(record.begin)...Int64(record.end)))
+        }
         foreignGrants = peers.count
         let holds = transcripts.flatMap(\.holds) + peers
         var events = transcripts.flatMap(\.events) + peers.map(Self.request)
@@ -46,7 +54,7 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         var checker = HistoryChecker(LockPromises(livenessLimit: options.livenessLimit))
         checker.take(events.sorted { ($0.time, $0.kind.rank) < ($1.time, $1.kind.rank) })
         checker.finish(at: .nanoseconds(finished))
-        violations = checker.violations.map { Self.describe($0, holds, records) }
+        violations = checker.violations.map { Self.describe($0, holds, records) } + bodies.violations
         for violation in checker.violations { promises[violation.promise, default: 0] += 1 }
         grants = checker.grants
         for transcript in transcripts where !transcript.isKilled && !transcript.isFinished {
@@ -136,6 +144,7 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         let theirs = "\(foreignGrants) of them of other libraries and of dlock"
         lines.append("seed \(seed): \(faults) faults, \(grants) grants, \(theirs)")
         lines.append("overlaps: \(overlaps), tokens out of order: \(disorder), other broken promises: \(others)")
+        lines.append("workload: \(bodies.holdCount) holds by \(bodies.outcomes.count) kinds of calls")
         let reasons = losses.sorted { $0.key < $1.key }.map { "\($0.value) × \($0.key)" }
         lines.append("leases lost: \(reasons.isEmpty ? "none" : reasons.joined(separator: ", "))")
         return lines.joined(separator: "\n")

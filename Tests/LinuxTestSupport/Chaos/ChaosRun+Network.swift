@@ -1,5 +1,6 @@
 import TestSupport
 import Testing
+import Workload
 
 extension ChaosRun {
     /// Runs chaos on real servers whose network has faults, too.
@@ -47,6 +48,6 @@ extension ChaosReport {
     package func check() {
         print("\n\(self)\n")
         #expect(violations.isEmpty, "\(violations.prefix(20).joined(separator: "\n"))")
-        #expect(grants > 50, "nothing happened that is worth to be checked")
+        #expect(grants > 50 && bodies.holdCount > 0, "nothing happened that is worth to be checked")
     }
 }

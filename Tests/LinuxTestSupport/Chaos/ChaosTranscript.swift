@@ -1,5 +1,6 @@
 import DistributedLocks
 import HistoryChecking
+import Workload
 
 /// What a process has written down: see `Tests/StoreProbe/ChaosProbe.swift`.
 struct ChaosTranscript: Sendable {
@@ -12,6 +13,7 @@ struct ChaosTranscript: Sendable {
     private(set) var events: [LockEvent] = []
     /// The requests that were lost, and why.
     private(set) var losses: [(time: Int, reason: String)] = []
+    private(set) var workload: [WorkloadEvent] = []
     /// Whether the process has come to its end by itself.
     private(set) var isFinished = false
 
@@ -29,6 +31,10 @@ struct ChaosTranscript: Sendable {
         var open: [Int: ChaosHold] = [:]
         for words in lines {
             isFinished = words.first == "finished"
+            if words.first == "workload" {
+                let line = words.dropFirst().joined(separator: " ")
+                workload.append((try? WorkloadEvent(line: line)) ?? .violation("unreadable: \(line)"))
+            }
             guard words.count >= 3, let number = Int(words[1]) else { continue }
             let id = firstID + number
             switch words[0] {

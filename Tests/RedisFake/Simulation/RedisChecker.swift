@@ -171,6 +171,7 @@ final class RedisChecker: SimulationChecker {
     /// The server is about to lose what it knows of all locks.
     func forgiveAll() {
         for name in conditions.names { forgive(name) }
+        dataIsLost()
         record(.orderLost)
     }
 

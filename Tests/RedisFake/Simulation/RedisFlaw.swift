@@ -57,7 +57,8 @@ enum RedisFlaw: String, CaseIterable {
         switch self {
         case .lateDeadline: 1
         case .keepsForEver, .droppedReply: 2
-        case .slowClock, .mixedAnswers: 4
+        case .mixedAnswers: 4
+        case .slowClock: 5
         case .carriesOn: 7
         case .unconditionalAcquire: 21
         case .deadHandOver: 47
@@ -68,8 +69,8 @@ enum RedisFlaw: String, CaseIterable {
         case .noHandOver: 76
         case .forgottenGrant: 78
         case .forgetfulToken: 213
-        case .falseConfirmation: 827
-        case .revivingRenewal: 55
+        case .falseConfirmation: 954
+        case .revivingRenewal: 72
         default: 0
         }
     }

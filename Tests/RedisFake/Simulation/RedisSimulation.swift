@@ -48,8 +48,6 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
 
     override func keepsNext() -> Bool { chance(4) }
 
-    override var forgetsNotes: Bool { conditions.isForgetful }
-
     override func run() {
         redis.onCommand = { [unowned self] in checker.serving($0, $1) }
         redis.tampering = { [unowned self] reply, words, _ in self.reply(to: words, reply) }

@@ -31,10 +31,10 @@ import Testing
     @Test func `A claim that never reached the server needs a withdrawal only once it waits`() throws {
         let keys = try store.keys(of: claim.name)
         store.claims.acquireFailed(claim, keys, isUntouched: true)
-        #expect(!store.claims.remove(claim.owner))
+        #expect(!store.claims.remove(claim.owner).mayBeStored)
         store.claims.acquireFailed(claim, keys, isUntouched: true)
         let slot = admit()
-        #expect(store.claims.remove(claim.owner))
+        #expect(store.claims.remove(claim.owner).mayBeStored)
         #expect(slot.current != nil && !store.claims.waiters.hasWaiters)
     }
 }

@@ -2,6 +2,7 @@ import DistributedLocks
 import LinuxTestSupport
 import RedisLocks
 import TestSupport
+import Workload
 
 extension ChaosOptions {
     /// Asks for each lock once more, without waiting.
@@ -10,7 +11,7 @@ extension ChaosOptions {
     /// counts for nothing, but stays until the next request or the expiry of the queue.
     func askForEachLock(at url: String) async throws {
         try await closing(LockService.quiet(try RedisStore(RedisConfiguration(url: url), logger: .quiet))) { service in
-            for name in allNames { try await service.lock(name).tryAcquire()?.release() }
+            for name in allNames + Workload.names { try await service.lock(name).tryAcquire()?.release() }
         }
     }
 }

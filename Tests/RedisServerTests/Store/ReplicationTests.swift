@@ -78,4 +78,21 @@ import Testing
             await service.close()
         }
     }
+
+    @Test func `A group waits for a missing replica, as a single lock does`() async throws {
+        try await TestRedisServer.with { primary in
+            let service = try Self.makeService(primary.port)
+            let waiter = Task {
+                try await service.lock(all: ["a", "b"]).withLock(timeout: .seconds(60)) { $0.leases.count }
+            }
+            try await waitUntil("a retry") {
+                let calls = try await primary.command(["INFO", "commandstats"]).text?.firstMatch(
+                    of: /_wait:calls=(\d+)/
+                )
+                return calls.flatMap { Int($0.1) } ?? 0 > 2
+            }
+            #expect(try await primary.withReplica { _ in try await waiter.value } == 2)
+            await service.close()
+        }
+    }
 }

@@ -33,8 +33,6 @@ public final class SimulatedUser: CustomStringConvertible {
     /// The same as text, for checks at each step.
     package private(set) var ownerText: String?
     private var lease: Lease?
-    /// Whether a lease that came with a leadership was held; `nil` before the first.
-    private var hasLed: Bool?
     private var task: Task<Void, Never>?
     private var stay: Task<Void, Never>?
     /// Whether the user has stopped.
@@ -97,9 +95,7 @@ public final class SimulatedUser: CustomStringConvertible {
         let checker = simulation.checker
         checker.asked(self, waitLimit == .zero ? .none : waitLimit == nil ? .unlimited : .limited)
         do {
-            if simulation.hasElections, mode == .exclusive, waitLimit == nil, number % 2 == 1 {
-                try await lead()
-            } else if let lease = try await acquire() {
+            if let lease = try await acquire() {
                 await hold(lease)
             } else {
                 note("cannot have it")
@@ -126,23 +122,6 @@ public final class SimulatedUser: CustomStringConvertible {
         simulation.checker.queued(self)
     }
 
-    /// Has the lock as the leader of an election. After a loss the campaign begins anew, and the user is content with
-    /// having led once.
-    private func lead() async throws {
-        let me = NIOLoopBound(self, eventLoop: process.eventLoop)
-        do {
-            try await process.service.election(name, ttl: options.ttl).lead { leadership in
-                if me.value.hasLed == nil { me.value.hasLed = await me.value.use(leadership.lease) }
-            }
-            // Whether the store has confirmed the release is not known: what remains is looked at in the end.
-            note("has led")
-        } catch {
-            guard hasLed != nil else { throw error }
-            note("campaigns no more: \(error)")
-        }
-        if hasLed == true { simulation.checker.released(self) }
-    }
-
     private func hold(_ lease: Lease) async {
         let wasGranted = await use(lease)
         let outcome = await lease.release()
@@ -154,7 +133,6 @@ public final class SimulatedUser: CustomStringConvertible {
     /// Relies on a lock for a while.
     ///
     /// - Returns: Whether the lock was held when it arrived.
-    @discardableResult
     private func use(_ lease: Lease) async -> Bool {
         let (simulation, checker) = (simulation, simulation.checker)
         self.lease = lease

@@ -1,70 +1,59 @@
+import DistributedLocks
 import DistributedLocksTesting
+import Logging
+import NIOCore
+import Workload
 
-/// What users want.
+/// Drives the `Workload` of all processes of a simulation.
 struct SimulatedWorkload {
-    private let simulation: StoreSimulation
-    private let leaseTime: Duration
+    let simulation: StoreSimulation
 
-    init(_ simulation: StoreSimulation) {
-        self.simulation = simulation
-        leaseTime = simulation.settings.leaseTime
+    private var lease: Duration { simulation.settings.leaseTime }
+
+    /// The workload of a new process.
+    func make(for service: LockService, _ parts: StoreProcess.Parts) -> Workload {
+        var settings = Workload.Settings(lease: lease, focus: ~simulation.seed)
+        (settings.isHealthy, settings.executor) = (simulation.isHealthy, parts.threads)
+        if !simulation.stallsTasks { settings.cancellationDelay = lease / 10 }
+        let bound = NIOLoopBound({ [unowned simulation] in simulation }, eventLoop: parts.eventLoop)
+        return Workload(service, process: parts.logger.label, settings, now: { bound.value().now }) {
+            bound.value().checker.take($0)
+        }
     }
 
     /// Goes on until it is calm.
     func begin() {
-        simulation.after(simulation.time(.zero...leaseTime / 4)) {
+        simulation.after(simulation.time(.zero...lease / 3)) {
             guard !simulation.isCalm, simulation.mayRequest() else { return }
-            act()
+            if let process = simulation.choice(simulation.living) { act(process) }
             begin()
         }
     }
 
-    private func act() {
-        guard let process = simulation.choice(simulation.living) else { return }
-        if simulation.settings.hasBursts, simulation.chance(25) {
-            burst(process)
-        } else if simulation.chance(80) {
-            process.schedule(.zero, request(of: process))
-        }
-        if simulation.chance(8) { inspect(process) }
-        if simulation.hasElections, simulation.chance(30) {
-            let length = simulation.time(.zero...leaseTime)
-            process.schedule(.zero) { process.workOnce(for: length) }
-        }
-        if simulation.chance(15), let user = simulation.choice(simulation.users.filter { $0.stage == .acquiring }) {
-            user.process.schedule(.zero) { user.cancel() }
+    private func act(_ process: StoreProcess) {
+        let seed = simulation.random.next()
+        process.schedule(.zero) { if !simulation.isCalm { process.workload.step(seed: seed) } }
+        guard simulation.has(.closings), simulation.chance(simulation.isHealthy ? 20 : 3) else { return }
+        // While the requests of that call are in flight.
+        let messages = simulation.chance(50) ? 1 : 8
+        process.schedule(simulation.time(.zero...simulation.settings.latency * messages)) {
+            guard !process.isStoreClosed else { return }
+            process.closeStore()
+            simulation.addProcess()
         }
     }
 
-    /// Reads the status of a lock, or takes it from its holder.
-    private func inspect(_ process: StoreProcess) {
-        let name = simulation.choice(simulation.settings.names) ?? ""
-        let isForced = simulation.settings.forcesReleases && simulation.chance(30)
-        process.schedule(.zero) { process.inspect(name, isForced: isForced) }
-    }
-
-    /// Several users of a process ask in the same moment, some for locks that are free. Those who hold them for the
-    /// same time also release them together.
-    private func burst(_ process: StoreProcess) {
-        let wanted = simulation.time(.zero...leaseTime / 5)
-        let requests = (0..<simulation.number(2...4)).map { _ in
-            request(of: process, for: simulation.choice(simulation.settings.names), wanted)
+    /// A process has closed its service: soon after, nothing of it may be left.
+    func closed(_ process: StoreProcess) {
+        guard simulation.hasWorkload, simulation.isHealthy, !simulation.hasEnded else { return }
+        simulation.after(lease / 10) {
+            if process.workload.pending.isEmpty, process.usersHaveEnded, process.backgroundWork > 0 {
+                simulation.violate("c\(process.number) is closed, and a task or timer is left")
+            }
+            simulation.living.first?.checkClaims(of: process.workload)
         }
-        process.schedule(.zero) { for request in requests { request() } }
-    }
-
-    private func request(of process: StoreProcess, for name: String? = nil, _ wanted: Duration? = nil) -> () -> Void {
-        let waitLimit: Duration?
-        switch simulation.number(0...9) {
-        case 0...5: waitLimit = nil
-        case 6...7: waitLimit = simulation.time(.milliseconds(1)...leaseTime)
-        default: waitLimit = .zero
+        simulation.after(Leaders.interval + lease / 4) {
+            if let call = process.workload.pending.first { simulation.violate("\(call) outlasts its service") }
         }
-        let wanted = wanted ?? simulation.time(.zero...simulation.longestHold())
-        let names = simulation.settings.names
-        let name = name ?? (simulation.chance(80) ? names[0] : names[1])
-        let isKept = simulation.keepsNext()
-        let mode = simulation.nextMode(of: name)
-        return { process.want(name, mode, waitLimit: waitLimit, for: wanted, isKept: isKept) }
     }
 }

@@ -1,6 +1,7 @@
 public import DistributedLocks
 import DistributedLocksTesting
 public import HistoryChecking
+import Workload
 
 /// Looks whether promises hold at any moment of a simulation, and at its end: here those of every store
 /// (``HistoryChecker``); a subclass adds what the servers of its store have to show.
@@ -13,8 +14,7 @@ open class SimulationChecker {
     public private(set) var events: [LockEvent] = []
     private var wasLost: Set<Int> = []
     private var isLivenessLimitReached = false
-    /// The slot whose work has begun last.
-    private var lastSlot: String?
+    private(set) var bodies: BodyChecker
 
     /// Makes a checker.
     ///
@@ -27,6 +27,8 @@ open class SimulationChecker {
         // The lease of a dead holder, and what all dead waiters may cost together.
         promises.vacancyLimit = simulation.settings.leaseTime + .seconds(15)
         history = HistoryChecker(promises)
+        // The next renewal finds a forced release. Without one the lease ends; some are detached for twice as long.
+        bodies = BodyChecker(forceDelay: simulation.settings.leaseTime * (simulation.isHealthy ? 0.75 : 2.04))
     }
 
     /// How often locks were granted.
@@ -85,11 +87,15 @@ open class SimulationChecker {
     /// Nothing of a claim remains, as its process says.
     open func ended(_ user: SimulatedUser) {}
 
-    /// Work that is to be done once in a slot has begun.
-    func worked(in slot: String) {
-        if slot == lastSlot, !simulation.forgetsNotes { simulation.violate("the work of slot \(slot) is done again") }
-        lastSlot = slot
+    func take(_ event: WorkloadEvent) {
+        guard !simulation.hasEnded else { return }
+        simulation.note("\(event)")
+        bodies.take(event)
+        if let violation = bodies.reported.first { simulation.violate(violation) }
     }
+
+    /// The servers may lose any lock or note now.
+    package func dataIsLost() { take(.dataLost(simulation.now...simulation.now)) }
 
     /// A process was killed.
     package func died(_ process: StoreProcess) { record(.died(process: "c\(process.number)")) }
@@ -136,6 +142,7 @@ open class SimulationChecker {
     func lookBack() {
         history.finish(at: .nanoseconds(simulation.now))
         if let violation = history.takeViolations().first { simulation.violate("\(violation)") }
+        if let violation = bodies.violations.first { simulation.violate(violation) }
         if let first = remains.first { simulation.violate("\(first) is left") }
         for process in simulation.living {
             let left = process.possessions.filter { $0.value != 0 }.sorted { $0.key < $1.key }

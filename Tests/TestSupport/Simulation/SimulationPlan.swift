@@ -11,6 +11,8 @@ package struct SimulationPlan<Conditions: SimulationConditions> {
     package let flaw: Conditions.Flaw?
     /// What users do; `nil` if that is drawn.
     let scene: CutScene?
+    /// Odd seeds have the `Workload`. Every fourth of them has no faults, so that closing has to leave nothing.
+    private(set) var hasWorkload = false
 
     /// The whole run of a seed, with conditions that are given.
     package init(_ conditions: Conditions, seed: UInt64 = 1, flaw: Conditions.Flaw? = nil, scene: CutScene? = nil) {
@@ -23,8 +25,10 @@ package struct SimulationPlan<Conditions: SimulationConditions> {
     init(seed: UInt64, within limits: SimulatedRun? = nil, flaw: Conditions.Flaw?) {
         var random = SeededGenerator(seed: seed)
         var conditions = Conditions(from: &random, flaw: flaw)
+        if flaw == nil, seed % 8 == 7 { conditions.troubles = [ProcessTrouble.closings.rawValue] }
         if let limits { (conditions.processes, conditions.troubles) = (limits.processes, limits.troubles) }
         self.init(conditions, seed: seed, flaw: flaw)
         (plannedRun, self.random) = (limits ?? plannedRun, random)
+        hasWorkload = flaw == nil && seed % 2 == 1
     }
 }

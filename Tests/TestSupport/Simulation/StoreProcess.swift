@@ -2,6 +2,7 @@ package import DistributedLocks
 import DistributedLocksTesting
 package import Logging
 import NIOCore
+import Workload
 
 /// A process of a ``StoreSimulation``: it uses a real store through a real service, and only what is around them is
 /// simulated.
@@ -31,6 +32,8 @@ open class StoreProcess: NetworkProcess {
 
     unowned let simulation: StoreSimulation
     package let service: LockService
+    let workload: Workload
+    private let timers: ManualClock
     /// Whether the user has closed the store.
     public private(set) var isStoreClosed = false
     /// Whether the store is closed, and nothing of it is left to do.
@@ -61,8 +64,10 @@ open class StoreProcess: NetworkProcess {
         configuration.logger = parts.logger
         configuration.holder = Holder(label: parts.logger.label)
         configuration.wallClock = WallClock { UnixTime(microseconds: 0) }
-        configuration.bodyExecutor = parts.threads
+        configuration.taskExecutor = parts.threads
         service = LockService(store, configuration: configuration)
+        workload = SimulatedWorkload(simulation: simulation).make(for: service, parts)
+        timers = parts.time
         super.init(
             simulation,
             clock: parts.clock,
@@ -78,7 +83,7 @@ open class StoreProcess: NetworkProcess {
     // MARK: For subclasses
 
     /// How many requests and releases are under way.
-    open var pendingCount: Int { service.pendingReleases + inspections }
+    open var pendingCount: Int { service.pendingReleases + inspections + workload.pending.count }
 
     /// What the store keeps, by a word for it.
     open var possessions: [String: Int] { ["requests": pendingCount] }
@@ -89,8 +94,13 @@ open class StoreProcess: NetworkProcess {
     /// What is under way, for people.
     var pendingWork: String {
         let end = isStoreClosed && !isClosed ? ", the end of the store" : ""
-        return "c\(number): \(pendingCount) in all, \(inspections) inspections\(end)"
+        return "c\(number): \(pendingCount) in all, \(inspections) inspections, \(workload.pending)\(end)"
     }
+
+    var usersHaveEnded: Bool { inspections == 0 && users.allSatisfy(\.hasEnded) }
+
+    /// How many requests, tasks and timers there are.
+    var backgroundWork: Int { pendingCount + timers.sleeperCount }
 
     // MARK: What it does
 
@@ -149,24 +159,13 @@ open class StoreProcess: NetworkProcess {
         }
     }
 
-    /// Does the work of the present period, unless another process has done it.
-    func workOnce(for length: Duration) {
+    /// Looks for the claims of a closed process.
+    func checkClaims(of closed: Workload) {
         inspections += 1
-        let period = (simulation.settings.leaseTime * 4).nanoseconds
-        let slot = "\(simulation.now / period)"
         let process = NIOLoopBound(self, eventLoop: eventLoop)
         Task(executorPreference: threads) { [service] in
-            let outcome: String
-            do {
-                let result = try await service.lock("once").once(in: slot) { _ in
-                    process.value.simulation.checker.worked(in: slot)
-                    try await service.clock.sleep(for: length)
-                }
-                outcome = "\(result)"
-            } catch {
-                outcome = "\(error)"
-            }
-            process.value.note("work for slot \(slot): \(outcome)")
+            // This process may be closed meanwhile, too.
+            try? await closed.checkClaims(from: service)
             process.value.inspections -= 1
         }
     }
@@ -177,9 +176,10 @@ open class StoreProcess: NetworkProcess {
         note("closes")
         isStoreClosed = true
         let process = NIOLoopBound(self, eventLoop: eventLoop)
-        Task(executorPreference: threads) { [service] in
-            await service.close()
+        Task(executorPreference: threads) { [workload] in
+            await workload.close()
             process.value.isClosed = true
+            SimulatedWorkload(simulation: process.value.simulation).closed(process.value)
         }
     }
 
@@ -189,8 +189,8 @@ open class StoreProcess: NetworkProcess {
         closeStore()
         for user in users { user.cancel() }
         drain()
-        if !isClosed || inspections > 0 || !users.allSatisfy(\.hasEnded) {
-            simulation.violate("c\(number) does not come to an end")
+        if !isClosed || !usersHaveEnded || !workload.pending.isEmpty {
+            simulation.violate("c\(number) does not come to an end: \(workload.pending)")
         }
         users = []
         forgetConnections()

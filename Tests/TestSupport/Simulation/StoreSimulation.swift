@@ -1,5 +1,6 @@
 public import DistributedLocks
 public import DistributedLocksTesting
+import Workload
 
 /// A simulation of processes that use a store through real services, of their users, and of what goes wrong with
 /// processes: what the simulations of all stores have.
@@ -9,6 +10,8 @@ open class StoreSimulation: NetworkSimulation {
     package let userFlaw: UserFlaw?
     /// What users do; `nil` if that is drawn.
     package let scene: CutScene?
+    /// Whether the whole API is called, beside the plain requests.
+    let hasWorkload: Bool
     package private(set) var users: [SimulatedUser] = []
     package var foreigners: [any SimulatedForeigner] = []
     private lazy var plainChecker = SimulationChecker(self)
@@ -18,7 +21,7 @@ open class StoreSimulation: NetworkSimulation {
         settings = plan.conditions
         // The mistakes of users go by the same names among the flaws of each store.
         userFlaw = plan.flaw.flatMap { UserFlaw(rawValue: $0.rawValue) }
-        scene = plan.scene
+        (scene, hasWorkload) = (plan.scene, plan.hasWorkload)
         super.init(servers, seed: plan.plannedRun.seed, isTraced: isTraced)
         plannedRun = plan.plannedRun
         random = plan.random
@@ -56,12 +59,11 @@ open class StoreSimulation: NetworkSimulation {
     /// modes.
     var changesModes: Bool { plannedRun.seed % 4 == 2 && scene == nil }
 
-    /// Whether some users have their locks as leaders of elections, and some work is done once: in another part of the
-    /// runs.
-    var hasElections: Bool { plannedRun.seed % 4 == 1 && scene == nil }
-
-    /// Whether servers may forget what work was done.
-    open var forgetsNotes: Bool { false }
+    /// Whether every request is answered well within its time limit. Tasks are delayed by up to 1 % of a lease.
+    var isHealthy: Bool {
+        plannedRun.troubles.isSubset(of: [ProcessTrouble.closings.rawValue]) && settings.latency <= .milliseconds(5)
+            && settings.leaseTime <= .seconds(3)
+    }
 
     /// How the users of a ``CutScene`` want to hold the lock; one at a time in any case.
     open var sceneMode: LockMode { .exclusive }
@@ -76,7 +78,8 @@ open class StoreSimulation: NetworkSimulation {
         if let scene {
             scene.begin(self)
         } else {
-            SimulatedWorkload(self).begin()
+            SimulatedRequests(self).begin()
+            if hasWorkload { SimulatedWorkload(simulation: self).begin() }
             plan { ProcessChaos(simulation: self).make($0) }
             beginTroubles()
         }
@@ -103,6 +106,7 @@ open class StoreSimulation: NetworkSimulation {
         let end = living.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
         checker.faultsEnd(at: end + aftermath.nanoseconds)
         for user in users { user.endSoon() }
+        for process in storeProcesses { process.workload.shutDown() }
         after(settings.livenessLimit) { self.checker.livenessLimitReached() }
         watchForEnd(isQuiet: false)
     }

@@ -38,7 +38,7 @@ import Testing
         let (denied, closed) = (LockError.denied(store: "x", reason: "no"), LockError.closed(store: "x"))
         #expect(try await notices(knowing: 0) { claims.failWaiters(denied) } == ["\(denied)"])
         #expect(try await notices(knowing: 0) { claims.remove(owner) } == ["\(CancellationError())"])
-        #expect(try await notices(knowing: 0) { _ = claims.close() } == ["\(closed)"])
+        #expect(try await notices(knowing: 0) { claims.close() } == ["\(closed)"])
         #expect(try await notices(knowing: 0) == ["\(closed)"])
     }
 

@@ -66,7 +66,7 @@ enum ZooKeeperFlaw: String, CaseIterable {
         case .setsNoWatchAgain: 13
         case .slowClock: 10
         case .withdrawsOnce: 12
-        case .lateDeadline: 31
+        case .lateDeadline: 45
         case .repeatsLostCreation: 122
         case .deadlineFromArrival: 174
         case .answersAlone: 223

@@ -34,6 +34,7 @@ struct ZooKeeperOperator {
         }
         simulation.note("an operator ends session \(session.hex) of c\(process.number)")
         guard simulation.flaw != .endsSessions else { return simulation.zooKeeper.expire(session) }
+        simulation.checker.dataIsLost()
         simulation.checker.endedSessions.insert(session)
         for path in simulation.zooKeeper.head.ephemerals(of: session) {
             if let node = simulation.zooKeeper.head.node(path) { simulation.checker.endedNodes.insert(node.stat.czxid) }

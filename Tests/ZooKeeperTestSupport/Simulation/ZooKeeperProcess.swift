@@ -50,8 +50,13 @@ final class ZooKeeperProcess: StoreProcess {
     override var possessions: [String: Int] {
         [
             "claims": store.claimCount, "requests": pendingCount,
-            "watches": machine?.watches.count ?? 0,
+            // The watch of an election's observers stays until the next change.
+            "watches": watchedPaths.count { !$0.contains("/leader") },
         ]
+    }
+
+    private var watchedPaths: [String] {
+        (machine?.watches.paths(portion: 1 << 20) ?? []).flatMap { $0.data + $0.exists + $0.children }
     }
 
     /// A process may still have to end a session that it has given up.

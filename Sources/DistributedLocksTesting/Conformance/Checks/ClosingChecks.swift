@@ -38,6 +38,23 @@ extension StoreConformance {
             if result.isClosed { throw Skip(reason: "all clients of this store are one object") }
             try await scene.granted(waiter, "the lock of a closed client goes to the next waiter")
         },
+        ConformanceCheck("closing.inFlight", "closing releases the claims of requests that are not answered yet") {
+            scene in
+            guard scene.clients.count > 1 else { throw Skip(reason: "the fixture has one client") }
+            try await scene.take(scene.claim())
+            let attempts = try (0..<16).map { scene.begin(scene.claim(of: try scene.name("-\($0)"))) }
+            await Task.yield()
+            try await scene.before(scene.clock.now.advanced(by: .seconds(1))) {
+                await scene.close(0)
+                if await scene.attempt(scene.claim(), on: 1).isClosed {
+                    throw Skip(reason: "all clients of this store are one object")
+                }
+                for attempt in attempts {
+                    _ = await attempt.end()
+                    try await scene.expectIdle("a closed client leaves no claim", on: 1, of: attempt.claim.name)
+                }
+            }
+        },
     ]
 
     private static func expectClosed(_ result: Result<Acquisition, any Error>, _ scene: Scene) throws {

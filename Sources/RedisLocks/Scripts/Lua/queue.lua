@@ -206,8 +206,11 @@ local function renewed(owner, ttl)
     if is_given_back then
         return nil
     elseif kind == 'string' then
-        call('PEXPIRE', lock, ttl)
-    else
+        -- Never shorter: a late heartbeat may find a lease that has been detached for longer.
+        if call('PTTL', lock) < tonumber(ttl) then
+            call('PEXPIRE', lock, ttl)
+        end
+    elseif tonumber(call('ZSCORE', lock, owner)) < now_ms + ttl then
         call('ZADD', lock, digits(now_ms + ttl), owner)
         end_with_last(lock)
     end

@@ -1,0 +1,33 @@
+import Testing
+import Workload
+
+@Suite struct BodyCheckerTests {
+    private func hold(_ owner: String, _ time: ClosedRange<Int64>, _ mode: String = "x") -> WorkloadEvent {
+        .held(id: "\(owner) \(time)", .init("a", mode: mode, owner: owner, asked: time.lowerBound, time: time))
+    }
+
+    private func violations(_ events: WorkloadEvent...) throws -> Int {
+        var checker = BodyChecker(forceDelay: .nanoseconds(10))
+        for event in events { checker.take(try WorkloadEvent(line: event.line)) }
+        return checker.violations.count
+    }
+
+    @Test func `Bodies conflict by owner, mode and permits`() throws {
+        #expect(try violations(hold("1", 0...9), hold("2", 5...5)) == 1)
+        #expect(try violations(hold("1", 0...9), hold("1", 5...7), hold("2", 9...12)) == 0)
+        #expect(try violations(hold("1", 0...9, "s"), hold("2", 1...9, "s"), hold("3", 2...9)) == 1)
+        #expect(try violations(hold("1", 0...9, "p2"), hold("2", 1...9, "p2"), hold("3", 2...9, "p2")) == 1)
+    }
+
+    @Test func `A forced release excuses only the bodies that it may have hit, and only for a while`() throws {
+        let force = WorkloadEvent.forced(id: "f", names: ["a"], 2...3)
+        #expect(try violations(force, hold("1", 0...14), hold("2", 4...30), .lost(name: "a", 0...14)) == 0)
+        #expect(try violations(force, hold("1", 0...15), hold("2", 4...30)) == 1)
+        #expect(try violations(force, hold("1", 4...9), hold("2", 5...9), .lost(name: "a", 4...9)) == 2)
+    }
+
+    @Test func `Only lost data excuses a second run`() throws {
+        #expect(try violations(.ran(slot: "1", 2...3), .ran(slot: "1", 6...7), .dataLost(0...1)) == 1)
+        #expect(try violations(.ran(slot: "1", 2...3), .ran(slot: "1", 6...7), .dataLost(4...5)) == 0)
+    }
+}

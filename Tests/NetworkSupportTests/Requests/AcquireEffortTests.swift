@@ -1,0 +1,31 @@
+import DistributedLocks
+import NetworkSupport
+import Testing
+
+@Suite struct AcquireEffortTests {
+    /// The wait lasts from second 10 to second 20.
+    @Test(
+        arguments: [
+            (21, 20, 1, true), (21, 19, 1, false), (21, 10, 5_000, true), (21, 9, 5_000, false),
+            (21, nil, 5_000, false),
+            (19, 19, 5_000, false),
+        ] as [(Int, Int?, Int, Bool)]
+    )
+    func `An overdue request is a timeout only while the server answers`(
+        now: Int,
+        answer: Int?,
+        requests: Int,
+        isTimeout: Bool
+    ) throws {
+        func at(_ second: Int) -> LeaseClock.Instant { .init(offset: .seconds(second)) }
+        let effort = AcquireEffort(.until(at(20)), now: at(10), requestTimeout: .seconds(5))
+        let error = effort.timeout(
+            of: try LockName("a"),
+            Contention(),
+            at: at(now),
+            lastAnswer: answer.map(at),
+            requests: requests
+        )
+        #expect((error != nil) == isTimeout)
+    }
+}

@@ -1,0 +1,92 @@
+import DistributedLocks
+
+/// Judges the bodies of all processes of a ``Workload`` together. Events of different processes may come in any order.
+package struct BodyChecker: Sendable {
+    private typealias Hold = WorkloadEvent.Hold
+
+    /// How long a body may go on after a forced release, in nanoseconds.
+    private let forceDelay: Int64
+    private var holds: [String: Hold] = [:]
+    private var forces: [String: (names: [String], time: ClosedRange<Int64>)] = [:]
+    private var losses: [(name: String, time: ClosedRange<Int64>)] = []
+    private var runs: [(slot: String, time: ClosedRange<Int64>)] = []
+    private var dataLosses: [ClosedRange<Int64>] = []
+    /// The violations that the processes have seen themselves.
+    package private(set) var reported: [String] = []
+    /// How the calls of each kind have ended.
+    package private(set) var outcomes: [WorkloadCall.Kind: Set<String>] = [:]
+
+    package init(forceDelay: Duration) { self.forceDelay = Int64(forceDelay / .nanoseconds(1)) }
+
+    package var holdCount: Int { holds.count }
+
+    package mutating func take(_ event: WorkloadEvent) {
+        switch event {
+        case .held(let id, let hold): holds[id] = hold
+        case .forced(let id, let names, let time): forces[id] = (names, time)
+        case .lost(let name, let time): losses.append((name, time))
+        case .ran(let slot, let time): runs.append((slot, time))
+        case .dataLost(let time): dataLosses.append(time)
+        case .ended(let kind, let outcome): outcomes[kind, default: []].insert(outcome)
+        case .violation(let text): reported.append(text)
+        }
+    }
+
+    package var violations: [String] {
+        let unexplained = losses.filter { loss in !forces(of: loss.name).contains { $0.overlaps(loss.time) } }
+        return reported + overlaps + repeatedRuns + unexplained.map { "\($0.name) is lost without a cause" }
+    }
+
+    private var overlaps: [String] {
+        var (active, found): ([Hold], [String]) = ([], [])
+        for (_, hold) in holds.sorted(by: { ($0.value.order, $0.key) < ($1.value.order, $1.key) }) {
+            let now = hold.time.lowerBound
+            active.removeAll { $0.time.upperBound <= now }
+            active.append(hold)
+            let together = active.filter { $0.name == hold.name }
+            if Self.conflict(together), Self.conflict(together.filter { !isExcused($0, at: now) }) {
+                found.append("bodies overlap: \(together)")
+            }
+        }
+        return found
+    }
+
+    private static func conflict(_ holds: [Hold]) -> Bool {
+        let owners = Set(holds.map(\.owner)).count
+        guard owners > 1 else { return false }
+        guard Set(holds.map(\.mode)).count == 1 else { return true }
+        return switch LockMode(word: holds[0].mode[...]) {
+        case .shared: false
+        case .permit(let limit): owners > limit
+        default: true
+        }
+    }
+
+    /// Whether the claim may have been removed without its holder's knowledge.
+    private func isExcused(_ hold: Hold, at now: Int64) -> Bool {
+        dataLosses.contains { $0.overlaps(hold.asked...now) }
+            || forces(of: hold.name).contains { force in
+                let removal = force.upperBound == .max ? now : max(now, force.upperBound)
+                return force.overlaps(hold.asked...now) && hold.time.upperBound - removal <= forceDelay
+            }
+    }
+
+    private func forces(of name: String) -> [ClosedRange<Int64>] {
+        forces.values.filter { $0.names.contains(name) }.map(\.time)
+    }
+
+    /// A lock remembers only its last dozen slots.
+    private var repeatedRuns: [String] {
+        let runs = runs.sorted { $0.time.upperBound < $1.time.upperBound }
+        return runs.enumerated().compactMap { index, run in
+            guard let first = runs[..<index].suffix(6).last(where: { $0.slot == run.slot }) else { return nil }
+            let time = min(first.time.lowerBound, run.time.lowerBound)...run.time.upperBound
+            return dataLosses.contains { $0.overlaps(time) } ? nil : "the job of slot \(run.slot) has run twice"
+        }
+    }
+}
+
+extension WorkloadEvent.Hold {
+    /// By the start. Simulated time stands still between steps, so a hold without length comes first.
+    fileprivate var order: Int64 { time.lowerBound * 2 + (time.lowerBound == time.upperBound ? 0 : 1) }
+}
