@@ -87,6 +87,9 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
         case LockError.lost(let name, let reason):
             if isHealthy { workload.record(.lost(name: name.text, asked...workload.now())) }
             return ("lost", !isHealthy || [.revoked, .removed, .ended].contains(reason))
+        // A very short wait can end before the first connection is made.
+        case LockError.unreachable where timeout.map { .zero < $0 && $0 <= min(time, .milliseconds(200)) } ?? false:
+            return ("failed", true)
         case LockError.unreachable, LockError.storeFailed, LockError.denied: return ("failed", !isHealthy)
         default: return ("failed", false)
         }

@@ -37,7 +37,11 @@ final class RedisProcess: StoreProcess {
         return isHeard ? message : nil
     }
 
-    override var pendingCount: Int { super.pendingCount + store.tasks.count }
+    override var pendingCount: Int {
+        // Sentinels are checked for as long as the store is open, so some task may always run.
+        let checksSentinels = simulation.conditions.servers.topology == .sentinel && !isStoreClosed
+        return super.pendingCount + (checksSentinels ? 0 : store.tasks.count)
+    }
 
     override var possessions: [String: Int] {
         [
