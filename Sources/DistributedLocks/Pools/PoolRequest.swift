@@ -28,6 +28,9 @@ struct PoolRequest: Sendable {
                 throw loss
             } catch LockError.lost(_, let reason) where limit != .none && reason != .heldTooLong {
                 guard rest != .none else { throw busy }
+                // Waits for a drain first, or it would take back at once what an operator has released by force.
+                let reader = service.readWriteLock(pool.name, options: pool.queue.options).read
+                try await service.acquirePart(reader, rest, onQueued).release()
             }
         }
     }

@@ -232,13 +232,13 @@ import Testing
 
     @Test func `A waiter that loses its resource behind a drain queues again`() async throws {
         let (drain, waiter) = (try await locks.lock("gpu").acquire(), try await request([0]))
-        let repair = Task { try await locks.lock("gpu:pool:0").acquire() }
-        await clock.advance(by: .zero)
         _ = try await locks.forceRelease("gpu:pool:0")
+        await clock.advance(by: .zero)
+        let repair = try await locks.lock("gpu:pool:0").acquire(timeout: .zero)
         await drain.release()
         await clock.advance(by: .zero)
         #expect(grants.all == [])
-        try await repair.value.release()
+        await repair.release()
         await clock.advance(by: .zero)
         #expect(grants.all == [0])
         await end(waiter)
