@@ -355,10 +355,9 @@ if let roots = Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"]?.split(separat
         target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
         // A simulation runs on one thread, so it needs no atomic reference counts. What starts that thread does.
         guard roots.allSatisfy({ $0.hasSuffix("SimulationTests") }) else { continue }
+        target.swiftSettings?.append(.unsafeFlags(["-enforce-exclusivity=unchecked"]))
         guard target.type != .test || target.name == "RedisFake" else { continue }
-        target.swiftSettings?.append(
-            .unsafeFlags(["-enforce-exclusivity=unchecked", "-Xfrontend", "-assume-single-threaded"])
-        )
+        target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-assume-single-threaded"]))
     }
 }
 

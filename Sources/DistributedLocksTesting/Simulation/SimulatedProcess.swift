@@ -111,6 +111,7 @@ open class SimulatedProcess {
     /// Runs tasks and timers, if it is time.
     func look() {
         guard !isDead else { return }
+        let now = now
         time.jump(to: now)
         if let loop, !loop.isIdle, !hasTurn {
             hasTurn = true

@@ -8,7 +8,7 @@ extension ByteBuffer {
         var words: [[UInt8]] = []
         for _ in 0..<count {
             guard let length = input.readLength(after: "$"), let word = input.readBytes(length: length),
-                input.readBytes(length: 2) == [13, 10]
+                input.readInteger(as: UInt16.self) == 0x0D0A
             else { return nil }
             words.append(word)
         }
@@ -19,9 +19,11 @@ extension ByteBuffer {
 
     /// Reads a line that has a sign and a number.
     private mutating func readLength(after sign: Unicode.Scalar) -> Int? {
-        guard let end = readableBytesView.firstIndex(of: 10), let line = readBytes(length: end + 1 - readerIndex),
-            line.first == UInt8(ascii: sign)
-        else { return nil }
-        return Array(line.dropFirst().dropLast(2)).wordNumber.map { Int($0) }
+        let line = withUnsafeReadableBytes { bytes -> (number: Int, length: Int)? in
+            guard bytes.first == UInt8(ascii: sign), let end = bytes.firstIndex(of: 10), end > 2 else { return nil }
+            return Int(String(decoding: bytes[1..<end - 1], as: UTF8.self)).map { ($0, end + 1) }
+        }
+        moveReaderIndex(forwardBy: line?.length ?? 0)
+        return line?.number
     }
 }

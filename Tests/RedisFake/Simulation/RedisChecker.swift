@@ -29,6 +29,8 @@ final class RedisChecker: SimulationChecker {
     private var seen: [String: [String: (lock: Seen, since: Int64)]] = [:]
     /// Since when locks are free.
     private var freeSince: [String: Int64] = [:]
+    /// Without troubles: the owner of the first waiter of each lock.
+    private var firstWaiters: [String: String] = [:]
     /// For each lock at the last look: its primary, how often keys had changed there, and when the next key expires.
     private var seenStates: [(leader: Int, changes: Int, expiry: Int64)?]
     /// The tokens that no longer promise anything, by the names of the locks.
@@ -108,8 +110,8 @@ final class RedisChecker: SimulationChecker {
 
     /// The name of a script that a command runs.
     static func scriptName(_ words: [[UInt8]]) -> String {
-        let text = words[1].wordText
-        return Script.all.first { $0.sha1 == text || $0.source == text }?.name ?? String(text.prefix(40))
+        let text = words[0].wordText == "EVAL" ? SHA1.ofScript(words[1]) : words[1].wordText
+        return Script.all.first { $0.sha1 == text }?.name ?? String(words[1].wordText.prefix(40))
     }
 
     /// A server is about to carry out a command.
@@ -210,16 +212,22 @@ final class RedisChecker: SimulationChecker {
                 server.index == last.leader && server.changes == last.changes
                 && redis.cluster.migration == nil
                 && server.wallMicroseconds / 1_000 < last.expiry
-            if isOld, !conditions.troubles.isEmpty { continue }
-            server.setClock()
-            // Scenes have no readers, which expire without a change of the key.
-            if isOld, simulation.scene != nil {
-                checkPeace(name, on: server)
-                continue
+            if !isOld {
+                server.setClock()
+                seenStates[index] = (server.index, server.changes, nextExpiry(of: name, on: server))
+                look(at: name, on: server, isSameServer: server.index == last.leader)
             }
-            seenStates[index] = (server.index, server.changes, server.keyspace.nextExpiry ?? .max)
-            look(at: name, on: server, isSameServer: server.index == last.leader)
+            if conditions.troubles.isEmpty { checkPeace(name) }
         }
+    }
+
+    /// When the next key expires. ``checkPeace(_:)`` also needs the readers, which expire without a change of the key.
+    private func nextExpiry(of name: String, on server: FakeInstance) -> Int64 {
+        let next = server.keyspace.nextExpiry ?? .max
+        guard conditions.troubles.isEmpty, case .sortedSet(let set)? = value(.init(word: name), on: server) else {
+            return next
+        }
+        return set.members.map { Int64($0.score) }.reduce(next, min)
     }
 
     private func look(at name: String, on server: FakeInstance, isSameServer: Bool) {
@@ -238,7 +246,7 @@ final class RedisChecker: SimulationChecker {
         if Set(present.keys) != Set(last.keys) { checkForeigners(holders, name) }
         seen[name] = present
         freeSince[name] = holders.isEmpty ? freeSince[name] ?? now : nil
-        if conditions.troubles.isEmpty { checkPeace(name, on: server) }
+        if conditions.troubles.isEmpty { firstWaiters[name] = queue(name, on: server).first }
     }
 
     /// A holder whose lock the server has lost, for whatever reason, finds out within a lease.
@@ -286,18 +294,22 @@ final class RedisChecker: SimulationChecker {
     }
 
     /// Without troubles a lock goes from user to user directly.
-    private func checkPeace(_ name: String, on server: FakeInstance) {
+    private func checkPeace(_ name: String) {
         let limit = simulation.now - conditions.handOverLimit.nanoseconds
-        if let freeSince = freeSince[name], freeSince < limit, let first = queue(name, on: server).first {
+        if let first = firstWaiters[name], let freeSince = freeSince[name], freeSince < limit {
             simulation.violate("\(name) is free, and \(first) waits for it")
         }
         let grantLimit = limit - conditions.confirmationLimit.nanoseconds
-        for (owner, (lock, since)) in (seen[name] ?? [:]).sorted(by: { $0.key < $1.key }) where since < grantLimit {
+        var suspects: [Seen] = []
+        for (lock, since) in (seen[name] ?? [:]).values where since < grantLimit {
+            if !holders.contains(where: { $0.ownerText == lock.owner }) { suspects.append(lock) }
+        }
+        for lock in suspects.sorted(by: { $0.owner < $1.owner }) {
             guard let value = LockValue(lock.value), value.state != .kept else { continue }
             let isUsed = simulation.users.contains { user in
-                user.ownerText == owner && (user.stage == .held || user.stage == .returning)
+                user.ownerText == lock.owner && (user.stage == .held || user.stage == .returning)
             }
-            if !isUsed { simulation.violate("\(name) is held by \(owner), for no user") }
+            if !isUsed { simulation.violate("\(name) is held by \(lock.owner), for no user") }
         }
     }
 }

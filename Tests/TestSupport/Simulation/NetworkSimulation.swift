@@ -87,9 +87,11 @@ open class NetworkSimulation: Simulation {
     // MARK: From servers to processes
 
     override open func deliver() {
+        let outputs = servers.takeOutputs()
+        guard !outputs.isEmpty else { return }
         var batch: [ByteBuffer] = []
         var current: Int?
-        for output in servers.takeOutputs() {
+        for output in outputs {
             if output.connection != current {
                 flush(&batch, current)
                 current = output.connection

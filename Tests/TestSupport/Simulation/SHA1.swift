@@ -1,13 +1,16 @@
+import NIOCore
+
 /// The hash by which Redis knows scripts, and ZooKeeper the passwords of `digest` identities (FIPS 180-4).
 package enum SHA1 {
-    private static let scripts = Shared<[String: String]>([:])
+    private static let scripts = Shared<[ByteBuffer: String]>([:])
 
     /// The same as ``hexadecimal(_:)``, but cached: tests load the same few scripts thousands of times.
     package static func ofScript(_ source: [UInt8]) -> String {
         scripts.withLock { known in
-            // A string is hashed in one step, an array byte by byte.
-            let text = String(decoding: source, as: UTF8.self)
-            let digest = known[text] ?? hexadecimal(source)
+            // A buffer is hashed in one step. An array is hashed byte by byte, and a string is normalized first.
+            let text = ByteBuffer(bytes: source)
+            if let digest = known[text] { return digest }
+            let digest = hexadecimal(source)
             known[text] = digest
             return digest
         }

@@ -108,10 +108,10 @@ open class SimulationChecker {
     /// Looks whether all is as it should be now.
     open func look() {
         recordLosses()
-        for user in holders where user.isLive && wasLost.contains(user.number) {
+        for user in holders where wasLost.contains(user.number) && user.isLive {
             simulation.violate("\(user) had ended, and is held again")
         }
-        holders.removeAll { !$0.isLive && $0.stage != .held }
+        holders.removeAll { $0.stage != .held }
     }
 
     // MARK: At the end
