@@ -95,6 +95,8 @@ struct AcquireCommand: AsyncParsableCommand {
                         }
                     }
                 }
+            } catch LockError.timedOut(let name, _, let contention) {
+                throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
             } catch LockError.lost(let name, let reason) {
                 timeout = waiting.timeout.map { $0 - start.duration(to: service.clock.now) }
                 guard reason.isExpiry, timeout.map({ $0 > .zero }) ?? true else { throw LockError.lost(name, reason) }

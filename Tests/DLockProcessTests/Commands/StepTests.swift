@@ -160,4 +160,18 @@ import Testing
             #expect(finished.exitCode == 0 && finished.output.split(separator: "\n").count == 2, "\(finished)")
         }
     }
+
+    @Test func `An acquire that has queued again reports its whole wait`() async throws {
+        try await TestedStore.redis.with { tool in
+            _ = try await acquire(tool, "--ttl", "1h", "web")
+            let waiter = try tool.start("acquire", "--ttl", "4s", "--wait", "30s", "--also", "db", "web")
+            try await tool.waitUntil("web", waiters: 1)
+            waiter.signal(SIGSTOP)
+            #expect(try await tool.run("wait", "db").exitCode == 0)
+            waiter.signal(SIGCONT)
+            let finished = try await waiter.finished()
+            let seconds = finished.errors.firstMatch(of: /timed out after (\d+)/).flatMap { Int($0.1) } ?? 0
+            #expect(finished.exitCode == 75 && seconds >= 30, "\(finished)")
+        }
+    }
 }
