@@ -37,10 +37,7 @@ import Testing
                     url: { "redis://alice@\($0)?password-file=\(file)&timeout=1s&connect-timeout=1s" },
                     faults: faults.all,
                     peers: try Self.peers(on: server, options.duration),
-                    remains: {
-                        try await options.askForEachLock(at: server.url)
-                        return try await server.remainsOfLocks()
-                    }
+                    remains: { try await options.remains(at: server.url, server.remainsOfLocks) }
                 ).check()
             }
         }
@@ -70,6 +67,29 @@ import Testing
         }
     }
 
+    @Test func `The text of an expired reader is harmless, but a live reader and a hash without expiry are found`()
+        async throws
+    {
+        try await TestRedisServer.with { server in
+            func remains() async throws -> [String] {
+                try await ChaosOptions().remains(at: server.url, server.remainsOfLocks)
+            }
+            try await closing(LockService(try RedisStore(server.url))) { service in
+                let reader = try await service.readWriteLock("table").read.acquire().detach(ttl: .seconds(600))
+                #expect(try await remains() == ["table"])
+
+                try await server.command(["PEXPIRE", "table", "0"])
+                #expect(try await remains() == [])
+                #expect(try await server.remainsOfLocks() == ["{table}:dlock:clients held:\(reader.owner)"])
+                #expect(try await service.status(of: "table").holders.isEmpty)
+                #expect(try await service.list().isEmpty)
+
+                try await server.command(["PERSIST", "{table}:dlock:clients"])
+                #expect(try await remains() == ["{table}:dlock:clients for ever"])
+            }
+        }
+    }
+
     /// Each library contends for `lock:x`, two of them for `y` as well.
     private static func peers(on server: TestRedisServer, _ duration: Duration) throws -> [ChaosPeers] {
         let programs = PeerProcess.Program.allCases
@@ -96,10 +116,7 @@ import Testing
                 options,
                 faults: pair.faults,
                 peers: [try ChaosPeers(commandsAt: urls[0], "z", for: options.duration)],
-                remains: {
-                    try await options.askForEachLock(at: pair.primary.url)
-                    return try await pair.primary.remainsOfLocks()
-                }
+                remains: { try await options.remains(at: pair.primary.url, pair.primary.remainsOfLocks) }
             )
             report.check()
         }

@@ -83,10 +83,7 @@ struct TopologyChaosTests {
             options,
             faults: own + common + faults(of: "a replica", in: servers, replica),
             peers: [try ChaosPeers(commandsAt: url, "z", for: options.duration)],
-            remains: {
-                try await options.askForEachLock(at: servers.url)
-                return try await servers.remainsOfLocks()
-            }
+            remains: { try await options.remains(at: servers.url, servers.remainsOfLocks) }
         )
         report.check()
     }

@@ -5,13 +5,13 @@ extension Script {
     static let acquire = Script(
         "acquire",
         dlock_acquire_lua,
-        sha1: "7eae96972dd689830331817d428ca8491e745a09"
+        sha1: "535f830f92fb078d788967510248308bae246ed2"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
         dlock_heartbeat_lua,
-        sha1: "2c28386d1600afef3ccaa8d3196e0c1386cc7fa6"
+        sha1: "6deb971f5e95fedd55837fdd126be9830d0eafee"
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
     static let free = Script("free", dlock_free_lua, sha1: "785f9fbf488ecc0402f3d5d527f3879b62cad214")
@@ -19,14 +19,14 @@ extension Script {
     static let release = Script(
         "release",
         dlock_release_lua,
-        sha1: "6e4486095dabd81c7ed57ab9bb543a92d98605e7"
+        sha1: "1fde88849ca878f1877682074bc1f327b4338e17"
     )
     /// Extends leases.
     static let renew = Script("renew", dlock_renew_lua, sha1: "b879abe42ac577c03316ab580a327184cd64e3f5")
     /// Reads the holders and the waiters.
     static let status = Script("status", dlock_status_lua, sha1: "c9bdbd672d75ef5981c3b5944b1bed28215f9a0c")
     /// Takes the lock away from its holders.
-    static let force = Script("force", dlock_force_lua, sha1: "7ce46db74afaae54e52586f7b481e2c43473378e")
+    static let force = Script("force", dlock_force_lua, sha1: "e1f69f8a41b17202bda676ebb4c244d507a2cac2")
     /// Reads the note beside the lock, and the time.
     static let note = Script("note", dlock_note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
@@ -40,7 +40,7 @@ extension Script {
     static let setMode = Script(
         "set-mode",
         dlock_set_mode_lua,
-        sha1: "05dec8b86788ca2130c93f3de37047f9bef370a3"
+        sha1: "44eeb3a0eb5cc0bbac1a0f2f2ac886a8d66941c8"
     )
 
     /// All of them.

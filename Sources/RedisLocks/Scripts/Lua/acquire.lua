@@ -13,13 +13,13 @@
 -- reader or holder of a permit. Returns nothing in any other case.
 local function take()
     local lock, fence, clients, owner, mode, ttl = KEYS[1], KEYS[2], KEYS[4], ARGV[1], ARGV[2], ARGV[3]
-    local is_usual = false
+    local is_usual, first = false, nil
     if mode == 'x' then
         -- The release will read the lock: a client without that right must not get it.
         is_usual = redis.call('EXISTS', lock, KEYS[3]) == 0 and redis.call('GETRANGE', lock, '0', '0')
     elseif redis.call('EXISTS', KEYS[3]) == 0 and redis.call('TYPE', lock).ok == 'zset' then
-        local first = redis.call('ZRANGE', lock, '0', '0')[1]
-        local present = redis.call('HMGET', clients, 'mode', 'held:' .. first, 'held:' .. owner)
+        first = redis.call('ZRANGE', lock, '0', '0', 'WITHSCORES')
+        local present = redis.call('HMGET', clients, 'mode', 'held:' .. first[1], 'held:' .. owner)
         is_usual = present[1] == mode and present[2] and not present[3]
             and (mode == 's' or redis.call('ZCARD', lock) < tonumber(string.sub(mode, 2)))
     end
@@ -28,6 +28,10 @@ local function take()
     end
     local clock, lease = redis.call('TIME'), tonumber(ttl)
     local now = clock[1] * 1000000 + clock[2]
+    if first and tonumber(first[2]) < math.floor(now / 1000) then
+        -- `serve` removes expired holders. They would pile up in a lock that is never free.
+        return
+    end
     local token, since = next_token(fence, now)
     local held = owner .. ' dlock ' .. token .. ' ' .. since .. ' ' .. ARGV[6]
     if mode == 'x' then

@@ -74,8 +74,8 @@ local function sweep()
         return
     end
     for _, field in ipairs(call('HKEYS', clients)) do
-        local owner = string.match(field, '^%l*:?([0-9a-f]+)$')
-        if owner and #owner == 32 and not call('ZSCORE', queue, owner)
+        local owner = string.match(field, '^%l+:(.*)') or field
+        if is_owner(owner) and not call('ZSCORE', queue, owner)
             and not (kind == 'several' and call('ZSCORE', lock, owner)) then
             call('HDEL', clients, field)
         end
@@ -107,6 +107,8 @@ local function hold(owner, mode, ttl, held)
     if kind == 'several' then
         call('HSET', clients, 'held:' .. owner, held)
     else
+        -- The lock's key may have expired, which leaves the texts of its holders.
+        sweep()
         call('HSET', clients, 'mode', mode, 'held:' .. owner, held)
         kind, first_end = 'several', ending
     end
