@@ -253,7 +253,7 @@ let integrationTests: [Target] = [
     tests("RedisSimulationTests", ["RedisFake"]),
     tests("RedisTopologyTests", ["RedisServerSupport"]),
     // Only scripts/versions and scripts/chaos run these.
-    tests("SoakTests", ["DLockTestSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests("SoakTests", ["DLockTestSupport", "PostgresServerSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
     tests("ZooKeeperEnsembleTests", ["ZooKeeperServerSupport"]),
     tests("ZooKeeperFakeTests", ["ZooKeeperServerSupport"]),
     tests("ZooKeeperLoadTests", ["ZooKeeperServerSupport"]),

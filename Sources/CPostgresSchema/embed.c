@@ -34,6 +34,6 @@ const unsigned char *const dlock_sweep_sql = (const unsigned char[]){
 #embed "../PostgresLocks/Schema/SQL/sweep.sql" suffix(, 0)
 };
 
-const unsigned char *const dlock_tables_sql = (const unsigned char[]){
-#embed "../PostgresLocks/Schema/SQL/tables.sql" suffix(, 0)
+const unsigned char *const dlock_tables_1_sql = (const unsigned char[]){
+#embed "../PostgresLocks/Schema/SQL/tables-1.sql" suffix(, 0)
 };

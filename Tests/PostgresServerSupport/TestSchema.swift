@@ -28,7 +28,27 @@ struct TestSchema: Sendable {
         }
     }
 
-    func install() async throws { try await connect().run(PostgresSchema(named: "dlock").sql) }
+    func install() async throws { try await connect().run(SchemaScript().sql(mayUpgrade: false)) }
+
+    /// Installs the schema that 0.2.0 has released.
+    func installVersion1() async throws { try await connect().run(StoredData.text("4e0df35/postgres/schema.sql")) }
+
+    /// What `dlock schema --apply` does.
+    func apply(as user: String = "app", at address: String? = nil) async throws {
+        let configuration = try PostgresConfiguration(url: url(as: user, at: address, "connect-timeout=30s"))
+        _ = try await PostgresSchema.apply(configuration, logger: Logger(label: "schema"))
+    }
+
+    /// Retries, since on a busy machine one request can outlast the upgrade's lock timeout.
+    func upgrade(as user: String = "app", at address: String? = nil) async throws {
+        try await waitUntil("the upgrade", within: .seconds(60)) {
+            do { try await apply(as: user, at: address) } catch let error as LockError {
+                guard error.cause == .server(code: "55P03") else { throw error }
+                return false
+            }
+            return true
+        }
+    }
 
     func connect(as user: String = "app", at address: String? = nil) async throws -> SQLConnection {
         try await SQLConnection(PostgresConfiguration(url: url(as: user, at: address, "connect-timeout=30s")))

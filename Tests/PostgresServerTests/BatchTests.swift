@@ -57,6 +57,17 @@ import Testing
         }
     }
 
+    @Test func `An arrival counts at most 256 waiters`() async throws {
+        let (_, database) = try await connect()
+        var counts: [Substring] = []
+        for start in stride(from: 0, to: 300, by: 60) {
+            let batch = (start..<start + 60).map { request("acquire", 1, owner: $0, #","ms":600000,"wait":true"#) }
+            counts += try await run(batch, on: database).filter { $0[0] == "queued" }.map { $0[3] }
+            try await database.run("UPDATE dlock.claims SET expires = expires + 600e6")
+        }
+        #expect(counts.map { Int($0) } == (0..<299).map { min($0, 256) })
+    }
+
     @Test func `A batch respects guards, and tokens that are ahead of the clock`() async throws {
         let (schema, database) = try await connect()
         let acquires = { (owner: Int) in

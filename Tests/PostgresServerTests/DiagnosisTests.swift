@@ -20,7 +20,7 @@ import Testing
         try await schema.install()
         let after = try await StoreKind.postgres.diagnose(schema.url())
         for check in ["trial", "rights", "bloat", "pooler", "timeouts", "failover", "tls"] { after.expect(.ok, check) }
-        after.expect(.ok, "schema", saying: "version 1, owned by app")
+        after.expect(.ok, "schema", saying: "version \(PostgresSchema.version), owned by app")
         #expect(try await schema.sql("TABLE dlock.locks").isEmpty)
     }
 

@@ -8,7 +8,7 @@ import Testing
 
 @testable import PostgresServerSupport
 
-/// Today's client on the schema and the rows of 4e0df35: see `Tests/StoredData`.
+/// Today's client on the schema and the rows of 4e0df35, before and after the upgrade: see `Tests/StoredData`.
 @Suite struct StoredDataTests {
     private static let folder = "4e0df35/postgres"
     private static let ttl = Duration.seconds(600)
@@ -24,7 +24,11 @@ import Testing
     }
 
     /// Runs a server whose clock starts at the time of the dump, plus an offset.
-    private func withData(offset: Duration = .zero, _ body: (LockService, SQLConnection) async throws -> Void)
+    private func withData(
+        _ isUpgraded: Bool,
+        offset: Duration = .zero,
+        _ body: (LockService, SQLConnection) async throws -> Void
+    )
         async throws
     {
         let written = try #require(Int64(StoredData("\(Self.folder)/time").lines[0][0]))
@@ -34,22 +38,25 @@ import Testing
             let database = try await server.schema.connect()
             try await database.run(StoredData.text("\(Self.folder)/schema.sql"))
             try await database.run("DELETE FROM dlock.meta; " + StoredData.text("\(Self.folder)/rows.sql"))
+            if isUpgraded { try await server.schema.upgrade() }
             try await closing(LockService(try PostgresStore(server.schema.url()))) { try await body($0, database) }
             withExtendedLifetime(database) {}
         }
     }
 
-    @Test func `Holders, waiters and pools are seen as the version that wrote them saw them`() async throws {
+    @Test(arguments: [false, true])
+    func `Holders, waiters and pools are seen as the version that wrote them saw them`(isUpgraded: Bool) async throws {
         // The waiters count as alive: they have missed no heartbeat, and their advisory locks are held.
-        try await withData(offset: .zero - Self.ttl) { service, database in
+        try await withData(isUpgraded, offset: .zero - Self.ttl) { service, database in
             try await database.run("SELECT pg_advisory_lock(presence) FROM dlock.claims")
             let found = try await service.list().map(ListedStatus.init)
             #expect(found == listed && found.count == 10)
         }
     }
 
-    @Test func `Held names and resources stay held`() async throws {
-        try await withData { service, _ in
+    @Test(arguments: [false, true])
+    func `Held names and resources stay held`(isUpgraded: Bool) async throws {
+        try await withData(isUpgraded) { service, _ in
             for name in listed.map(\.name) {
                 #expect(try await service.lock(name).withLockIfAvailable { _ in name } == nil)
             }
@@ -60,8 +67,9 @@ import Testing
         }
     }
 
-    @Test func `Names are free when the leases of the dead have ended`() async throws {
-        try await withData(offset: Self.ttl + .seconds(30)) { (service, _) throws in
+    @Test(arguments: [false, true])
+    func `Names are free when the leases of the dead have ended`(isUpgraded: Bool) async throws {
+        try await withData(isUpgraded, offset: Self.ttl + .seconds(30)) { (service, _) throws in
             for name in listed.map(\.name) {
                 #expect(try await service.lock(name).withLockIfAvailable { _ in name } == name)
             }
@@ -69,8 +77,9 @@ import Testing
         }
     }
 
-    @Test func `Tokens increase although the clock was set back`() async throws {
-        try await withData(offset: .seconds(-3_600)) { service, _ in
+    @Test(arguments: [false, true])
+    func `Tokens increase although the clock was set back`(isUpgraded: Bool) async throws {
+        try await withData(isUpgraded, offset: .seconds(-3_600)) { service, _ in
             for status in listed {
                 let last = try #require(status.holders.compactMap(\.token).max())
                 _ = try await service.forceRelease(status.name)
@@ -80,8 +89,9 @@ import Testing
         }
     }
 
-    @Test func `Finished slots and periods are remembered`() async throws {
-        try await withData { service, _ in
+    @Test(arguments: [false, true])
+    func `Finished slots and periods are remembered`(isUpgraded: Bool) async throws {
+        try await withData(isUpgraded) { service, _ in
             let runs = Recorder<String>()
             try await service.lock("nightly").once(per: .seconds(86_400)) { _ in runs.add("nightly") }
             try await service.lock("monthly").once(each: .month, zone: "Europe/Berlin") { _ in runs.add("monthly") }
@@ -94,8 +104,9 @@ import Testing
         }
     }
 
-    @Test func `Detached leases are renewed, guarded and released`() async throws {
-        try await withData { service, database in
+    @Test(arguments: [false, true])
+    func `Detached leases are renewed, guarded and released`(isUpgraded: Bool) async throws {
+        try await withData(isUpgraded) { service, database in
             let leases = try StoredData("\(Self.folder)/leases").lines.compactMap { DetachedLease($0[0]) }
             #expect(leases.map(\.name.text) == ["deploy", "deploy/read", "deploy/permit"])
             for detached in leases {

@@ -10,4 +10,4 @@ extern const unsigned char *const _Nonnull dlock_requests_sql;
 extern const unsigned char *const _Nonnull dlock_run_sql;
 extern const unsigned char *const _Nonnull dlock_status_sql;
 extern const unsigned char *const _Nonnull dlock_sweep_sql;
-extern const unsigned char *const _Nonnull dlock_tables_sql;
+extern const unsigned char *const _Nonnull dlock_tables_1_sql;

@@ -25,6 +25,8 @@ struct StoreChoice {
     /// The kind of store; `nil` for a folder that was named by its path.
     let kind: StoreKind?
     let source: Source
+    /// The URL or path as it was written, with any password. Never print it.
+    let text: String
 
     /// Whether no store was named.
     var isDefault: Bool { if case .none = source { true } else { false } }
@@ -75,7 +77,7 @@ extension StoreNaming {
         }
         guard let text = try file.read() else {
             let folder = FileStore.defaultDirectory()
-            return StoreChoice(store: .folder(folder), kind: nil, source: .none(folder: folder))
+            return StoreChoice(store: .folder(folder), kind: nil, source: .none(folder: folder), text: folder)
         }
         let choice: StoreChoice
         do {
@@ -101,6 +103,6 @@ extension StoreNaming {
     ) throws(LockError) -> StoreChoice {
         let registry = StoreRegistry.standard
         let store = try registry.store(at: text, environment: environment)
-        return StoreChoice(store: store, kind: registry.kind(of: text), source: source)
+        return StoreChoice(store: store, kind: registry.kind(of: text), source: source, text: text)
     }
 }

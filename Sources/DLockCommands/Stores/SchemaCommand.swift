@@ -1,5 +1,6 @@
 import ArgumentParser
 import DistributedLocks
+import Logging
 
 #if Postgres
     import PostgresLocks
@@ -9,24 +10,56 @@ import DistributedLocks
 struct SchemaCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schema",
-        abstract: "Print the SQL that installs the PostgreSQL schema.",
+        abstract: "Print or run the SQL that installs or upgrades the PostgreSQL schema.",
         discussion: """
-            Example:
+            Examples:
+              dlock schema --apply --store "$DATABASE_URL"
               dlock schema | psql -v ON_ERROR_STOP=1 "$DATABASE_URL"
 
             The first lock installs the schema if its role may. Otherwise an administrator or a migration does. \
-            The top of the output lists the grants for other roles.
+            The top of the SQL lists the grants for other roles.
+
+            Clients never upgrade the schema. An upgrade keeps holders, waiters and grants. If a dump or a long \
+            transaction is in its way, it changes nothing and fails; retry later.
             """
     )
 
-    @Option(help: "The name of the schema: lock-schema in the URL.")
-    var name = "dlock"
+    @Option(help: "The name of the schema in the printed SQL: lock-schema in the URL (default: dlock).")
+    var name: String?
+    @Flag(help: "Run the SQL in the store's database.")
+    var apply = false
+    @OptionGroup var store: StoreOptions
+    /// Only read to be refused: the parser's own message would print a URL with its password.
+    @Argument(help: .private)
+    var unexpected: [String] = []
 
-    func run() async throws {
-        #if Postgres
-            Console.output(try PostgresSchema(named: name).sql)
-        #else
-            throw LockError.invalid("this dlock was built without the trait Postgres")
-        #endif
+    func validate() throws {
+        if !unexpected.isEmpty { throw ValidationError("schema takes no arguments; use --apply --store URL") }
+        if apply, name != nil { throw ValidationError("with --apply, name the schema with lock-schema in the URL") }
+        if !apply, store.store != nil { throw ValidationError("--store needs --apply") }
     }
+
+    #if Postgres
+        func run() async throws {
+            guard apply else { return Console.output(try PostgresSchema(named: name ?? "dlock").sql) }
+            let choice = try store.choice
+            guard choice.kind?.name == StoreKind.postgres.name else {
+                throw LockError.invalid("only PostgreSQL has a schema; use --store postgres://user@host/database")
+            }
+            let configuration = try PostgresConfiguration(
+                url: choice.text,
+                fallbackPasswordVariable: StoreKind.postgres.passwordVariable,
+                environment: EnvironmentVariable.value
+            )
+            let (before, after) = try await PostgresSchema.apply(configuration, logger: .silent)
+            let schema = "the schema \(configuration.schema)"
+            switch before {
+            case nil: Console.line("installed \(schema), version \(after)")
+            case after?: Console.line("\(schema) is up to date, version \(after)")
+            case let before?: Console.line("upgraded \(schema) from version \(before) to \(after)")
+            }
+        }
+    #else
+        func run() async throws { throw LockError.invalid("this dlock was built without the trait Postgres") }
+    #endif
 }

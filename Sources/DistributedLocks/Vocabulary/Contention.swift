@@ -28,7 +28,8 @@ public struct Contention: Hashable, Sendable {
 
     /// The holders at the time of the answer; empty if the store does not know them.
     public var holders: [Holder]
-    /// How many waiters were ahead in the queue; `nil` if the store has no queue or does not know.
+    /// How many waiters were ahead in the queue; `nil` if the store has no queue or does not know. PostgreSQL
+    /// may stop counting at 256.
     public var ahead: Int?
     /// Set if the requesting task, or a task that it was started in, holds the name already: it waited for itself.
     public var heldByCaller: CallerHold?

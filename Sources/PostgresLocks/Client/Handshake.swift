@@ -42,16 +42,10 @@ struct Handshake: Sendable {
             throw ConnectionFailure(.failed, "the schema \(schema.name) is not installed; \(schema.installationAdvice)")
         }
         do {
-            // An older snapshot would miss the installation that this one has waited for.
-            try await connection.rows(.simple("SET TRANSACTION ISOLATION LEVEL READ COMMITTED;\n" + schema.sql))
+            // An older client may have installed its version meanwhile.
+            try await connection.rows(schema.installation(mayUpgrade: false))
         } catch let error as PostgresError where error.code == "42501" {
             throw ConnectionFailure(.denied, "cannot install the schema: " + error.reason(schema.installationAdvice))
         }
-    }
-}
-
-extension PostgresSchema {
-    var installationAdvice: String {
-        "have an administrator run the SQL that 'dlock schema\(name == "dlock" ? "" : " --name \(name)")' prints"
     }
 }

@@ -24,11 +24,10 @@ struct ServerState: Sendable {
 
     func polls(_ pooler: PostgresConfiguration.Pooler) -> Bool { pooler == .auto ? isPooled : pooler == .transaction }
 
-    /// Returns the version of the installed schema.
+    /// Checks the version of the installed schema.
     ///
     /// - Throws: `ConnectionFailure` if this client must not use it, or the error of a statement.
-    @discardableResult
-    static func checkVersion(of schema: PostgresSchema, on connection: ConnectionHandle) async throws -> Int {
+    static func checkVersion(of schema: PostgresSchema, on connection: ConnectionHandle) async throws {
         let row = try await connection.rows(.simple(schema.adapt("SELECT version, oldest_client FROM dlock.meta")))
             .first
         let numbers = (row ?? []).compactMap { $0.flatMap { Int($0) } }
@@ -40,7 +39,6 @@ struct ServerState: Sendable {
                 "\(found) (version \(PostgresSchema.version)); upgrade dlock or the library"
             )
         }
-        return numbers[0]
     }
 
     private static let sql = """

@@ -4,28 +4,17 @@ import NetworkSupport
 
 /// The checks of `dlock doctor` for PostgreSQL. They never install the schema.
 struct PostgresDiagnosis {
-    private typealias Server = (connection: ConnectionHandle, state: ServerState)
-
     private let configuration: PostgresConfiguration
     private let checkup: Checkup
     private let schema: PostgresSchema
     private let platform: ClientPlatform
-    private let timers: Timers
 
     static func run(_ configuration: PostgresConfiguration, _ checkup: Checkup) async -> [Finding] {
         do {
             let platform = try ClientPlatform(for: configuration, checkup.clock, checkup.random, checkup.logger)
-            let timers = Timers(clock: checkup.clock, executor: platform.executor)
-            defer { timers.close() }
             let schema = try PostgresSchema(named: configuration.schema)
-            let diagnosis = Self(
-                configuration: configuration,
-                checkup: checkup,
-                schema: schema,
-                platform: platform,
-                timers: timers
-            )
-            let (findings, isInstalled) = try await diagnosis.withServer {
+            let diagnosis = Self(configuration: configuration, checkup: checkup, schema: schema, platform: platform)
+            let (findings, isInstalled) = try await AdminConnection.with(configuration, on: platform) {
                 (try await diagnosis.examine($0), $0.state.isInstalled)
             }
             guard findings.isFit else { return findings + [.skippedTrial] }
@@ -42,27 +31,7 @@ struct PostgresDiagnosis {
         }
     }
 
-    private func withServer<Value>(_ body: (Server) async throws -> Value) async throws -> Value {
-        let handlers = Connector<Server>.Handlers(prepare: { [schema] (connection, _) throws(ConnectionFailure) in
-            do {
-                return (connection, try await ServerState(on: connection, schema))
-            } catch {
-                throw ConnectionFailure(inHandshake: error)
-            }
-        })
-        let connector = Connector(configuration, on: platform, timers: timers, handlers)
-        defer { connector.close() }
-        let end = checkup.clock.now.advanced(by: configuration.connectTimeout * 2 + configuration.requestTimeout * 2)
-        let server = try await connector.connection(.oneRound(until: end))
-        timers.schedule(at: end) { server.connection.end("the checks have timed out") }
-        return try await withTaskCancellationHandler {
-            try await body(server)
-        } onCancel: {
-            connector.close()
-        }
-    }
-
-    private func examine(_ server: Server) async throws -> [Finding] {
+    private func examine(_ server: AdminConnection) async throws -> [Finding] {
         let connection = server.connection
         let asked = checkup.wallClock.now
         let values = try await connection.values(.unnamed(ServerRules.sql, [schema.name]))
@@ -79,7 +48,7 @@ struct PostgresDiagnosis {
         ] + (await examineSchema(server, rules)) + rules.findings
     }
 
-    private func examineSchema(_ server: Server, _ rules: ServerRules) async -> [Finding] {
+    private func examineSchema(_ server: AdminConnection, _ rules: ServerRules) async -> [Finding] {
         let check = Finding.Check("schema", why: "The tables and functions of the locks are in a schema of their own.")
         guard server.state.isInstalled else {
             let found = "\(schema.name) is not installed"
@@ -95,17 +64,21 @@ struct PostgresDiagnosis {
         }
         guard rules.rights.verdict != .unfit else { return [rules.rights] }
         do {
-            let version = try await ServerState.checkVersion(of: schema, on: server.connection)
-            return [check.ok("\(schema.name), version \(version), owned by \(rules.owner)"), rules.rights, rules.bloat]
+            try await ServerState.checkVersion(of: schema, on: server.connection)
+            guard let version = try await server.schemaVersion() else { throw MalformedAnswer() }
+            let found = "\(schema.name), version \(version), owned by \(rules.owner)"
+            let remedy = "Upgrade it with 'dlock schema --apply'; \(PostgresSchema.upgradeRights)."
+            let isOld = version < PostgresSchema.version
+            return [isOld ? check.warning(found, remedy: remedy) : check.ok(found), rules.rights, rules.bloat]
         } catch {
             return [check.unfit(ConnectionFailure(inHandshake: error).reason, remedy: "Fix what the error names.")]
         }
     }
 
     /// Whether a connection changes its server process, or two connections have the same.
-    private func sharesProcesses(_ first: Server) async throws -> Bool {
+    private func sharesProcesses(_ first: AdminConnection) async throws -> Bool {
         guard first.state.isPooled else { return false }
-        return try await withServer { second in
+        return try await AdminConnection.with(configuration, on: platform) { second in
             var processes: [ReplyAssembler.Rows] = []
             for server in [first, second, first, first] {
                 processes.append(try await server.connection.rows(.simple("SELECT pg_backend_pid()")))

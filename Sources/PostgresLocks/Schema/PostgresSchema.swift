@@ -1,10 +1,9 @@
-import CPostgresSchema
 public import DistributedLocks
 
 /// The tables and functions that a ``PostgresStore`` needs in its database.
 public struct PostgresSchema: Hashable, Sendable {
     /// The version that this library installs.
-    public static let version = 1
+    public static let version = 2
 
     /// The name of the schema.
     public let name: String
@@ -22,15 +21,8 @@ public struct PostgresSchema: Hashable, Sendable {
         self.name = name
     }
 
-    /// One statement that installs the schema, unless it is installed.
-    public var sql: String {
-        let parts = [
-            dlock_tables_sql, dlock_queue_sql, dlock_status_sql, dlock_requests_sql, dlock_batch_sql, dlock_sweep_sql,
-            dlock_run_sql, dlock_guard_sql,
-        ]
-        let included = parts.map { String(cString: $0) }.joined(separator: "\n")
-        return adapt(String(cString: dlock_install_sql).replacing("-- @include\n", with: included))
-    }
+    /// One statement that installs the schema, or upgrades an older one. Run it in a transaction of its own.
+    public var sql: String { adapt(SchemaScript().sql(mayUpgrade: true)) }
 
     /// Rewrites SQL for the schema `dlock` to use this one.
     func adapt(_ sql: String) -> String {

@@ -1,5 +1,6 @@
 import Foundation
 import LinuxTestSupport
+import PostgresLocks
 import TestSupport
 import Testing
 
@@ -55,6 +56,42 @@ import Testing
             let finished = try await tool.shell(script)
             #expect(finished.exitCode == 0 && finished.output == "deploy|holds\nrun 1\nboth\nled\n", "\(finished)")
             #expect(try await tool.run("schema", "--name", "a;b").exitCode == 64)
+        }
+    }
+
+    @Test func `Applying the schema says what it has done, also after the restore of an older dump`() async throws {
+        try await TestPostgres.with { server in
+            try await server.schema.installVersion1()
+            var tool = CommandLineTool(store: "postgres://app@\(server.address)/shop?install=never")
+            tool.environment = ["DLOCK_POSTGRES_PASSWORD": PostgresKind.password]
+            let finished = try await tool.shell(
+                """
+                set -e
+                upgrade() { for _ in 1 2 3 4 5; do dlock schema --apply && break; done; }
+                export PGPASSWORD=$DLOCK_POSTGRES_PASSWORD
+                dump=$(pg_dump --clean "${DLOCK_STORE%%[?]*}")
+                upgrade
+                printf '%s\\n' "$dump" | psql -Xq -v ON_ERROR_STOP=1 "${DLOCK_STORE%%[?]*}" >/dev/null
+                unset PGPASSWORD
+                upgrade
+                dlock schema --apply
+                dlock schema --apply --store "$DLOCK_STORE&lock-schema=1"
+                """
+            )
+            let expected = """
+                upgraded the schema dlock from version 1 to \(PostgresSchema.version)
+                upgraded the schema dlock from version 1 to \(PostgresSchema.version)
+                the schema dlock is up to date, version \(PostgresSchema.version)
+                installed the schema 1, version \(PostgresSchema.version)
+
+                """
+            #expect(finished.exitCode == 0 && finished.output == expected, "\(finished)")
+
+            let url = "'\(server.schema.url())'"
+            for arguments in ["--apply --name a", "--apply --store ./locks", "--store \(url)", "--apply \(url)"] {
+                let refused = try await tool.shell("dlock schema \(arguments)")
+                #expect(refused.exitCode == 64 && !refused.errors.contains(PostgresKind.password), "\(refused)")
+            }
         }
     }
 }

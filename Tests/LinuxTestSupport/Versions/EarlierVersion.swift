@@ -5,8 +5,11 @@ package enum EarlierVersion {
     /// The path of the program; `nil` if no test is to be run against one.
     package static let program = ProcessInfo.processInfo.environment["DLOCK_EARLIER"]
 
+    /// Whether the program has the PostgreSQL store.
+    package static let hasPostgres = ProcessInfo.processInfo.environment["DLOCK_EARLIER_HAS_POSTGRES"] != nil
+
     /// How long each contest with it lasts. `DLOCK_VERSIONS_SECONDS`, 30 if that is not set.
-    static let duration = Duration.seconds(
+    package static let duration = Duration.seconds(
         ProcessInfo.processInfo.environment["DLOCK_VERSIONS_SECONDS"].flatMap(Double.init) ?? 30
     )
 }

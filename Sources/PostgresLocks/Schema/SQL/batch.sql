@@ -2,13 +2,14 @@
 -- They do what dlock.acquire and dlock.release would do, and return the positions of the requests they served.
 
 -- The requests whose name occurs once, so that their order does not matter.
-CREATE FUNCTION dlock.independent(batch dlock.request[], wanted text) RETURNS SETOF int LANGUAGE sql IMMUTABLE AS $$
+CREATE OR REPLACE FUNCTION dlock.independent(batch dlock.request[], wanted text) RETURNS SETOF int
+LANGUAGE sql IMMUTABLE AS $$
     SELECT min(ordinality)::int FROM unnest(batch) WITH ORDINALITY GROUP BY name
     HAVING count(*) = 1 AND bool_and(op = wanted)
 $$;
 
 -- Grants known names that have no holder, waiter or watcher.
-CREATE FUNCTION dlock.acquire_free(batch dlock.request[], t bigint) RETURNS TABLE (i int, answer text)
+CREATE OR REPLACE FUNCTION dlock.acquire_free(batch dlock.request[], t bigint) RETURNS TABLE (i int, answer text)
 LANGUAGE plpgsql AS $$
 BEGIN
     RETURN QUERY
@@ -24,7 +25,8 @@ BEGIN
         UPDATE dlock.names SET era = next >> 18, token = next, oldest = next, front = greatest(front, t)
           FROM free WHERE ctid = free.row
     ), claimed AS (
-        INSERT INTO dlock.claims
+        INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
+                                  client, presence, nonce, host, pid, label, asked)
         SELECT (r).owner, (r).name, true, next, (r).mode, (r).ms * 1000, t + (r).ms * 1000, t, true, false,
                (r).client, (r).presence, NULL, (r).host, (r).pid, (r).label, (r).asked FROM free
     )
@@ -32,7 +34,7 @@ BEGIN
 END $$;
 
 -- Releases holders that have no waiter, watcher or guard, and whose release need not be durable.
-CREATE FUNCTION dlock.release_alone(batch dlock.request[], t bigint) RETURNS SETOF int LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.release_alone(batch dlock.request[], t bigint) RETURNS SETOF int LANGUAGE plpgsql AS $$
 BEGIN
     RETURN QUERY
     WITH ended AS MATERIALIZED (

@@ -1,7 +1,7 @@
 -- FOR APPLICATIONS AND OPERATORS
 
 -- Bytes as text, with escapes if they are not UTF-8 or have control characters.
-CREATE FUNCTION dlock.readable(bytes bytea) RETURNS text LANGUAGE plpgsql STABLE STRICT AS $$
+CREATE OR REPLACE FUNCTION dlock.readable(bytes bytea) RETURNS text LANGUAGE plpgsql STABLE STRICT AS $$
 BEGIN
     RETURN CASE WHEN convert_from(bytes, 'UTF8') ~ E'[\\x01-\\x1f\\x7f-\\x9f]' THEN E'\\x' || encode(bytes, 'hex')
                 ELSE convert_from(bytes, 'UTF8') END;
@@ -11,7 +11,7 @@ END $$;
 
 -- Raises DL001 unless the token holds the name, and keeps the name from being granted to another holder until the
 -- caller's transaction ends. FOR KEY SHARE lets renewals pass, and blocks only the removal of the row.
-CREATE FUNCTION dlock.guard(lock_name bytea, token bigint) RETURNS void
+CREATE OR REPLACE FUNCTION dlock.guard(lock_name bytea, token bigint) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off AS $$
 DECLARE
     c record;
@@ -30,11 +30,11 @@ BEGIN
     END IF;
 END $$;
 
-CREATE FUNCTION dlock.guard(lock_name text, token bigint) RETURNS void LANGUAGE sql AS
+CREATE OR REPLACE FUNCTION dlock.guard(lock_name text, token bigint) RETURNS void LANGUAGE sql AS
 $$ SELECT dlock.guard(pg_catalog.convert_to(lock_name, 'UTF8'), token) $$;
 
 -- Holders and waiters. It shows no owners, since an owner is the right to renew and release.
-CREATE VIEW dlock.locks AS
+CREATE OR REPLACE VIEW dlock.locks AS
 WITH advisory AS MATERIALIZED (
     SELECT pid, classid::bigint AS high, objid::bigint AS low, objsubid, mode
       FROM pg_locks WHERE locktype = 'advisory' AND granted

@@ -1,14 +1,14 @@
 -- THE QUEUE OF A NAME. The caller holds the advisory lock of the name.
 
-CREATE FUNCTION dlock.now() RETURNS bigint LANGUAGE sql AS
+CREATE OR REPLACE FUNCTION dlock.now() RETURNS bigint LANGUAGE sql AS
 $$ SELECT (pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1e6::float8)::bigint $$;
 
 -- The time between the heartbeats of a waiter.
-CREATE FUNCTION dlock.beat(ttl bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS
+CREATE OR REPLACE FUNCTION dlock.beat(ttl bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS
 $$ SELECT least(greatest(ttl / 3, 100000), 5000000) $$;
 
 -- Whether a waiter sends its heartbeats, and still has its connection.
-CREATE FUNCTION dlock.alive(r dlock.request, expires bigint, client bigint, presence bigint) RETURNS boolean
+CREATE OR REPLACE FUNCTION dlock.alive(r dlock.request, expires bigint, client bigint, presence bigint) RETURNS boolean
 LANGUAGE sql AS $$
     SELECT CASE WHEN expires <= r.now THEN false
                 WHEN presence IS NULL OR client = r.client THEN true
@@ -16,11 +16,11 @@ LANGUAGE sql AS $$
                 ELSE true END
 $$;
 
-CREATE FUNCTION dlock.admits(q dlock.queue, mode bigint) RETURNS boolean LANGUAGE sql IMMUTABLE AS
+CREATE OR REPLACE FUNCTION dlock.admits(q dlock.queue, mode bigint) RETURNS boolean LANGUAGE sql IMMUTABLE AS
 $$ SELECT q.holders = 0 OR (q.mode = mode AND (mode = -1 OR q.holders < mode)) $$;
 
 -- When the first waiter has to check, since no message will come: nothing announces an expiry, or a guard's end.
-CREATE FUNCTION dlock.next_check(r dlock.request, q dlock.queue, mode bigint) RETURNS bigint
+CREATE OR REPLACE FUNCTION dlock.next_check(r dlock.request, q dlock.queue, mode bigint) RETURNS bigint
 LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE WHEN q.pinned IS NOT NULL THEN r.now + least(greatest((r.now - q.pinned) / 4, 5000), 250000)
                 WHEN mode = q.mode THEN q.first_end
@@ -28,7 +28,7 @@ LANGUAGE sql IMMUTABLE AS $$
 $$;
 
 -- Returns a message as mail for the end of the step, or stores it for a client that polls.
-CREATE FUNCTION dlock.tell(r dlock.request, receiver bigint, presence bigint, words text) RETURNS text[]
+CREATE OR REPLACE FUNCTION dlock.tell(r dlock.request, receiver bigint, presence bigint, words text) RETURNS text[]
 LANGUAGE plpgsql AS $$
 BEGIN
     IF presence IS NOT NULL OR receiver = r.client THEN
@@ -39,7 +39,7 @@ BEGIN
     RETURN NULL;
 END $$;
 
-CREATE FUNCTION dlock.read(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.read(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue;
     is_held boolean;
@@ -62,7 +62,7 @@ END $$;
 
 -- Reads the queue, removes expired holders, and completes a downgrade.
 -- It never waits for a guard: a guarded holder is skipped, and stays in the way.
-CREATE FUNCTION dlock.load(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.load(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue := dlock.read(r);
     c record;
@@ -88,7 +88,7 @@ BEGIN
 END $$;
 
 -- Counts one more holder, and draws its token. The caller writes the claim.
-CREATE FUNCTION dlock.admit(q dlock.queue, mode bigint, now bigint, ends bigint) RETURNS dlock.queue
+CREATE OR REPLACE FUNCTION dlock.admit(q dlock.queue, mode bigint, now bigint, ends bigint) RETURNS dlock.queue
 LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
     q.token := greatest(q.token + 1, now);
@@ -104,9 +104,10 @@ BEGIN
 END $$;
 
 -- Adds the claim of a request as a waiter, at r.place.
-CREATE FUNCTION dlock.enqueue(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.enqueue(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
 BEGIN
-    INSERT INTO dlock.claims
+    INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
+                              client, presence, nonce, host, pid, label, asked)
     VALUES (r.owner, r.name, false, r.place, r.mode, r.ms * 1000, r.now + 3 * dlock.beat(r.ms * 1000), r.now, false,
             false, r.client, r.presence, r.nonce, r.host, r.pid, r.label, r.asked);
     IF NOT q.waiting THEN
@@ -121,7 +122,7 @@ BEGIN
 END $$;
 
 -- A claim has asked again. A waiter that was removed, or lost in a crash, gets its former place.
-CREATE FUNCTION dlock.confirm(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.confirm(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
 DECLARE
     is_held boolean;
 BEGIN
@@ -139,7 +140,8 @@ END $$;
 
 -- Removes dead waiters at the front, and hands the name to those that can run, at most 256 in one request.
 -- With `moved`, a waiter has left, so another one may be the first.
-CREATE FUNCTION dlock.serve(r dlock.request, q dlock.queue, moved boolean) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.serve(r dlock.request, q dlock.queue, moved boolean) RETURNS dlock.queue
+LANGUAGE plpgsql AS $$
 DECLARE
     w record;
     grants int := 0;
@@ -178,7 +180,8 @@ BEGIN
 END $$;
 
 -- Ends a request: notifies the watchers, and writes the row of the name.
-CREATE FUNCTION dlock.save(r dlock.request, q dlock.queue, answer text) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.save(r dlock.request, q dlock.queue, answer text) RETURNS dlock.outcome
+LANGUAGE plpgsql AS $$
 DECLARE
     w record;
 BEGIN
@@ -200,7 +203,7 @@ BEGIN
 END $$;
 
 -- Ends a request that has changed a holder.
-CREATE FUNCTION dlock.hand_over(r dlock.request, answer text, durable boolean) RETURNS dlock.outcome
+CREATE OR REPLACE FUNCTION dlock.hand_over(r dlock.request, answer text, durable boolean) RETURNS dlock.outcome
 LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue := dlock.load(r);

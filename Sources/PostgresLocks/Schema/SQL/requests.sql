@@ -1,7 +1,7 @@
 -- REQUESTS THAT WRITE. Each names its owner, so a retry changes nothing more.
 -- `(...) IS TRUE` keeps the planner on the index of owners.
 
-CREATE FUNCTION dlock.acquire(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.acquire(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue := dlock.load(r);
     c record;
@@ -22,7 +22,8 @@ BEGIN
 
     IF NOT q.waiting AND dlock.admits(q, r.mode) THEN
         q := dlock.admit(q, r.mode, r.now, r.now + r.ms * 1000);
-        INSERT INTO dlock.claims
+        INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
+                                  client, presence, nonce, host, pid, label, asked)
         VALUES (r.owner, r.name, true, q.token, r.mode, r.ms * 1000, r.now + r.ms * 1000, r.now, true, false,
                 r.client, r.presence, NULL, r.host, r.pid, r.label, r.asked);
         answer := concat('granted ', q.token);
@@ -45,7 +46,7 @@ END $$;
 
 -- Confirms r.waiters. Answers with the time to the next check, and for each waiter: how many are ahead, or = and
 -- its token.
-CREATE FUNCTION dlock.heartbeat(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.heartbeat(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue := dlock.load(r);
     waiters jsonb := r.waiters;
@@ -75,7 +76,7 @@ BEGIN
 END $$;
 
 -- Releases a holder, at once or after r.ms, or withdraws a waiter.
-CREATE FUNCTION dlock.release(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.release(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     c record;
     q dlock.queue;
@@ -115,7 +116,7 @@ BEGIN
 END $$;
 
 -- Extends a lease by r.ms, or only checks it. From now on its messages go to the caller, if that is a client.
-CREATE FUNCTION dlock.renew(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.renew(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     is_alone boolean;
     front bigint;
@@ -141,7 +142,7 @@ BEGIN
 END $$;
 
 -- Turns the writer into a reader, or the only reader into the writer.
-CREATE FUNCTION dlock.change_mode(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.change_mode(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     c record;
     q dlock.queue;
@@ -166,7 +167,7 @@ BEGIN
 END $$;
 
 -- Ends all holders, or the one with r.owner or r.token.
-CREATE FUNCTION dlock.force(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.force(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue := dlock.read(r);
     c dlock.claims;
@@ -189,7 +190,7 @@ BEGIN
     RETURN o;
 END $$;
 
-CREATE FUNCTION dlock.write_note(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.write_note(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 BEGIN
     INSERT INTO dlock.notes
     SELECT r.name, r.note, r.now + r.ms * 1000 FROM dlock.claims

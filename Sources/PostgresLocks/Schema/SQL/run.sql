@@ -1,10 +1,11 @@
 -- THE ENTRANCE
 
-CREATE FUNCTION dlock.hash(name bytea) RETURNS int LANGUAGE sql IMMUTABLE AS
+CREATE OR REPLACE FUNCTION dlock.hash(name bytea) RETURNS int LANGUAGE sql IMMUTABLE AS
 $$ SELECT hashtext(encode(name, 'hex') COLLATE "C") $$;
 
 -- Checks the bounds here, since a table prepares its constraints anew for each statement.
-CREATE FUNCTION dlock.parse(defaults dlock.request, fields jsonb) RETURNS dlock.request LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.parse(defaults dlock.request, fields jsonb) RETURNS dlock.request
+LANGUAGE plpgsql AS $$
 DECLARE
     r dlock.request := jsonb_populate_record(defaults, fields);
 BEGIN
@@ -16,7 +17,7 @@ BEGIN
 END $$;
 
 -- The requests that need no queue.
-CREATE FUNCTION dlock.other(r dlock.request, epoch bigint) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.other(r dlock.request, epoch bigint) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     o dlock.outcome;
 BEGIN
@@ -45,12 +46,14 @@ END $$;
 
 -- Runs a batch. Only for dlock.run, which commits at once.
 -- The settings keep a plan that was made for an empty table from scanning a bloated one.
-CREATE FUNCTION dlock.step(requests jsonb, caller bigint, caller_epoch bigint, presence bigint) RETURNS dlock.outcome
+CREATE OR REPLACE FUNCTION dlock.step(requests jsonb, caller bigint, caller_epoch bigint, presence bigint)
+RETURNS dlock.outcome
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET lock_timeout = '2s' SET jit = off SET plan_cache_mode = force_generic_plan
 SET enable_seqscan = off SET enable_bitmapscan = off
 AS $$
 DECLARE
+    schema_version constant int := @version;  -- upgrades read this line
     size int := jsonb_array_length(requests);
     batch dlock.request[];
     served int;
@@ -67,6 +70,7 @@ BEGIN
         RAISE 'dlock: call dlock.run, with 1 to 64 requests' USING ERRCODE = 'DL002';
     END IF;
     ignored := pg_advisory_xact_lock(1684827955, hashint8(caller));
+    -- An upgrade pauses steps here, before they call another routine.
     PERFORM FROM dlock.clients WHERE client = caller AND epoch > caller_epoch;
     IF FOUND THEN RAISE 'dlock: the client has replaced this connection' USING ERRCODE = 'DL003'; END IF;
 
@@ -139,8 +143,9 @@ END $$;
 --
 -- It commits by itself, so a stalled client never keeps a name's advisory lock. Messages leave after the commit, so
 -- the global lock of NOTIFY never waits for a disk.
-CREATE PROCEDURE dlock.run(requests jsonb, client bigint DEFAULT NULL, epoch bigint DEFAULT 0,
-                           presence bigint DEFAULT NULL, INOUT answers text DEFAULT NULL) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE PROCEDURE dlock.run(requests jsonb, client bigint DEFAULT NULL, epoch bigint DEFAULT 0,
+                                      presence bigint DEFAULT NULL, INOUT answers text DEFAULT NULL)
+LANGUAGE plpgsql AS $$
 DECLARE
     o dlock.outcome;
     message text;

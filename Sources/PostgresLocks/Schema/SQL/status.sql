@@ -1,12 +1,12 @@
 -- REQUESTS THAT READ
 
-CREATE FUNCTION dlock.guarded(owner uuid) RETURNS boolean LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION dlock.guarded(owner uuid) RETURNS boolean LANGUAGE sql AS $$
     SELECT CASE WHEN pg_try_advisory_lock(1684827954, uuid_hash(owner))
                 THEN NOT pg_advisory_unlock(1684827954, uuid_hash(owner)) ELSE true END
 $$;
 
 -- A claim as one word: owner,mode,token,milliseconds left,held since,host,pid,label,asked. A hyphen is null.
-CREATE FUNCTION dlock.describe(c dlock.claims, now bigint) RETURNS text LANGUAGE plpgsql STABLE AS $$
+CREATE OR REPLACE FUNCTION dlock.describe(c dlock.claims, now bigint) RETURNS text LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN concat_ws(',', c.owner, greatest(c.mode, -1),
         CASE WHEN NOT c.held THEN '-,-,-'
@@ -17,7 +17,7 @@ BEGIN
         coalesce(c.asked::text, '-'));
 END $$;
 
-CREATE FUNCTION dlock.holders(r dlock.request, q dlock.queue, most int) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.holders(r dlock.request, q dlock.queue, most int) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
     RETURN nullif(array_to_string(ARRAY(
         SELECT dlock.describe(c, r.now) FROM dlock.claims c
@@ -25,20 +25,21 @@ BEGIN
          ORDER BY rank LIMIT most), ' '), '');
 END $$;
 
--- How many waiters are ahead of a place, and some of the holders.
-CREATE FUNCTION dlock.contention(r dlock.request, q dlock.queue, place bigint) RETURNS text LANGUAGE plpgsql AS $$
+-- How many waiters are ahead of a place, counted up to 256, and some of the holders.
+CREATE OR REPLACE FUNCTION dlock.contention(r dlock.request, q dlock.queue, place bigint) RETURNS text
+LANGUAGE plpgsql AS $$
 DECLARE
     ahead bigint := 0;
 BEGIN
     IF q.waiting THEN
-        SELECT count(*) INTO ahead FROM dlock.claims WHERE name = r.name AND NOT held AND rank >= q.front
-           AND rank < coalesce(place, 9223372036854775807);
+        SELECT count(*) INTO ahead FROM (SELECT FROM dlock.claims WHERE name = r.name AND NOT held AND rank >= q.front
+                                            AND rank < coalesce(place, 9223372036854775807) LIMIT 256) w;
     END IF;
     RETURN concat_ws(' ', ahead, dlock.holders(r, q, 16));
 END $$;
 
 -- The holders of a name, then its waiters, at most 10,000 of each. One snapshot, so that a hand-over hides no claim.
-CREATE FUNCTION dlock.status(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.status(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
     RETURN (SELECT nullif(array_to_string(
                 ARRAY(SELECT dlock.describe(c, r.now) FROM dlock.claims c
@@ -52,7 +53,7 @@ BEGIN
 END $$;
 
 -- The status, and one message at the next change of the holders within r.ms.
-CREATE FUNCTION dlock.watch(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.watch(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue := dlock.read(r);
 BEGIN
@@ -65,7 +66,7 @@ BEGIN
 END $$;
 
 -- A page of the names after r.name, each followed by its status. The last page is empty.
-CREATE FUNCTION dlock.list(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.list(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
     page text := 'list';
 BEGIN

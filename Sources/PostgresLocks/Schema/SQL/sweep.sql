@@ -1,6 +1,6 @@
 -- THE SWEEP. It visits the next 256 names, and removes those that are idle. It waits for nothing.
 
-CREATE FUNCTION dlock.sweep() RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.sweep() RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     t bigint := dlock.now();
     m dlock.meta;

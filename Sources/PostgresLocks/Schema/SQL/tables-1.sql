@@ -1,4 +1,4 @@
--- TABLES AND TYPES
+-- TABLES AND TYPES OF VERSION 1
 
 CREATE TABLE dlock.meta (
     one           boolean PRIMARY KEY DEFAULT true CHECK (one),

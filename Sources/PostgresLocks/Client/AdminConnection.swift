@@ -1,0 +1,49 @@
+import DistributedLocks
+import NIOCore
+import NetworkSupport
+
+/// A short connection for the doctor or an upgrade. Opening it installs nothing.
+struct AdminConnection: Sendable {
+    let connection: ConnectionHandle
+    let state: ServerState
+    let schema: PostgresSchema
+
+    /// Connects to the primary while the body runs. A timeout or a cancellation ends the connection.
+    static func with<Value>(
+        _ configuration: PostgresConfiguration,
+        on platform: ClientPlatform,
+        _ body: (Self) async throws -> Value
+    ) async throws -> Value {
+        let schema = try PostgresSchema(named: configuration.schema)
+        let handlers = Connector<Self>.Handlers(prepare: { (connection, _) throws(ConnectionFailure) in
+            do {
+                return Self(
+                    connection: connection,
+                    state: try await ServerState(on: connection, schema),
+                    schema: schema
+                )
+            } catch {
+                throw ConnectionFailure(inHandshake: error)
+            }
+        })
+        let timers = Timers(clock: platform.clock, executor: platform.executor)
+        defer { timers.close() }
+        let connector = Connector(configuration, on: platform, timers: timers, handlers)
+        defer { connector.close() }
+        let limit = configuration.connectTimeout * 2 + configuration.requestTimeout * 2
+        let end = platform.clock.now.advanced(by: limit)
+        let server = try await connector.connection(.oneRound(until: end))
+        timers.schedule(at: end) { server.connection.end("timed out after \(limit.shortText)") }
+        return try await withTaskCancellationHandler {
+            try await body(server)
+        } onCancel: {
+            connector.close()
+        }
+    }
+
+    /// The version of the installed routines; `nil` if there are none. Any role can read it.
+    func schemaVersion() async throws -> Int? {
+        let rows = try await connection.rows(.simple(schema.adapt(SchemaScript.installedVersion)))
+        return rows.first?.first.flatMap { $0 }.flatMap { Int($0) }
+    }
+}
