@@ -24,6 +24,10 @@ import Testing
         await RedisSimulation.expectPromises(in: 59_446..<59_447)
     }
 
+    @Test func `A node that has missed the failover of the only shard is not taken for another cluster`() async {
+        await RedisSimulation.expectPromises(in: 92_075..<92_076)
+    }
+
     @Test func `The requests of bursts travel in batches`() {
         let runs = (0..<24 as Range<UInt64>).map { RedisSimulation(seed: $0) }.filter(\.conditions.hasBursts)
         for simulation in runs { simulation.run() }

@@ -29,6 +29,13 @@ extension FakeRedis {
         zip(view, cluster.oldViews[node.index] ?? view).map { $0 == node.index || $1 == node.index ? $0 : $1 }
     }
 
+    /// A primary and its replicas. A node that has missed a failover still lists the new primary as a replica.
+    fileprivate func shard(of primary: Int) -> [Int] {
+        let members = [primary] + replicas(of: instances[primary]).map(\.index)
+        let head = heads[group(of: instances[primary])]
+        return members.contains(head) ? members : members + [head]
+    }
+
     /// The server that has a key: the given one, unless the key has been moved away from there.
     func place(of key: [UInt8], at server: FakeInstance) -> FakeInstance {
         guard let (quarter, group) = cluster.migration, quarter == FakeCluster.quarter(of: key),
@@ -93,7 +100,7 @@ extension FakeCommand {
                 return .array(
                     redis.view(of: node).enumerated().map { quarter, primary in
                         let first = Int64(quarter * FakeCluster.quarterSize)
-                        let members = [primary] + redis.replicas(of: redis.instances[primary]).map(\.index)
+                        let members = redis.shard(of: primary)
                         let slots: [FakeReply] = [
                             .integer(first), .integer(first + Int64(FakeCluster.quarterSize) - 1),
                         ]
