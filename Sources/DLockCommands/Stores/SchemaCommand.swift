@@ -11,6 +11,7 @@ struct SchemaCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schema",
         abstract: "Print or run the SQL that installs or upgrades the PostgreSQL schema.",
+        usage: "dlock schema [<options>]",
         discussion: """
             Examples:
               dlock schema --apply --store "$DATABASE_URL"
