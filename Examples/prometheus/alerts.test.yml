@@ -67,3 +67,15 @@ tests:
         eval_time: 4h30m
         exp_alerts:
           - exp_annotations: {summary: the metrics of dlock are old or missing}
+
+  - name: one of two exporters is stale, and still reports a leader
+    interval: 1m
+    input_series:
+      - {series: 'dlock_holders{name="scheduler",instance="a"}', values: 1x30}
+      - {series: 'node_textfile_mtime_seconds{file="dlock.prom",instance="a"}', values: 0x30}
+      - {series: 'node_textfile_mtime_seconds{file="dlock.prom",instance="b"}', values: 0+60x30}
+    alert_rule_test:
+      - alertname: LockMetricsStale
+        eval_time: 30m
+        exp_alerts:
+          - exp_annotations: {summary: the metrics of dlock are old or missing}

@@ -38,9 +38,9 @@ groups:
         annotations:
           summary: "{{ $labels.name }} has no leader"
 
-      # While the store is unreachable the file keeps its last values.
+      # While the store is unreachable the file keeps its last values, which can hide the other alerts.
       - alert: LockMetricsStale
-        expr: time() - max(node_textfile_mtime_seconds{file=~".*dlock.prom"}) > 600 or absent(dlock_holders)
+        expr: time() - min(node_textfile_mtime_seconds{file=~".*dlock.prom"}) > 600 or absent(dlock_holders)
         for: 5m
         annotations:
           summary: the metrics of dlock are old or missing
