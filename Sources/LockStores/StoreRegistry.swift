@@ -53,8 +53,9 @@ public struct StoreRegistry: Sendable {
 
     /// The kind of store whose URLs begin like `text`; `nil` for paths and texts that are not known.
     public func kind(of text: String) -> StoreKind? {
-        guard let colon = text.unicodeScalars.firstIndex(of: ":") else { return nil }
-        return kind(scheme: text[..<colon])
+        if let colon = text.unicodeScalars.firstIndex(of: ":"), let kind = kind(scheme: text[..<colon]) { return kind }
+        // A folder that exists may be named `user=a/locks`.
+        return kinds.first { $0.isOtherNotation(text) && (text.contains("://") || !Self.isFolder(text)) }
     }
 
     /// Finds the store that a text names. Nothing is opened.

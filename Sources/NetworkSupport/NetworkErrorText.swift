@@ -48,6 +48,10 @@ struct NetworkErrorText: Sendable {
         if text.contains("WRONG_VERSION_NUMBER") || text.contains("uncleanShutdown") || Self.isEndOfStream(text) {
             return "it does not speak TLS there, or ended the connection; is it the port for TLS (\(tlsScheme)://)?"
         }
+        if text.contains("HANDSHAKE_FAILURE_ON_CLIENT_HELLO") {
+            return
+                "it has no TLS algorithm in common with this client; give it an RSA, ECDSA or Ed25519 key, not RSA-PSS or Ed448"
+        }
         return
             "the TLS handshake failed; does it require a client certificate (cert=…, key=…)? (\(Self.reason(in: text)))"
     }

@@ -35,6 +35,8 @@ public struct StoreKind: Sendable {
     public let isWithinProcess: Bool
     /// Reads a URL with one of the schemes. Nothing is opened.
     public let read: @Sendable (String, @escaping Environment) throws(LockError) -> NamedStore
+    /// Whether ``read`` takes a text that has none of the schemes.
+    package var isOtherNotation: @Sendable (String) -> Bool = { _ in false }
     /// A closure, since making the texts takes time, and only help and documentation need them.
     private let makeOptions: @Sendable () -> [StoreOption]
 

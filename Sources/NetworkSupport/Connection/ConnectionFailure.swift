@@ -31,6 +31,8 @@ package struct ConnectionFailure: Error, Hashable, Sendable {
     /// Whether the server is there, and only takes no more connections: it is worth to wait for longer than for one
     /// that is not.
     package var isFull = false
+    /// Whether a proxy has rejected the login without saying if that is final.
+    package var mayBeDenial = false
     /// Whether the address may lead to a suitable server the next time, as that of a load balancer does.
     package var mayLeadElsewhere = false
 

@@ -21,6 +21,7 @@ public import Synchronization
         /// Whether the servers only take no more connections.
         var isFull = false
         var isHopeless = false
+        var isPaused = false
         var isClosed = false
         /// How many requests wait for longer than a round, and whether a warning about that has been logged.
         var patientCount = 0
@@ -127,7 +128,7 @@ public import Synchronization
     /// A request has been answered on the connection.
     package func served() {
         state.withLock { state in
-            state.lastError = nil
+            (state.lastError, state.isPaused) = (nil, false)
             state.hasWarned = false
         }
     }
@@ -147,6 +148,15 @@ public import Synchronization
         }
     }
 
+    /// The client gives up its connection, although nothing has failed.
+    package func pause() {
+        state.withLock { $0.isPaused = true }
+        lost(nil)
+    }
+
+    /// Whether it has done so, and since then no request was answered and no round has failed.
+    package var isPaused: Bool { state.withLock { $0.isPaused } }
+
     /// All addresses are being tried.
     func roundBegan() {
         state.withLock { $0.isInRound = true }
@@ -164,7 +174,7 @@ public import Synchronization
     package func roundFailed(_ error: LockError, isHopeless: Bool, isFull: Bool = false) {
         let (outcomes, mustWarn) = state.withLock { state -> ([Outcome], Bool) in
             guard !state.isClosed else { return ([], false) }
-            state.lastError = error
+            (state.lastError, state.isPaused) = (error, false)
             state.isInRound = false
             state.hasRoundFailed = true
             (state.isHopeless, state.isFull) = (isHopeless, isFull)

@@ -94,6 +94,13 @@ struct ConnectionPlan: Sendable {
         return beginRound(at: now)
     }
 
+    /// The client needs its connection no longer, until the next ``start(at:)``.
+    mutating func rest() -> [Effect] {
+        guard case .connected(let connected) = phase else { return [] }
+        phase = .resting
+        return [.drop(attempt: connected.attempt)]
+    }
+
     /// The client needs no connection from now on.
     mutating func stop() -> [Effect] {
         defer { phase = .stopped }
@@ -180,6 +187,11 @@ struct ConnectionPlan: Sendable {
         if case .pausing = phase { return beginRound(at: now) }
         isHurried = true
         return []
+    }
+
+    /// Moves the end of the present pause.
+    mutating func pause(until end: Instant) {
+        if case .pausing = phase { phase = .pausing(until: end) }
     }
 
     /// Time has passed.

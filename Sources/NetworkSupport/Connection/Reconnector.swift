@@ -20,6 +20,9 @@ package protocol ConnectionOwner: AnyObject {
     ///
     /// - Returns: What the failures mean together; `nil` if the last one says enough.
     func roundFailed() -> LockError?
+
+    /// The pause after a failed round; `nil` for the default backoff.
+    func pause(after failure: ConnectionFailure) -> Duration?
 }
 
 extension ConnectionOwner {
@@ -28,6 +31,9 @@ extension ConnectionOwner {
 
     /// Nothing more than the last failure says.
     package func roundFailed() -> LockError? { nil }
+
+    /// The default backoff.
+    package func pause(after failure: ConnectionFailure) -> Duration? { nil }
 }
 
 /// Keeps one connection to one of several servers: does what a ``ConnectionPlan`` wants, and reports failures to the
@@ -45,6 +51,9 @@ package final class Reconnector<Connection: Sendable> {
     /// Where requests wait for a connection.
     package let gate: ConnectionGate<Connection>
     private var links: [Int: Link] = [:]
+    private var logins: [Endpoint: LoginBackoff] = [:]
+    private let longestLoginPause: Duration
+    private let passwords: () -> [String?]
     private let dialer: any Dialer
     private let words: NetworkErrorText
     private let clock: LeaseClock
@@ -70,6 +79,8 @@ package final class Reconnector<Connection: Sendable> {
     ) {
         let terms = ConnectionTerms(timeout: configuration.attemptTimeout, greetsOneByOne: Configuration.greetsOneByOne)
         plan = ConnectionPlan(names: names, terms: terms, random: platform.random)
+        longestLoginPause = Configuration.longestLoginPause
+        passwords = { configuration.currentPasswords }
         clock = platform.clock
         gate = ConnectionGate(configuration, clock: clock, timers: timers, logger: platform.logger, onDenied: onDenied)
         (dialer, tasks) = (platform.dialer, platform.tasks)
@@ -89,6 +100,9 @@ package final class Reconnector<Connection: Sendable> {
     /// The names stand for other servers now: the present pause, or the next one, is left out.
     package func hurry() { perform(plan.hurry(at: clock.now)) }
 
+    /// Closes the connection, until the next ``start()``.
+    package func rest() { perform(plan.rest()) }
+
     /// Closes all connections, and does not connect again.
     package func stop() {
         perform(plan.stop())
@@ -103,6 +117,7 @@ package final class Reconnector<Connection: Sendable> {
 
     /// The connection works: a request has been answered.
     package func served() {
+        if !logins.isEmpty { logins = [:] }
         plan.served()
         gate.served()
     }
@@ -111,6 +126,11 @@ package final class Reconnector<Connection: Sendable> {
     package func failed(_ link: Int, _ failure: ConnectionFailure) {
         let former = links.removeValue(forKey: link)
         former?.transport?.close()
+        if failure.kind == .denied, let endpoint = former?.endpoint {
+            // A name can keep changing its addresses.
+            if logins.count > 64 { logins = [:] }
+            logins[endpoint, default: LoginBackoff(longestPause: longestLoginPause)].denied(failure, at: clock.now)
+        }
         if former?.isOwned == false { owner?.dropped(link) }
         perform(plan.failed(link, failure, at: clock.now))
     }
@@ -139,6 +159,7 @@ package final class Reconnector<Connection: Sendable> {
         case .attemptFailed(let failure): gate.attemptFailed(failure)
         case .roundFailed(let failure, let isHopeless):
             let error = owner?.roundFailed()
+            if let pause = owner?.pause(after: failure) { plan.pause(until: clock.now.advanced(by: pause)) }
             gate.roundFailed(
                 error ?? failure.lockError(store: gate.store),
                 isHopeless: isHopeless && error == nil,
@@ -159,6 +180,9 @@ package final class Reconnector<Connection: Sendable> {
     }
 
     private func open(_ endpoint: Endpoint, _ attempt: Int) {
+        if let denial = logins[endpoint]?.denial(at: clock.now, passwords: passwords()) {
+            return failed(attempt, denial)
+        }
         guard let receiver = owner?.receiver(of: attempt) else { return }
         links[attempt] = Link(endpoint: endpoint, receiver: receiver)
         let watched = TransportReceiver(onBytes: receiver.onBytes) { [weak self] failure in

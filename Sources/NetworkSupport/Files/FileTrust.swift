@@ -40,8 +40,8 @@ struct FileTrust: Hashable, Sendable {
         guard mode & S_IROTH == 0 else {
             return "can be read by every user; run: chmod o-r \(path)"
         }
-        // Root gives a secret to a service through the group of the service.
-        guard mode & S_IRGRP == 0 || owner == .root else {
+        // Root gives a secret to a service through the group of the service. Kubernetes does so for `fsGroup`.
+        guard mode & S_IRGRP == 0 || owner == .root || isMountedSecret else {
             return "can be read by its group, which is allowed only if root owns it; run: chmod g-r \(path)"
         }
         return nil

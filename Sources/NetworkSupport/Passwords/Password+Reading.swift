@@ -2,8 +2,8 @@ package import DistributedLocks
 import SystemCLibrary
 
 extension Password {
-    /// How much of a password file is read, in bytes.
-    package static let maximumLength = 4_096
+    /// How much of a password file is read, in bytes. The access tokens of cloud providers have several thousand.
+    package static let maximumLength = 65_536
 
     /// Finds the password that a URL gives or names.
     ///

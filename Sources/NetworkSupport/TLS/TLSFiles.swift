@@ -28,6 +28,12 @@ struct TLSFiles: Equatable, Sendable {
     func makeContext() throws(LockError) -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
+        // The library's defaults, and P-521 and Ed25519.
+        configuration.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
+        configuration.verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
+            .rsaPkcs1Sha384, .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
+        ]
         // The name is checked by TLSContext, which is stricter.
         configuration.certificateVerification = options.verification == .full ? .noHostnameVerification : .none
         if let trustRoots {

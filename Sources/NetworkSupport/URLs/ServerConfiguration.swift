@@ -20,6 +20,8 @@ package protocol ServerConfiguration: Sendable {
     static var otherOptionNames: [String] { get }
     /// Whether the driver starts TLS on an open connection; see ``Transport/startTLS()``.
     static var negotiatesTLS: Bool { get }
+    /// The pause between logins that a server keeps rejecting.
+    static var longestLoginPause: Duration { get }
     /// The configuration for a URL without options.
     static var usual: Self { get }
 
@@ -27,6 +29,8 @@ package protocol ServerConfiguration: Sendable {
     var serverNames: [ServerName] { get }
     /// The user and password; `nil` for none.
     var credentials: ServerCredentials? { get set }
+    /// The passwords that a login would use now. Files and variables are reread.
+    var currentPasswords: [String?] { get }
     /// How connections are encrypted; `nil` if they are not.
     var tls: ServerTLS? { get set }
     /// An answer that takes longer counts as lost.
@@ -39,6 +43,12 @@ package protocol ServerConfiguration: Sendable {
     var label: String { get }
     /// The URL in full, without a password.
     var publicURL: String { get }
+
+    /// Whether a text names these servers without one of the ``schemes``.
+    static func isOtherNotation(_ text: String) -> Bool
+
+    /// Likely mistakes in a valid URL.
+    static func warnings(url: String, environment: (String) -> String?) -> [String]
 
     /// Checks the configuration without asking a server and without reading files.
     func validate() throws(LockError)
@@ -58,6 +68,10 @@ extension ServerConfiguration {
     static var tlsScheme: String { schemes[1] }
     package static var otherOptionNames: [String] { [] }
     package static var negotiatesTLS: Bool { false }
+    package static var longestLoginPause: Duration { .seconds(4) }
+    package static func isOtherNotation(_ text: String) -> Bool { false }
+    package static func warnings(url: String, environment: (String) -> String?) -> [String] { [] }
+    package var currentPasswords: [String?] { [try? credentials?.secret.current()] }
 
     /// Applies the values of those ``options`` that have one.
     package mutating func read(options values: [String: String]) throws(LockError) {

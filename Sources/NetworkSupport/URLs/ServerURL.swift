@@ -96,6 +96,13 @@ package struct ServerURL<Configuration: ServerConfiguration>: Sendable {
         }
     }
 
+    /// Whether a text looks like `pool_size` or `poolSize`.
+    private static func isOptionName(_ name: String) -> Bool {
+        let parts = name.split(omittingEmptySubsequences: false, whereSeparator: \.isUppercase)
+        return parts.joined().allSatisfy { $0.isLowercase || $0 == "-" || $0 == "_" }
+            && (parts.count == 1 || parts.allSatisfy { $0.count >= 3 })
+    }
+
     private mutating func readOptions(_ text: Substring.UnicodeScalarView) throws(LockError) {
         let service = Configuration.service
         let names = Configuration.options.map(\.option.name)
@@ -106,7 +113,7 @@ package struct ServerURL<Configuration: ServerConfiguration>: Sendable {
                 let nearest = Spelling.nearest(to: name, among: names + Configuration.otherOptionNames)
                 let guess = nearest.map { "did you mean \($0)? There" } ?? "there"
                 // Anything but `word=value` may be a password, or a part of one.
-                let isWord = name.utf8.count <= 32 && name.allSatisfy { $0.isLowercase || $0 == "-" || $0 == "_" }
+                let isWord = name.utf8.count <= 32 && Self.isOptionName(name)
                 let isShown = nearest != nil || isWord && part.contains("=") && part.last != "="
                 let shown = isShown ? " \"\(name)\"" : ""
                 throw .invalid("unknown option\(shown) in the \(service) URL; \(guess) are \(list)")

@@ -16,7 +16,7 @@ extension StoreKind {
         checks: @escaping @Sendable (Configuration, Checkup) async -> [Finding],
         open: @escaping @Sendable (Configuration, Logger) throws(LockError) -> any LockStore
     ) -> StoreKind {
-        StoreKind(
+        var kind = StoreKind(
             name: Configuration.service,
             schemes: Configuration.schemes,
             forms: forms,
@@ -29,7 +29,10 @@ extension StoreKind {
                 (logger) throws(LockError) in try open(read, logger)
             }
             store.checks = { await checks(read, $0) }
+            store.warnings = Configuration.warnings(url: url, environment: environment)
             return store
         }
+        kind.isOtherNotation = { Configuration.isOtherNotation($0) }
+        return kind
     }
 }

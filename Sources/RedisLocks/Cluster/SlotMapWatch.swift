@@ -84,12 +84,16 @@ final class SlotMapWatch: Sendable {
         }
         defer { done.open(()) }
         guard let owner, let scout = scout(among: owner.candidates()) else { return }
-        let answer = try? await ask(scout)
+        var (answer, isDenied): ((map: SlotMap, isUp: Bool)?, _) = (nil, false)
+        do { answer = try await ask(scout) } catch LockError.denied { isDenied = true } catch {}
         // A node that calls the cluster down may be cut off from the majority, and then has an old map.
         if let answer, answer.isUp { owner.adopt(answer.map) }
         let reads = state.withLock { state in
             let reads = (state.reads ?? 0) + 1
-            if answer?.isUp != true || reads.isMultiple(of: Self.readsPerNode) { state.scout.take()?.close() }
+            // A new scout would forget its backoff, and log in at once.
+            if !isDenied, answer?.isUp != true || reads.isMultiple(of: Self.readsPerNode) {
+                state.scout.take()?.close()
+            }
             state.reads = reads
             return reads
         }

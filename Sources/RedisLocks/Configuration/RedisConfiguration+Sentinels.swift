@@ -12,6 +12,10 @@ extension RedisConfiguration {
         return configuration
     }
 
+    package var currentPasswords: [String?] {
+        [credentials, topology.sentinels?.credentials].map { try? $0?.secret.current() }
+    }
+
     /// The dialer for the sentinels, with their TLS; `nil` for the other topologies.
     func sentinelDialer(on platform: ClientPlatform) throws(LockError) -> (any Dialer)? {
         guard let forSentinels else { return nil }

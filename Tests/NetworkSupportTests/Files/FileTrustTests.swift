@@ -49,6 +49,7 @@ import Testing
             #expect(Self.objection(.root, mode, isMounted: true) == nil)
             #expect(Self.objection(.user, mode, isMounted: true) != nil)
         }
+        #expect(Self.objection(.user, 0o640, isMounted: true) == nil)
     }
 
     @Test func `On a read-only mount no user can write, but others can still read a secret`() {

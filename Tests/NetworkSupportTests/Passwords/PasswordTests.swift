@@ -44,7 +44,7 @@ import Testing
         ("secret\n", "secret"), ("secret", "secret"), ("secret\r\nmore\n", "secret"), ("se cret \nx", "se cret "),
         ("secret\r", "secret"), ("\u{FEFF}secret\n", "secret"), ("secret\r\r\n", "secret"), (" s \n", " s "),
         ("ü%40\n", "ü%40"),
-        (String(repeating: "x", count: 4_096) + "\n", String(repeating: "x", count: 4_096)),
+        (String(repeating: "x", count: 65_536) + "\n", String(repeating: "x", count: 65_536)),
     ])
     func `The first line of a file is the password`(_ contents: String, _ expected: String) throws {
         let file = try folder.file("password", contents)
@@ -62,7 +62,7 @@ import Testing
         #expect(refusal(of: try folder.file("g", [0xFF, 0xFE, 0x73, 0, 0x0A, 0])).contains("is not UTF-8"))
         #expect(refusal(of: try folder.file("h", [0x73, 0, 0x65, 0])).contains("without zero bytes"))
         #expect(refusal(of: try folder.file("i", "\u{FEFF}\r\n")).contains("is empty"))
-        #expect(refusal(of: try folder.file("d", String(repeating: "x", count: 4_097))).contains("longer than 4096"))
+        #expect(refusal(of: try folder.file("d", String(repeating: "x", count: 65_537))).contains("longer than 65536"))
         #expect(refusal(of: try folder.file("e", "secret", mode: 0o644)).contains("chmod o-r"))
         #expect(refusal(of: try folder.file("f", "secret", mode: 0o620)).contains("chmod go-w"))
         for name in ["a", "e"] { #expect(!refusal(of: folder.file(name)).contains("secret")) }
