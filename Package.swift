@@ -247,7 +247,7 @@ let integrationTests: [Target] = [
     tests("ExampleDatabaseTests", ["Examples"]),
     tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),
     tests("LinuxTestSupportTests", ["LinuxTestSupport"]),
-    tests("PostgresServerTests", ["PostgresServerSupport"]),
+    tests("PostgresServerTests", ["PostgresServerSupport", .product("InMemoryLogging", of: "swift-log")]),
     tests("RedisFakeTests", ["RedisFake"]),
     tests("RedisServerTests", ["RedisFake", "RedisServerSupport"]),
     tests("RedisSimulationTests", ["RedisFake"]),

@@ -37,3 +37,11 @@ const unsigned char *const dlock_sweep_sql = (const unsigned char[]){
 const unsigned char *const dlock_tables_1_sql = (const unsigned char[]){
 #embed "../PostgresLocks/Schema/SQL/tables-1.sql" suffix(, 0)
 };
+
+const unsigned char *const dlock_meta_sql = (const unsigned char[]){
+#embed "../PostgresLocks/Schema/SQL/meta.sql" suffix(, 0)
+};
+
+const unsigned char *const dlock_tables_3_sql = (const unsigned char[]){
+#embed "../PostgresLocks/Schema/SQL/tables-3.sql" suffix(, 0)
+};

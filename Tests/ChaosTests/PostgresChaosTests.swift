@@ -7,10 +7,11 @@ import Testing
 @testable import PostgresServerSupport
 
 /// Many processes on a real server, some of them through PgBouncer, and a guarded counter: see `scripts/chaos`.
-@Suite struct PostgresChaosTests {
-    @Test func `A server and a pooler`() async throws {
+@Suite(.serialized) struct PostgresChaosTests {
+    @Test(arguments: sized([.system], soak: PostgresKind.allCases))
+    func `A server and a pooler`(_ kind: PostgresKind) async throws {
         let options = ChaosOptions()
-        try await TestPostgres.with { server in
+        try await TestPostgres.with(kind) { server in
             let schema = server.schema
             try await TestPooler.with(server) { pooler in
                 try await closing(LockService(try PostgresStore(schema.url()))) { service in
@@ -47,6 +48,9 @@ import Testing
                 try await server.schema.sql(
                     "BEGIN; LOCK dlock.claims; SELECT pg_sleep(\(duration / .seconds(1))); COMMIT"
                 )
+            },
+            ChaosFault("the claims rewritten by VACUUM FULL") { _ in
+                try await server.schema.sql("VACUUM FULL dlock.claims")
             },
             ChaosFault("locks taken by force", loss: .everything) { _ in
                 for name in names { _ = try? await service.forceRelease(name) }

@@ -13,9 +13,10 @@ import Testing
         try await withServer(kind, for: check) { try await run(check, $0.newSchema(), through: $0, $1) }
     }
 
-    @Test(arguments: StoreConformance.checks)
-    func `conforms through PgBouncer in transaction mode`(_ check: ConformanceCheck) async throws {
-        try await withServer(.system, for: check) { server, clock in
+    @Test(arguments: sized([.system], soak: PostgresKind.allCases), StoreConformance.checks)
+    func `conforms through PgBouncer in transaction mode`(_ kind: PostgresKind, _ check: ConformanceCheck) async throws
+    {
+        try await withServer(kind, for: check) { server, clock in
             try await TestPooler.with(server) { try await run(check, server.newSchema(), through: $0, clock) }
         }
     }

@@ -9,7 +9,9 @@ import Testing
 
 @Suite struct ConfigurationTests {
     private func read(_ url: String, _ variables: [String: String] = [:]) throws -> PostgresConfiguration {
-        try PostgresConfiguration(url: url, fallbackPasswordVariable: "OWN") { variables[$0] }
+        try PostgresConfiguration(url: url, fallbackPasswordVariable: "OWN") {
+            variables[$0] ?? ($0 == "HOME" ? "/nonexistent" : nil)
+        }
     }
 
     @Test(arguments: [
@@ -30,6 +32,12 @@ import Testing
         ("postgres://db?ca=/ca", "db:5432?sslmode=verify-full&ca=/ca"),
         ("postgres://db?sslrootcert=/ca", "db:5432?ca=/ca&sslmode=prefer"),
         ("postgres://db?sslrootcert=/ca&sslmode=disable", "db:5432?sslmode=disable"),
+        ("postgres://u:@db/x?", "u@db:5432/x"),
+        ("postgres://db?sslmode=no-verify&", "db:5432?sslmode=require"),
+        ("postgres://db?sslmode=require&sslaccept=strict&socket_timeout=5", "db:5432?sslmode=verify-full"),
+        ("postgresql+psycopg://u:p@db/x?serverVersion=16&charset=utf8", "u@db:5432/x"),
+        ("jdbc:postgresql://db/x?user=a+b&ssl=true&currentSchema=s", "a%20b@db:5432/x?sslmode=verify-full"),
+        ("host=a port = 7  dbname='x y' host=b,c user=u password=p lock-schema=s", "u@b:7,c:7/x%20y?lock-schema=s"),
     ])
     func `A URL means what it means in libpq, and is written back without its password`(_ url: String, _ rest: String)
         throws
@@ -58,7 +66,8 @@ import Testing
         ("db?sslrootcert=system&sslmode=require", "verify-full"), ("db?target_session_attrs=standby", "read-write"),
         ("a,b,c?port=1,2", "one for each"), ("db:x", "port"), ("db/%zz", "hexadecimal"),
         ("db?connect_timeout=x", "seconds"),
-        ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=false", "sslmode"),
+        ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=false", "sslmode"), ("[]", "IPv6"),
+        ("db?targetServerType=any", "targetServerType"),
     ])
     func `A mistake is named, and the password is not`(_ rest: String, _ words: String) async {
         #expect(
@@ -69,7 +78,65 @@ import Testing
     }
 
     @Test func `A service in the environment is refused, since it may name another server`() async {
-        await expectError("invalid", saying: "PGSERVICE") { try read("postgres://db", ["PGSERVICE": "prod"]) }
+        await expectError("invalid", saying: "PGSERVICE") {
+            try read("postgres://u@db:1/x?sslmode=require", ["PGSERVICE": "prod"])
+        }
+    }
+
+    @Test(arguments: [
+        ("postgres://u:a#b?c@db", "a#b?c"), (#"host=db password='a b\'&%\\'"#, #"a b'&%\"#),
+        (#"password=a\ b;c=@ host=db"#, "a b;c=@"), ("jdbc:postgresql://db/?password=a+b%2B", "a b+"),
+    ])
+    func `A password is read by the rules of its notation`(_ text: String, _ password: String) throws {
+        #expect(try read(text).credentials?.password == password && read(text).label == "postgres://db:5432")
+    }
+
+    @Test(arguments: [
+        "host=db password='hunter2", "password=a hunter2", "host=db user=u,password=hunter2",
+        "host=db password= sslmode=require", "user=u;password=hunter2",
+        "host=db dbname= password=hunter2",
+        "postgres://db:1?password=a@hunter2", "dbname=postgres://u:hunter2@db", "host=db user= password=hunter2",
+    ])
+    func `A text that would show a password is refused`(_ text: String) async {
+        #expect(await !expectError("invalid") { try read(text) }.contains("hunter2"))
+    }
+
+    @Test func `Variables that are meant for the command do not stop the lock`() throws {
+        let url = "postgres://u@db:1/x?sslmode=verify-full"
+        let readOnly = "-c  default_transaction_read_only=on"
+        let variables = ["PGSERVICE": "prod", "PGSSLCERT": "/nonexistent", "PGOPTIONS": readOnly]
+        #expect(try read(url, variables) == read(url))
+        #expect(try read(url, ["PGOPTIONS": readOnly + " -c role=app"]).serverOptions == "-c role=app")
+    }
+
+    @Test(arguments: [
+        ("u@db:1/x", "PGPORT", false), ("u@db/x", "PGPORT", true), ("", "PGPORT", false), ("u@db", "PGDATABASE", true),
+        ("db/x", "PGDATABASE", false), ("db", "PGUSER", true), ("db/x", "PGUSER", false),
+    ])
+    func `A variable that selects the locks of a named host gives a warning`(
+        _ rest: String,
+        _ name: String,
+        warns: Bool
+    ) throws {
+        let store = try StoreKind.postgres.read("postgres://" + rest) { $0 == name ? "7" : nil }
+        #expect(store.warnings.map { $0.hasPrefix(name) } == (warns ? [true] : []))
+    }
+
+    @Test func `Without HOME the user database names the home folder`() throws {
+        let home = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_dir) + "/.pgpass" }
+        #expect(try read("postgres://db?sslmode=disable", ["HOME": ""]).passwordFile == home)
+    }
+
+    @Test func `A revocation list that libpq would obey is refused`() async throws {
+        let home = try TemporaryFolder()
+        try FileManager.default.createDirectory(atPath: home.file(".postgresql"), withIntermediateDirectories: true)
+        _ = try home.file(".postgresql/root.crl", "")
+        await expectError("invalid", saying: "root.crl") {
+            try read("postgres://db?sslrootcert=/ca", ["HOME": home.path])
+        }
+        for rest in ["db", "db?ca=/ca", "%2Ftmp?sslrootcert=/ca"] {
+            _ = try read("postgres://" + rest, ["HOME": home.path])
+        }
     }
 
     @Test func `The first matching line of a private pgpass has the password`() async throws {

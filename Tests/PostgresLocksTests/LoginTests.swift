@@ -38,6 +38,25 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        ("password authentication failed for user 'app'", true), ("Tenant or user not found", true),
+        ("failed to authenticate with backend using SCRAM", true), ("Couldn't connect to compute node", false),
+    ])
+    func `A proxy's internal error is a denial only if it says so`(_ message: String, isDenial: Bool) {
+        let failure = PostgresError(code: "XX000", message: message).loginFailure(needsSASLprep: false)
+        #expect(failure.kind == (isDenial ? .denied : .passing) && failure.mayBeDenial != isDenial)
+    }
+
+    @Test(arguments: [
+        ("crdb_version", "v24", "CockroachDB"), ("server_version", "15.2-YB-2025.1.0.0-b0", "YugabyteDB"),
+    ])
+    func `Another database is refused by name`(_ name: String, _ value: String, _ product: String) throws {
+        var login = login()
+        _ = try login.received(step(0))
+        let failure = #expect(throws: ConnectionFailure.self) { try login.received(.parameter(name, value)) }
+        #expect(failure?.reason.contains(product) == true)
+    }
+
     @Test func `A clear-text password leaves this machine only with TLS`() throws {
         var (remote, local) = (login(), login(isLocal: true))
         #expect(throws: ConnectionFailure.self) { try remote.received(step(3)) }

@@ -38,6 +38,12 @@ import Testing
         #expect(throws: MalformedAnswer.self) { try Answer(line[...]) }
     }
 
+    @Test(arguments: ["places 1", "list"])
+    func `An answer with too many entries is refused`(_ start: String) {
+        let line = start + String(repeating: " 61", count: Words.maximumCount + 1)
+        #expect(throws: MalformedAnswer.self) { try Answer(line[...]) }
+    }
+
     @Test func `Renewals go first, a status goes alone, and an ended call is not sent`() {
         var queue = CallQueue()
         let operations: [Request.Operation] =

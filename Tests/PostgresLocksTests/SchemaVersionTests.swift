@@ -10,13 +10,16 @@ import Testing
 
     /// An upgrade leaves a schema of the same version alone. So other SQL needs a new version.
     @Test func `The SQL of a version never changes, except for comments and layout`() throws {
-        let digests = [2: "98f74ef9f6a3b0bb58a29e6001ece5472cedf2a63ea1367ab198d6a3176d0c23"]
+        let digests = [3: "95d1bbf3cbb1ec9ee125054f58ed30eb2032f8cb524eb5c6d91248fc8fcec3cd"]
         #expect(try digest(PostgresSchema().sql) == digests[PostgresSchema.version])
     }
 
     /// Databases do not repeat a step.
     @Test func `A step never changes`() {
-        let digests = [1: "8a8f09033bae8949fd29c53dffb619313ae009963fb6d177ef97d48133bf1e43"]
+        let digests = [
+            1: "8a8f09033bae8949fd29c53dffb619313ae009963fb6d177ef97d48133bf1e43",
+            3: "441ebd8e6fa065a1932c5f112783f5a79ce181a733a3fb2ec9ea0e97327198ce",
+        ]
         #expect(SchemaScript().steps.mapValues(digest) == digests)
     }
 }

@@ -6,7 +6,7 @@ import TestSupport
 struct TestPooler: TestServer {
     let process: ServerProcess
 
-    private init(_ program: String, _ server: TestPostgres, mode: String) throws {
+    private init(_ program: String, _ server: TestPostgres, mode: String, size: Int?) throws {
         process = try ServerProcess(hasTLS: false, disk: nil)
         let users = try folder.file("users", "\"app\" \"\(PostgresKind.password)\"\n")
         let settings = """
@@ -19,7 +19,7 @@ struct TestPooler: TestServer {
             auth_type = scram-sha-256
             auth_file = \(users)
             pool_mode = \(mode)
-            default_pool_size = \(mode == "session" ? 20 : 3)
+            default_pool_size = \(size ?? (mode == "session" ? 20 : 3))
             server_round_robin = 1
             server_login_retry = 1
             """
@@ -29,14 +29,21 @@ struct TestPooler: TestServer {
         try process.wait { log.contains("process up") }
     }
 
-    static func with(_ server: TestPostgres, mode: String = "transaction", _ body: (TestPooler) async throws -> Void)
+    static func with(
+        _ server: TestPostgres,
+        mode: String = "transaction",
+        size: Int? = nil,
+        _ body: (TestPooler) async throws -> Void
+    )
         async throws
     {
         guard let program = PackageRoot.searchPath("pgbouncer").first(where: FileManager.default.isExecutableFile)
         else {
             try skipTest("needs pgbouncer: run scripts/test")
         }
-        let pooler = try await onFreePorts { try await blocking { try TestPooler(program, server, mode: mode) } }
+        let pooler = try await onFreePorts {
+            try await blocking { try TestPooler(program, server, mode: mode, size: size) }
+        }
         try await withCleanup(pooler.kill) { try await body(pooler) }
     }
 }

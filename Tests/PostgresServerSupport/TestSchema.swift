@@ -28,21 +28,46 @@ struct TestSchema: Sendable {
         }
     }
 
-    func install() async throws { try await connect().run(SchemaScript().sql(mayUpgrade: false)) }
+    /// Acquires and releases a lock with a new client.
+    func lockOnce(at url: String? = nil) async throws {
+        _ = try await closing(LockService(try PostgresStore(url ?? self.url()))) {
+            try await $0.lock("a").acquire().release()
+        }
+    }
+
+    var exists: Bool {
+        get async throws { try await !sql("SELECT FROM pg_namespace WHERE nspname = 'dlock'").isEmpty }
+    }
+
+    /// Waits until SQL returns these rows.
+    func waitFor(_ rows: [String], from text: String) async throws {
+        let database = try await connect(as: "admin")
+        try await waitUntil("\(rows) from \(text)", within: .seconds(60)) { try await database.run(text) == rows }
+    }
+
+    func install() async throws { try await connect().run(SchemaScript().sql(for: .client)) }
 
     /// Installs the schema that 0.2.0 has released.
     func installVersion1() async throws { try await connect().run(StoredData.text("4e0df35/postgres/schema.sql")) }
 
     /// What `dlock schema --apply` does.
-    func apply(as user: String = "app", at address: String? = nil) async throws {
-        let configuration = try PostgresConfiguration(url: url(as: user, at: address, "connect-timeout=30s"))
-        _ = try await PostgresSchema.apply(configuration, logger: Logger(label: "schema"))
+    func apply(as user: String = "app", at address: String? = nil, subscribersAreReady: Bool = false) async throws {
+        let configuration = try PostgresConfiguration(
+            url: url(as: user, at: address, "connect-timeout=30s", "timeout=30s")
+        )
+        _ = try await PostgresSchema.apply(
+            configuration,
+            subscribersAreReady: subscribersAreReady,
+            logger: Logger(label: "schema")
+        )
     }
 
     /// Retries, since on a busy machine one request can outlast the upgrade's lock timeout.
-    func upgrade(as user: String = "app", at address: String? = nil) async throws {
+    func upgrade(as user: String = "app", at address: String? = nil, subscribersAreReady: Bool = false) async throws {
         try await waitUntil("the upgrade", within: .seconds(60)) {
-            do { try await apply(as: user, at: address) } catch let error as LockError {
+            do { try await apply(as: user, at: address, subscribersAreReady: subscribersAreReady) } catch let error
+                as LockError
+            {
                 guard error.cause == .server(code: "55P03") else { throw error }
                 return false
             }

@@ -37,7 +37,8 @@ import Testing
         let state = """
             UPDATE dlock.claims SET expires = dlock.now() + 59e6;
             SELECT owner, held, mode, alone, deferred, ttl, client, watched,
-                   CASE WHEN held THEN rank BETWEEN oldest AND token ELSE rank >= front END
+                   CASE WHEN held THEN rank BETWEEN oldest AND token AND coalesce(rank = ANY (tokens), true)
+                        ELSE rank >= front END
               FROM dlock.claims JOIN dlock.names USING (name) ORDER BY name, held, rank
             """
         for _ in 0..<60 {
@@ -53,7 +54,9 @@ import Testing
             var expected: [Substring] = []
             for one in requests { expected.append(try await run([one], on: single)[0][0]) }
             try #require(try await run(requests, on: whole).prefix(16).map { $0[0] } == expected)
-            try #require(try await whole.run(state) == single.run(state))
+            let rows = try await whole.run(state)
+            try #require(try await rows == single.run(state))
+            try #require(rows.allSatisfy { $0.hasSuffix("|t") }, "a name's row leads to all its claims")
         }
     }
 
@@ -109,6 +112,18 @@ import Testing
         #expect(try await database.run(minutes) == ["t|0"])
         #expect(try await database.run("CALL dlock.run($1, 2)", "[\(claims[1])]")[0].hasPrefix("granted"))
         #expect(try await database.run(minutes) == ["t|60"])
+    }
+
+    @Test func `A grant waits for a parked waiter, also beyond its lease`() async throws {
+        let database = try await connect().1
+        let park = request("park", 0, owner: 1, #","ms":60000"#)
+        try await run([request("acquire", 0, #","ms":60000"#)], on: database)
+        let waiter = request("acquire", 0, owner: 1, #","ms":100,"wait":true"#)
+        try await database.run("CALL dlock.run($1, 2, 0, 2)", "[\(waiter),\(park)]")
+        #expect(try await run([request("release", 0), park], on: database) == [["released"], ["refused"]])
+        #expect(
+            try await database.run("SELECT held, round((expires - dlock.now()) / 60e6) FROM dlock.claims") == ["t|1"]
+        )
     }
 
     @Test(arguments: [(100, ["granted", "first"]), (60_000, ["granted"])])

@@ -15,13 +15,30 @@ import Testing
         let before = try await StoreKind.postgres.diagnose(schema.url())
         before.expect(.ok, "schema", saying: "not installed")
         before.expect(.unseen, "trial")
-        #expect(try await schema.sql("SELECT FROM pg_namespace WHERE nspname = 'dlock'").isEmpty)
+        #expect(try await !schema.exists)
         try await StoreKind.postgres.diagnose(schema.url("install=never")).expect(.unfit, "schema")
         try await schema.install()
         let after = try await StoreKind.postgres.diagnose(schema.url())
         for check in ["trial", "rights", "bloat", "pooler", "timeouts", "failover", "tls"] { after.expect(.ok, check) }
         after.expect(.ok, "schema", saying: "version \(PostgresSchema.version), owned by app")
         #expect(try await schema.sql("TABLE dlock.locks").isEmpty)
+    }
+
+    @Test func `The doctor names the maintenance that blocks requests, and the guard that it waits for`() async throws {
+        let schema = try await TestSchema.new()
+        try await schema.withServices { service, _ in
+            let lease = try await service.lock("a", options: LockOptions(ttl: .seconds(600))).acquire()
+            let (work, maintenance) = (try await schema.connect(), try await schema.connect())
+            #expect(try await work.begin(under: lease))
+            let reindex = Task { try await maintenance.run("reindex TABLE dlock.claims") }
+            let (blocker, cause) = (try #require(maintenance.handle.process), try #require(work.handle.process))
+            try await schema.waitFor(["{\(cause)}"], from: "SELECT pg_blocking_pids(\(blocker))")
+            try await StoreKind.postgres.diagnose(schema.url())
+                .expect(.unfit, "blockers", saying: "\(blocker) (app, dlock, REINDEX), which waits for \(cause)")
+            try await work.run("COMMIT")
+            _ = try await reindex.value
+            await lease.release()
+        }
     }
 
     @Test func `The doctor names harmful settings`() async throws {

@@ -112,6 +112,24 @@ import Testing
         }
     }
 
+    @Test func `Clients leave a former primary that cannot commit, and no server process there`() async throws {
+        try await withPair(isSynchronous: true) { primary, standby, _ in
+            let hosts = "\(primary.address),\(standby.address)"
+            try await primary.schema.withServices(at: primary.schema.url(at: hosts)) { first, second in
+                for service in [first, second] { try await service.lock("a").expectFree() }
+                try await standby.schema.sql("SELECT pg_promote()")
+                // As a client of 0.2.0 does, this one keeps the name's advisory lock while it waits for the standby.
+                let stuck = try await primary.schema.connect(as: "admin")
+                try await stuck.run(#"BEGIN; SELECT dlock.step('[{"op":"note","name":"a"}]', NULL, 0, NULL)"#)
+                async let blocked = first.lock("a").waitForTurn(within: .seconds(120))
+                async let unconfirmed = second.lock("b").waitForTurn(within: .seconds(120))
+                _ = try await (blocked, unconfirmed)
+                try await primary.schema.waitFor([], from: "SELECT FROM pg_stat_activity WHERE usename = 'app'")
+                try await stuck.run("ROLLBACK")
+            }
+        }
+    }
+
     @Test func `A server that becomes read-only is left, and used again when it is writable`() async throws {
         try await TestPostgres.with { server in
             try await server.schema.withServices { service, _ in

@@ -29,6 +29,9 @@ import Testing
                 ]
             )
             #expect(try await second.status(of: "a").holders.map(\.token) == [lease.fencingToken])
+            let process = try #require(database.handle.process)
+            #expect(try await second.status(of: "a").holders.map(\.holder.guardedBy) == [process])
+            await expectError("busy", saying: "server process \(process)") { try await second.forceRelease("a") }
             #expect(try await !schema.connect().begin(under: lease))
             try await database.run("COMMIT")
             try await waiter.turn(after: lease)

@@ -1,6 +1,8 @@
 import DistributedLocks
 import Foundation
+import InMemoryLogging
 import LinuxTestSupport
+import Logging
 import NetworkSupport
 import TestSupport
 import Testing
@@ -80,12 +82,51 @@ import Testing
         }
     }
 
+    @Test(arguments: [["ec", "-pkeyopt", "ec_paramgen_curve:P-521"], ["ed25519"], ["rsa-pss"]])
+    func `An unusual key works, or is named as the cause`(_ key: [String]) async throws {
+        let tls = try await TestCertificates.make()
+        let command = ["openssl", "req", "-x509", "-noenc", "-subj", "/CN=db", "-newkey"] + key
+        try await blocking {
+            try ChildProgram.run(command + ["-keyout", tls.server.key, "-out", tls.server.certificate])
+        }
+        try await TestPostgres.with(.system, .init(settings: ["ssl_ecdh_curve = secp521r1"], certificates: tls)) {
+            server in
+            let how = try await login(server)
+            guard key == ["rsa-pss"] else { return #expect(how.hasSuffix("tls")) }
+            await expectError("unreachable", saying: "not RSA-PSS") { try await login(server, "sslmode=require") }
+            let log = InMemoryLogHandler()
+            let store = try PostgresStore(
+                "postgres://app:sesame@\(server.address)/shop",
+                logger: Logger(label: "test") { _ in log }
+            )
+            _ = try await closing(LockService(store)) { try await $0.list() }
+            #expect(log.entries.count { $0.level == .warning && "\($0.message)".contains("without TLS") } == 1)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `Requests get a denial without a login each, and a new password is tried`(hasDeadHost: Bool) async throws {
+        let (schema, folder) = (try await TestSchema.new(), try TemporaryFolder())
+        let (role, path) = (schema.name, try folder.file("secret", "wrong"))
+        let token = String(repeating: "t", count: 7_000)
+        try await schema.sql("CREATE USER \(role) PASSWORD '\(token)' IN ROLE app")
+        let hosts = schema.server.address + (hasDeadHost ? ",\(PercentCoding.encode(folder.path))" : "")
+        let url = "postgres://\(role)@\(hosts)/shop?lock-schema=\(role)&password-file=\(path)"
+        try await closing(LockService(try PostgresStore(url))) { service in
+            for _ in 0..<12 { await expectError(hasDeadHost ? "unreachable" : "denied") { try await service.list() } }
+            #expect((2...9).contains(schema.server.log.ranges(of: "failed for user \"\(role)\"").count))
+            _ = try folder.file("secret", token)
+            try await waitUntil("the login") { (try? await service.list()) != nil }
+        }
+    }
+
     @Test func `A failed login says what to do, and shows no password`() async throws {
         let server = try await TestPostgres.shared()
         try await TestPooler.with(server) { pooler in
             for entry in [server, pooler] as [any TestServer] {
                 for (user, query, kind, words) in [
                     ("app:hunter2", "", "denied", "check the user and the password"),
+                    ("app:hunter²", "", "denied", "NFKC"),
                     ("app", "", "denied", "PGPASSWORD"),
                     ("app:sesame", "dbname=none", "storeFailed", "name an existing database"),
                     ("app:sesame", "sslmode=require", "unreachable", "no TLS"),

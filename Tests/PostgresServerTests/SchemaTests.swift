@@ -9,10 +9,6 @@ import Testing
 @testable import PostgresServerSupport
 
 @Suite struct SchemaTests {
-    private func lock(at url: String) async throws {
-        _ = try await closing(LockService(try PostgresStore(url))) { try await $0.lock("a").acquire().release() }
-    }
-
     /// A role without rights, with the name of the schema.
     private func makeRole(_ schema: TestSchema, settings: [String] = []) async throws -> String {
         let changes = settings.map { "ALTER ROLE \(schema.name) SET \($0);" }.joined()
@@ -32,7 +28,11 @@ import Testing
         let role = try await makeRole(schema, settings: settings)
         try await schema.sql("CREATE SCHEMA dlock AUTHORIZATION \(role)")
         try await withThrowingDiscardingTaskGroup { group in
-            for _ in 0..<20 { group.addTask { try await lock(at: schema.url(as: role, "connect-timeout=30s")) } }
+            for _ in 0..<20 {
+                group.addTask {
+                    try await schema.lockOnce(at: schema.url(as: role, "connect-timeout=30s", "timeout=30s"))
+                }
+            }
         }
         #expect(try await schema.sql("SELECT version FROM dlock.meta") == ["\(PostgresSchema.version)"])
     }
@@ -42,13 +42,13 @@ import Testing
         let role = try await makeRole(schema)
         let url = schema.url(as: role)
         await expectError("denied", saying: "cannot install", "dlock schema --name", "[code 42501]") {
-            try await lock(at: url)
+            try await schema.lockOnce(at: url)
         }
         try await schema.install()
         let grants = try PostgresSchema().sql.split(separator: "\n").filter { $0.hasPrefix("--   GRANT") }
         #expect(grants.count == 3)
         for grant in grants {
-            await expectError("denied", saying: "the grants at the top") { try await lock(at: url) }
+            await expectError("denied", saying: "the grants at the top") { try await schema.lockOnce(at: url) }
             try await StoreKind.postgres.diagnose(url).expect(.unfit, "rights")
             try await schema.sql(String(grant.dropFirst(2)).replacing("TO app", with: "TO \(role)"))
         }
@@ -67,20 +67,46 @@ import Testing
         let schema = try await TestSchema.new()
         try await schema.install()
         try await schema.sql("UPDATE dlock.meta SET version = 7")
-        try await lock(at: schema.url())
+        try await schema.lockOnce()
         try await schema.sql("UPDATE dlock.meta SET oldest_client = 7")
         try await schema.install()
-        await expectError("storeFailed", saying: "version 7", "upgrade dlock") { try await lock(at: schema.url()) }
+        await expectError("storeFailed", saying: "version 7", "upgrade dlock") { try await schema.lockOnce() }
         try await StoreKind.postgres.diagnose(schema.url()).expect(.unfit, "schema", saying: "version 7")
     }
 
     @Test func `Nothing is installed with install=never, or into the schema of an application`() async throws {
         let schema = try await TestSchema.new()
         await expectError("storeFailed", saying: "not installed", "dlock schema") {
-            try await lock(at: schema.url("install=never"))
+            try await schema.lockOnce(at: schema.url("install=never"))
         }
         try await schema.connect().run("CREATE SCHEMA dlock; CREATE TABLE dlock.orders ()")
-        await expectError("storeFailed", saying: "not empty", "lock-schema") { try await lock(at: schema.url()) }
+        await expectError("storeFailed", saying: "not empty", "lock-schema") { try await schema.lockOnce() }
+    }
+
+    @Test func `Requests that claim nothing install nothing, and see a later installation`() async throws {
+        let schema = try await TestSchema.new()
+        try await schema.withServices { reader, writer in
+            #expect(try await reader.list().isEmpty)
+            #expect(try await reader.status(of: "a").isIdle)
+            #expect(try await reader.forceRelease("a").isEmpty)
+            #expect(try await reader.lock("a").lastRun() == nil)
+            var leaders = try reader.election("a").leaders.makeAsyncIterator()
+            #expect(await leaders.next() == .some(nil))
+            #expect(try await !schema.exists)
+            let lease = try await writer.lock("a").acquire()
+            #expect(await leaders.next()??.term == lease.fencingToken)
+            await lease.release()
+        }
+    }
+
+    @Test(arguments: PostgresKind.allCases)
+    func `A login installs for its group, and can be dropped`(_ kind: PostgresKind) async throws {
+        let schema = try await TestSchema.new(kind)
+        for role in [schema.name + "_a", schema.name + "_b"] {
+            try await schema.sql("CREATE USER \(role) PASSWORD '\(PostgresKind.password)' IN ROLE app")
+            try await schema.lockOnce(at: schema.url(as: role))
+            try await schema.sql("DROP ROLE \(role)")
+        }
     }
 
     @Test func `A dropped schema is installed again, and its holders learn of their loss`() async throws {

@@ -27,7 +27,7 @@ import Testing
             SELECT proname, pg_get_functiondef(oid), proowner, proacl FROM pg_proc
              WHERE pronamespace = 'dlock'::regnamespace ORDER BY 1, 2;
             SELECT relname, pg_get_viewdef(oid), pg_get_indexdef(oid), reloptions, relowner, relacl,
-                   ARRAY(SELECT (attname, atttypid, attnotnull) FROM pg_attribute WHERE attrelid = c.oid ORDER BY attnum)
+                   ARRAY(SELECT (attname, atttypid::regtype, attnotnull) FROM pg_attribute WHERE attrelid = c.oid ORDER BY attnum)
               FROM pg_class c WHERE relnamespace = 'dlock'::regnamespace ORDER BY 1
             """
         )
@@ -44,6 +44,8 @@ import Testing
         try await withThrowingDiscardingTaskGroup { group in
             for _ in 0..<3 { group.addTask { try await old.upgrade(as: "admin") } }
         }
+        // The deployments of 0.2.0 may keep running their SQL.
+        try await old.installVersion1()
         #expect(try await catalog(of: old) == expected)
         #expect(try await version(of: old) == PostgresSchema.version)
     }
@@ -52,9 +54,8 @@ import Testing
         let schema = try await oldSchema()
         let before = try await catalog(of: schema)
         let findings = try await StoreKind.postgres.diagnose(schema.url())
-        findings.expect(.warning, "schema", saying: "version 1")
+        findings.expect(.ok, "schema", saying: "version 1, owned by app; upgrade it with 'dlock schema --apply'")
         findings.expect(.ok, "trial")
-        #expect(findings.remedy("schema").contains("dlock schema --apply"))
         // As a client does that has lost the race to install.
         try await schema.install()
         #expect(try await catalog(of: schema) == before)
@@ -73,6 +74,8 @@ import Testing
         try await schema.withServices(at: schema.url(as: role)) { service, _ in
             let lease = try await service.lock("a").acquire()
             await expectError("denied", saying: "owner of the routines") { try await schema.upgrade(as: role) }
+            try await schema.connect(as: role).run(PostgresSchema().sql)
+            #expect(try await version(of: schema) == 1, "the printed SQL only warns")
             try await schema.upgrade()
             try await schema.upgrade(as: role)
             #expect(try await schema.connect(as: role).run("SELECT name FROM dlock.locks") == ["a"])
@@ -140,7 +143,7 @@ import Testing
         let database = try await schema.connect(as: "admin")
         let settings = "SELECT current_user, current_setting('lock_timeout');"
         for _ in 0..<2 {
-            let rows = try await database.run(settings + later.sql(mayUpgrade: true) + settings)
+            let rows = try await database.run(settings + later.sql(for: .script) + settings)
             #expect(rows.count == 2 && rows.first == rows.last, "the caller's settings are restored")
             later.version += 1
         }
@@ -152,6 +155,25 @@ import Testing
         try await schema.upgrade()
         let findings = try await StoreKind.postgres.diagnose(schema.url())
         findings.expect(.ok, "schema", saying: "version \(PostgresSchema.version + 2)")
+    }
+
+    @Test func `An upgrade keeps the floor of the tokens`() async throws {
+        let schema = try await oldSchema()
+        try await schema.sql("UPDATE dlock.meta SET swept_token = 8e15")
+        try await schema.upgrade()
+        try await schema.withServices { (service, _) throws in
+            #expect(try await service.lock("a").expectFree().number == 8_000_000_000_000_001)
+        }
+    }
+
+    @Test func `An upgrade repairs an old schema without its row`() async throws {
+        let schema = try await oldSchema()
+        try await schema.sql("TRUNCATE dlock.meta")
+        try await schema.withServices { first, second in
+            await expectError("storeFailed", saying: "dlock schema --apply") { try await first.list() }
+            try await schema.upgrade()
+            try await second.lock("a").expectFree()
+        }
     }
 
     @Test func `An event trigger of the application keeps its search path`() async throws {

@@ -114,7 +114,9 @@ def compare(dlock: str, url: str, seconds: float, rounds: int) -> None:
         each = 1e6 / ours(dlock, url, "parallel", 64, seconds)["ops_per_second"]
         pairs["64 names, each | row lock"].append((each, row_lock(url, 64, seconds)))
         for clients in (2, 10):
-            pair = ours(dlock, url, "handoff", clients, seconds)["p50_us"], advisory_hand_over(url, clients, seconds)
+            hand_over = ours(dlock, url, "handoff", clients, seconds)["p50_us"]
+            pairs[f"hand-over, {clients} clients | row lock's cycle"].append((hand_over, row_lock(url, 1, seconds)))
+            pair = hand_over, advisory_hand_over(url, clients, seconds)
             pairs[f"hand-over, {clients} clients | advisory lock"].append(pair)
     print("| scenario | peer | `dlock`, µs | peer, µs | ratio |\n|---|---|---|---|---|")
     for title, measured in pairs.items():

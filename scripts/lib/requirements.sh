@@ -185,6 +185,7 @@ require_postgres() {
 require_postgres_tests() {
     require_postgres
     require_file /usr/sbin/pgbouncer pgbouncer
+    [ -z "${DLOCK_SOAK:-}" ] || require_file /usr/sbin/pgpool pgpool2
     require_command openssl openssl
     if [ "$(id -u)" != 0 ] || setpriv --reuid=65534 --regid=65534 --clear-groups test -x "$PWD"; then
         conda_package postgres18 postgresql=18 || true

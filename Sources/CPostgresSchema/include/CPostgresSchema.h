@@ -11,3 +11,5 @@ extern const unsigned char *const _Nonnull dlock_run_sql;
 extern const unsigned char *const _Nonnull dlock_status_sql;
 extern const unsigned char *const _Nonnull dlock_sweep_sql;
 extern const unsigned char *const _Nonnull dlock_tables_1_sql;
+extern const unsigned char *const _Nonnull dlock_meta_sql;
+extern const unsigned char *const _Nonnull dlock_tables_3_sql;

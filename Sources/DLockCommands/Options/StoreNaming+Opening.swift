@@ -79,7 +79,7 @@ extension StoreNaming {
     /// Likely mistakes: `DLOCK_STORE` is empty, a password is among the arguments, which every user of this machine can
     /// see, or programs with an earlier version have locks in another default folder.
     func warnings(about choice: StoreChoice) -> [String] {
-        var texts: [String] = []
+        var texts = choice.store.warnings
         if case .none(let folder) = choice.source {
             if EnvironmentVariable.value(of: "DLOCK_STORE") != nil {
                 texts.append("DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")

@@ -88,6 +88,7 @@ extension JSONValue {
             "host": holder.host.map(JSONValue.string),
             "pid": holder.processID.map { .integer(Int64($0)) },
             "label": holder.label.map(JSONValue.string),
+            "guarded_by": holder.guardedBy.map { .integer(Int64($0)) },
         ])
     }
 

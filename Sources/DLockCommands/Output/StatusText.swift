@@ -75,7 +75,8 @@ struct StatusText {
         let holder = participant.holder.description
         let mode = participant.mode == .shared && participant.resource == nil ? ", shared" : ""
         let token = participant.token.map { ", token \($0)" } ?? ""
-        let rest = (participant.remaining.map { ", lease ends in \($0.ageText)" } ?? "") + end
+        let remaining = participant.holder.guardedBy == nil ? participant.remaining : nil
+        let rest = (remaining.map { ", lease ends in \($0.ageText)" } ?? "") + end
         let whole = [start, holder, age, mode, token, rest].joined()
         guard let columns, whole.width > columns else { return whole }
         let facts = age + mode + rest

@@ -187,6 +187,7 @@ extension ReleaseCommand {
                 let text = StatusText(style: Style(forTerminal: false), now: WallClock.system.now)
                 let others = holders.map(text.holder).joined(separator: ", ")
                 return "\"\(name)\" was left alone: it is held by \(others.isEmpty ? "another client" : others)"
+                    + (holders.contains { $0.guardedBy != nil } ? "; end that process with pg_terminate_backend" : "")
             }
         }
     }

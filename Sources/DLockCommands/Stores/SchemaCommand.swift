@@ -29,6 +29,8 @@ struct SchemaCommand: AsyncParsableCommand {
     var name: String?
     @Flag(help: "Run the SQL in the store's database.")
     var apply = false
+    @Flag(help: "Confirm that all logical subscribers have this version of the schema.")
+    var subscribersReady = false
     @OptionGroup var store: StoreOptions
     /// Only read to be refused: the parser's own message would print a URL with its password.
     @Argument(help: .private)
@@ -42,17 +44,26 @@ struct SchemaCommand: AsyncParsableCommand {
 
     #if Postgres
         func run() async throws {
-            guard apply else { return Console.output(try PostgresSchema(named: name ?? "dlock").sql) }
+            guard apply else {
+                return Console.output(
+                    try PostgresSchema(named: name ?? "dlock").sql(subscribersAreReady: subscribersReady)
+                )
+            }
             let choice = try store.choice
             guard choice.kind?.name == StoreKind.postgres.name else {
                 throw LockError.invalid("only PostgreSQL has a schema; use --store postgres://user@host/database")
             }
+            for text in choice.store.warnings { Console.error("warning: \(text)") }
             let configuration = try PostgresConfiguration(
                 url: choice.text,
                 fallbackPasswordVariable: StoreKind.postgres.passwordVariable,
                 environment: EnvironmentVariable.value
             )
-            let (before, after) = try await PostgresSchema.apply(configuration, logger: .silent)
+            let (before, after) = try await PostgresSchema.apply(
+                configuration,
+                subscribersAreReady: subscribersReady,
+                logger: .silent
+            )
             let schema = "the schema \(configuration.schema)"
             switch before {
             case nil: Console.line("installed \(schema), version \(after)")

@@ -29,7 +29,7 @@ extension LockStatus: Codable {
 }
 
 /// The keys are `host`, `processID`, `label`, `waitingSince` and `heldSince` (microseconds since 1970), `mode`,
-/// `permits`, `owner`, `token`, `remainingNanoseconds` and `resource`. Unknown values are left out.
+/// `permits`, `owner`, `token`, `remainingNanoseconds`, `resource` and `guardedBy`. Unknown values are left out.
 extension LockStatus.Participant: Codable {
     private struct Fields: Codable {
         let host: String?
@@ -43,6 +43,7 @@ extension LockStatus.Participant: Codable {
         let token: FencingToken?
         let remainingNanoseconds: Int64?
         let resource: String?
+        let guardedBy: Int32?
     }
 
     /// Decodes a holder or waiter.
@@ -65,6 +66,7 @@ extension LockStatus.Participant: Codable {
             waitingSince: fields.waitingSince.map(UnixTime.init(microseconds:)),
             heldSince: fields.heldSince.map(UnixTime.init(microseconds:))
         )
+        holder.guardedBy = fields.guardedBy
         (token, resource) = (fields.token, fields.resource)
         remaining = fields.remainingNanoseconds.map { .nanoseconds($0) }
     }
@@ -83,7 +85,8 @@ extension LockStatus.Participant: Codable {
             owner: owner?.description,
             token: token,
             remainingNanoseconds: remaining.map { Int64(clamping: $0.attoseconds / 1_000_000_000) },
-            resource: resource
+            resource: resource,
+            guardedBy: holder.guardedBy
         ).encode(to: encoder)
     }
 }

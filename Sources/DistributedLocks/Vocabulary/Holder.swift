@@ -6,6 +6,8 @@ public struct Holder: Hashable, Sendable {
     public var host: String?
     /// The process id on that machine.
     public var processID: Int32?
+    /// On PostgreSQL, if the lease has ended: the server process whose guarded transaction still keeps the lock.
+    public var guardedBy: Int32?
     /// The program's own label, up to ``StoreCapabilities/maximumLabelLength`` bytes.
     public var label: String?
     /// When it began to wait for the name, or got it without waiting, by its own wall clock.
@@ -34,7 +36,9 @@ public struct Holder: Hashable, Sendable {
 
 extension Holder: CustomStringConvertible {
     /// For example `web-3 (pid 8123, nightly)`. Control characters are escaped.
-    public var description: String { printable(text) }
+    public var description: String {
+        (guardedBy.map { "a guarded transaction (server process \($0)) of " } ?? "") + printable(text)
+    }
 
     private var text: String {
         let details = [processID.map { "pid \($0)" }, label].compactMap(\.self).joined(separator: ", ")

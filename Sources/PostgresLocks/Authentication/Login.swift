@@ -62,7 +62,11 @@ struct Login: Sendable {
 
     mutating func received(_ message: BackendMessage) throws(ConnectionFailure) -> Step {
         switch (message, stage) {
-        case (.error(let error), _): throw error.loginFailure
+        case (.error(let error), .proving(let scram)): throw error.loginFailure(needsSASLprep: scram.needsSASLprep)
+        case (.error(let error), _): throw error.loginFailure(needsSASLprep: false)
+        case (.parameter("crdb_version", _), .accepted): throw Self.otherDatabase("CockroachDB")
+        case (.parameter("server_version", let version), .accepted) where version.contains("-YB-"):
+            throw Self.otherDatabase("YugabyteDB")
         case (.notice, _), (.parameter, .accepted): break
         case (.backendKey(let number), .accepted): process = number
         case (.ready, .accepted): return .done
@@ -134,6 +138,10 @@ struct Login: Sendable {
             throw ConnectionFailure(error)
         }
         throw ConnectionFailure(.denied, "it asks for a password; use PGPASSWORD, ~/.pgpass or password-file")
+    }
+
+    private static func otherDatabase(_ name: String) -> ConnectionFailure {
+        ConnectionFailure(.failed, "it is \(name), which lacks features that the locks need; use PostgreSQL itself")
     }
 
     private static let unknownMethod = ConnectionFailure(

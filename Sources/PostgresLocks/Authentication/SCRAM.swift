@@ -39,6 +39,8 @@ struct SCRAM: Sendable {
     }
 
     var isBound: Bool { !certificateHash.isEmpty }
+    /// Whether normalization could change the password.
+    var needsSASLprep: Bool { !password.unicodeScalars.allSatisfy(\.isASCII) }
     var firstMessage: String { header + firstBare }
 
     mutating func finalMessage(for challenge: String) throws(ConnectionFailure) -> String {

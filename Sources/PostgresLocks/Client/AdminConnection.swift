@@ -3,25 +3,17 @@ import NIOCore
 import NetworkSupport
 
 /// A short connection for the doctor or an upgrade. Opening it installs nothing.
-struct AdminConnection: Sendable {
-    let connection: ConnectionHandle
-    let state: ServerState
-    let schema: PostgresSchema
-
+enum AdminConnection {
     /// Connects to the primary while the body runs. A timeout or a cancellation ends the connection.
     static func with<Value>(
         _ configuration: PostgresConfiguration,
         on platform: ClientPlatform,
-        _ body: (Self) async throws -> Value
+        _ body: (ServerState) async throws -> Value
     ) async throws -> Value {
         let schema = try PostgresSchema(named: configuration.schema)
-        let handlers = Connector<Self>.Handlers(prepare: { (connection, _) throws(ConnectionFailure) in
+        let handlers = Connector<ServerState>.Handlers(prepare: { (connection, _) throws(ConnectionFailure) in
             do {
-                return Self(
-                    connection: connection,
-                    state: try await ServerState(on: connection, schema),
-                    schema: schema
-                )
+                return try await ServerState(on: connection, schema, timeout: configuration.queryTimeout)
             } catch {
                 throw ConnectionFailure(inHandshake: error)
             }
@@ -39,11 +31,5 @@ struct AdminConnection: Sendable {
         } onCancel: {
             connector.close()
         }
-    }
-
-    /// The version of the installed routines; `nil` if there are none. Any role can read it.
-    func schemaVersion() async throws -> Int? {
-        let rows = try await connection.rows(.simple(schema.adapt(SchemaScript.installedVersion)))
-        return rows.first?.first.flatMap { $0 }.flatMap { Int($0) }
     }
 }

@@ -5,47 +5,57 @@ import NetworkSupport
 struct Handshake: Sendable {
     let configuration: PostgresConfiguration
     let schema: PostgresSchema
-    let random: RandomSource
+    let platform: ClientPlatform
     /// The address for messages, the same on every connection of a store.
     let client: Int64
 
-    init(_ configuration: PostgresConfiguration, _ schema: PostgresSchema, random: RandomSource) {
-        (self.configuration, self.schema, self.random) = (configuration, schema, random)
-        client = Int64(random.next() >> 1)
+    init(_ configuration: PostgresConfiguration, on platform: ClientPlatform) throws(LockError) {
+        (self.configuration, self.platform) = (configuration, platform)
+        (schema, client) = (try PostgresSchema(named: configuration.schema), Int64(platform.random.next() >> 1))
     }
 
-    func run(on connection: ConnectionHandle, epoch: Int) async throws(ConnectionFailure) -> Caller {
+    func run(on connection: ConnectionHandle, epoch: Int) async throws(ConnectionFailure) -> Procedure {
         do {
-            let server = try await ServerState(on: connection, schema)
-            if !server.isInstalled { try await install(on: connection) }
-            try await ServerState.checkVersion(of: schema, on: connection)
-            let presence = server.polls(configuration.pooler) ? nil : Int64(random.next() >> 1)
-            let caller = Caller(schema, client: client, epoch: epoch, presence: presence)
-            if let presence {
-                // Keepalives free the connection of a machine that has vanished.
-                let setup = """
-                    SET idle_session_timeout = 0; SET tcp_keepalives_idle = 60; SET tcp_keepalives_interval = 10;
-                    SELECT pg_advisory_lock(\(presence)); LISTEN dlock_\(client)
-                    """
-                try await connection.rows(.simple(setup), caller.preparation)
+            let server = try await ServerState(on: connection, schema, timeout: configuration.queryTimeout)
+            guard server.isInstalled || configuration.installation == .auto else {
+                throw ConnectionFailure(
+                    .failed,
+                    "the schema \(schema.name) is not installed; \(schema.installationAdvice)"
+                )
             }
-            // From now on the server refuses what is still on its way on earlier connections.
-            if epoch > 0 { try await connection.rows(caller.statement([Request(.reconnect)])) }
-            return caller
+            let presence = server.polls(configuration.pooler) ? nil : Int64(platform.random.next() >> 1)
+            if let presence { try await listen(on: server, presence: presence) }
+            let caller = Caller(schema, client: client, epoch: epoch, presence: presence)
+            let procedure = Procedure(caller, on: server, configuration, platform)
+            if server.isInstalled { try await procedure.prepare(server) }
+            return procedure
         } catch {
             throw ConnectionFailure(inHandshake: error)
         }
     }
 
-    private func install(on connection: ConnectionHandle) async throws {
-        guard configuration.installation == .auto else {
-            throw ConnectionFailure(.failed, "the schema \(schema.name) is not installed; \(schema.installationAdvice)")
+    private func listen(on server: ServerState, presence: Int64) async throws {
+        // Keepalives free the connection of a machine that has vanished.
+        var setup = """
+            SET idle_session_timeout = 0; SET tcp_keepalives_idle = 60; SET tcp_keepalives_interval = 10;
+            SELECT pg_advisory_lock(\(presence)), set_config('dlock.client', '\(client)', true);
+            """
+        // It ends the wait for a standby well after the client has given up. Until then that wait blocks the client's
+        // `reconnect`, so that another host wins. A pooler could pass the setting to the application.
+        if !server.isPooled {
+            let limit = Int32(clamping: (configuration.requestTimeout * 4).milliseconds)
+            setup += """
+                SELECT set_config('statement_timeout', '\(limit)', false)
+                 WHERE current_setting('statement_timeout')::interval NOT BETWEEN '1 ms' AND '\(limit) ms';
+                """
         }
         do {
-            // An older client may have installed its version meanwhile.
-            try await connection.rows(schema.installation(mayUpgrade: false))
+            // A plain LISTEN would add an entry to pg_stat_statements for each client.
+            let listen = "DO $$ BEGIN EXECUTE 'LISTEN dlock_' || current_setting('dlock.client'); END $$"
+            try await server.connection.rows(.simple(setup + listen))
         } catch let error as PostgresError where error.code == "42501" {
-            throw ConnectionFailure(.denied, "cannot install the schema: " + error.reason(schema.installationAdvice))
+            // The role may not use PL/pgSQL.
+            try await server.connection.rows(.simple(setup + "LISTEN dlock_\(client)"))
         }
     }
 }

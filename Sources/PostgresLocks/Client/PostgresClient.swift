@@ -1,5 +1,6 @@
 import DistributedLocks
 import NetworkSupport
+import Synchronization
 
 /// Sends requests on the one connection of a store.
 final class PostgresClient: Sendable {
@@ -8,41 +9,66 @@ final class PostgresClient: Sendable {
         /// Messages may have been lost, and the server may be another one.
         case reconnected
         case denied(LockError)
+        /// A heartbeat was answered. The position is that of its first waiter.
+        case confirmed(QueuePosition)
     }
 
     let configuration: PostgresConfiguration
     let clock: LeaseClock
     let timers: Timers
     let connector: Connector<Session>
+    let positions = Mutex<[OwnerID: QueuePosition]>([:])
+    let use = Mutex(RecentUse())
+    private let onEvent: @Sendable (Event) -> Void
 
     init(
         _ configuration: PostgresConfiguration,
         on platform: ClientPlatform,
+        hasHolders: @escaping @Sendable () -> Bool,
         onEvent: @escaping @Sendable (Event) -> Void
     ) throws(LockError) {
         let (clock, timers) = (platform.clock, Timers(clock: platform.clock, executor: platform.executor))
         (self.configuration, self.clock, self.timers) = (configuration, clock, timers)
-        let handshake = Handshake(
-            configuration,
-            try PostgresSchema(named: configuration.schema),
-            random: platform.random
+        self.onEvent = onEvent
+        let (handshake, hasOtherHosts) = (
+            try Handshake(configuration, on: platform), configuration.serverNames.count > 1
         )
         let onMessage: @Sendable (Substring) -> Void = {
             if let message = try? Message($0) { onEvent(.message(message)) }
         }
         let handlers = Connector<Session>.Handlers(
             prepare: { (connection, epoch) throws(ConnectionFailure) in
-                let caller = try await handshake.run(on: connection, epoch: epoch)
-                return Session(caller, on: connection, clock: clock, timers: timers, onMessage: onMessage)
+                let procedure = try await handshake.run(on: connection, epoch: epoch)
+                return Session(
+                    procedure,
+                    hasOtherHosts: hasOtherHosts,
+                    clock: clock,
+                    timers: timers,
+                    onMessage: onMessage
+                )
             },
             onReconnect: { onEvent(.reconnected) },
             onNotification: { onMessage($0[...]) },
-            onDenied: { onEvent(.denied($0)) }
+            onDenied: { onEvent(.denied($0)) },
+            isUrgent: hasHolders
         )
         connector = Connector(configuration, on: platform, timers: timers, handlers)
     }
 
     var session: Session? { connector.gate.current }
+    var installed: Procedure.Installed? { session?.procedure.installed }
+
+    /// Notes where a waiter stands, unless its wait has ended.
+    @discardableResult
+    func note(_ owner: OwnerID, ahead: Int, behind lease: Duration?) -> QueuePosition? {
+        let (now, tables) = (clock.now, installed?.tables)
+        return positions.withLock { positions in
+            positions[owner]?.note(ahead: ahead, at: now)
+            positions[owner]?.tables = tables
+            positions[owner]?.lease = lease
+            return positions[owner]
+        }
+    }
 
     /// The request timeout from now.
     var defaultDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.requestTimeout) }
@@ -65,6 +91,7 @@ final class PostgresClient: Sendable {
     ) async throws -> Call.Reply {
         let deadline = limit ?? defaultDeadline
         let silenceLimit = lease.map { configuration.silenceLimit(for: [$0]) } ?? configuration.requestTimeout * 2
+        use.withLock { $0.note(request.operation, at: clock.now) }
         while true {
             let session = if let session { session } else { try await connector.connection(.usual(until: deadline)) }
             guard !Task.isCancelled else { throw RequestFailure.cancelled }
@@ -78,7 +105,14 @@ final class PostgresClient: Sendable {
         }
     }
 
-    /// The same, with errors for users. `read` returns `nil` for an answer that does not fit the request.
+    /// Sends a request that is worth no retry and no new connection.
+    func call(_ request: Request, on session: Session) -> Call {
+        let call = Call(request, until: defaultDeadline, silenceLimit: configuration.requestTimeout * 2)
+        session.send(call)
+        return call
+    }
+
+    /// Like `send`, with errors for users. `read` returns `nil` for an answer that does not fit the request.
     func ask<Value>(_ request: Request, read: (Answer) -> Value?) async throws -> Value {
         do {
             guard let value = read(try await send(request).answer) else { throw MalformedAnswer() }
@@ -99,12 +133,25 @@ extension PostgresClient: HeartbeatSending {
         guard let session else { throw RequestFailure.notSent("there is no connection") }
         let call = heartbeat.compose { claimants, _ in
             let (sent, limit) = (clock.now, configuration.silenceLimit(for: claimants.map(\.ttl)))
-            let request = Request(heartbeat: heartbeat.name, claimants, sent: sent)
-            let call = Call(request, until: defaultDeadline, silenceLimit: limit) {
-                guard case .places(let answer) = $0, answer.places.count == claimants.count else {
+            let waiters = claimants.map { claimant in
+                let position = positions.withLock { $0[claimant.claim.owner] }
+                return Request(acquire: claimant, mayWait: true, sent: sent).seen(
+                    in: position?.tables,
+                    behind: position?.lease
+                )
+            }
+            let request = Request(heartbeat: heartbeat.name, waiters).seen(in: session.procedure.installed?.tables ?? 0)
+            let call = Call(request, until: defaultDeadline, silenceLimit: limit) { [self] in
+                guard case .places(let answer, let seen) = $0, answer.places.count == claimants.count else {
                     throw MalformedAnswer()
                 }
+                if let seen { session.procedure.note(tables: seen.tables) }
                 heartbeat.answered(answer, for: claimants, sent: sent)
+                let waiting = zip(claimants, answer.places).compactMap { claimant, place -> QueuePosition? in
+                    guard case .queued(let ahead) = place else { return nil }
+                    return note(claimant.claim.owner, ahead: ahead, behind: seen?.longestLease)
+                }
+                if let first = waiting.first { onEvent(.confirmed(first)) }
                 return nil
             }
             session.send(call)
@@ -114,6 +161,8 @@ extension PostgresClient: HeartbeatSending {
     }
 
     func outcome(ofRefusal error: any Error) -> WaitOutcome<ServerGrant>? {
-        error is MalformedAnswer || (error as? PostgresError)?.isTransient == false ? .failed(translate(error)) : nil
+        let isFinal =
+            error is MalformedAnswer || error is ConnectionFailure || (error as? PostgresError)?.isTransient == false
+        return isFinal ? .failed(translate(error)) : nil
     }
 }

@@ -4,21 +4,20 @@ import NetworkSupport
 
 extension PostgresSchema {
     static let upgradeRights = "an upgrade runs as the owner of the routines, who needs CREATE on the schema"
+    static let publicationAdvice =
+        "run 'dlock schema --apply' on each subscriber, and then here with --subscribers-ready; or use another database"
+    static let repairAdvice = "when no lock is held, drop it (DROP SCHEMA … CASCADE) and run 'dlock schema --apply'"
 
     var installationAdvice: String {
         "have an administrator run the SQL that 'dlock schema\(name == "dlock" ? "" : " --name \(name)")' prints"
-    }
-
-    func installation(mayUpgrade: Bool) -> Statement {
-        // An older snapshot would miss the installation that this one has waited for.
-        .simple("SET TRANSACTION ISOLATION LEVEL READ COMMITTED;\n" + adapt(SchemaScript().sql(mayUpgrade: mayUpgrade)))
     }
 
     /// Installs or upgrades the schema of a configuration.
     ///
     /// - Returns: The versions before and after; `nil` for a schema that was not installed.
     /// - Throws: `LockError`.
-    package static func apply(_ configuration: PostgresConfiguration, logger: Logger) async throws
+    package static func apply(_ configuration: PostgresConfiguration, subscribersAreReady: Bool = false, logger: Logger)
+        async throws
         -> (before: Int?, after: Int)
     {
         let store = configuration.label
@@ -26,10 +25,14 @@ extension PostgresSchema {
             let platform = try ClientPlatform(for: configuration, .continuous, .system, logger)
             return try await AdminConnection.with(configuration, on: platform) { server in
                 let before = try await server.schemaVersion()
-                try await server.connection.rows(server.schema.installation(mayUpgrade: true))
+                try await server.install(
+                    for: .command,
+                    subscribersAreReady: subscribersAreReady,
+                    within: configuration.requestTimeout * 2
+                )
                 return (before, max(before ?? 0, version))
             }
-        } catch let error as PostgresError where error.code == "55P03" {
+        } catch let error as PostgresError where error.code == "55P03" || error.code == "57014" {
             let remedy = "nothing was changed; retry when no dump or long transaction uses the schema"
             throw LockError.storeFailed(store: store, reason: error.reason(remedy))
         } catch let error as PostgresError where error.code == "42501" {
@@ -38,5 +41,19 @@ extension PostgresSchema {
         } catch {
             throw LockError(error, store: store)
         }
+    }
+}
+
+extension ServerState {
+    /// The version of the installed routines; `nil` if there are none. Any role can read it.
+    func schemaVersion() async throws -> Int? { try await value(SchemaScript.installedVersion).flatMap { Int($0) } }
+
+    func install(for caller: SchemaScript.Caller, subscribersAreReady: Bool = false, within limit: Duration)
+        async throws
+    {
+        try await refuseStatementReplication()
+        let script = schema.adapt(SchemaScript().sql(for: caller, subscribersAreReady: subscribersAreReady))
+        // An older snapshot would miss the installation that this one has waited for.
+        try await connection.rows(.limited("SET TRANSACTION ISOLATION LEVEL READ COMMITTED;\n" + script, to: limit))
     }
 }

@@ -1,18 +1,17 @@
+import DistributedLocks
 import NetworkSupport
 
-/// What a client asks first: whether a server can hold locks, and how it is reached.
+/// What a client asks first: whether a server can hold locks, and how it is reached. It locks none of our tables.
 struct ServerState: Sendable {
-    let version: Int
-    let isInstalled: Bool
-    /// Whether a pooler or proxy has announced another process than the one that answers.
-    let isPooled: Bool
+    let connection: ConnectionHandle
+    let schema: PostgresSchema
+    private let timeout: Duration
+    private let values: [String: String]
 
     /// - Throws: `ConnectionFailure` for a server that cannot hold locks, or the error of a statement.
-    init(on connection: ConnectionHandle, _ schema: PostgresSchema) async throws {
-        let values = try await connection.values(.unnamed(Self.sql, [schema.name]))
-        version = (values["version"].flatMap { Int($0) } ?? 0) / 10_000
-        isInstalled = values["installed"] == "true"
-        isPooled = values["process"] != connection.process?.description
+    init(on connection: ConnectionHandle, _ schema: PostgresSchema, timeout: Duration) async throws {
+        (self.connection, self.schema, self.timeout) = (connection, schema, timeout)
+        values = try await connection.values(.limited(schema.adapt(Self.sql), to: timeout))
         guard version >= 14 else {
             throw ConnectionFailure(.failed, "it is PostgreSQL \(version); locks need version 14 or later")
         }
@@ -22,15 +21,42 @@ struct ServerState: Sendable {
         }
     }
 
+    var version: Int64 { number("version") / 10_000 }
+    var time: UnixTime { UnixTime(microseconds: number("time")) }
+    var isInstalled: Bool { values["installed"] == "true" }
+    /// The value of `dlock.tables()`.
+    var tables: Int64 { number("tables") }
+    /// Whether a pooler or proxy has announced another process than the one that answers.
+    var isPooled: Bool { values["process"] != connection.process?.description }
+
     func polls(_ pooler: PostgresConfiguration.Pooler) -> Bool { pooler == .auto ? isPooled : pooler == .transaction }
 
-    /// Checks the version of the installed schema.
+    /// A query that is written for the schema `dlock`.
+    func query(_ sql: String) -> Statement { .limited(schema.adapt(sql), to: timeout) }
+
+    /// The first value of such a query.
+    func value(_ sql: String) async throws -> String? { try await connection.rows(query(sql)).first?.first ?? nil }
+
+    /// Checks that this client may use the installed schema, and returns its version.
     ///
-    /// - Throws: `ConnectionFailure` if this client must not use it, or the error of a statement.
-    static func checkVersion(of schema: PostgresSchema, on connection: ConnectionHandle) async throws {
-        let row = try await connection.rows(.simple(schema.adapt("SELECT version, oldest_client FROM dlock.meta")))
-            .first
-        let numbers = (row ?? []).compactMap { $0.flatMap { Int($0) } }
+    /// - Parameter next: A statement that shares the round trip.
+    /// - Returns: The version.
+    /// - Throws: `ConnectionFailure`, or the error of a statement.
+    @discardableResult
+    func checkSchema(sendingAlso next: Statement? = nil) async throws -> Int {
+        // Its locks would not exclude the publisher's, and a duplicate key would stop the replication.
+        if let id = values["subscription"].flatMap({ UInt32($0) }),
+            let name = try await value("SELECT subname FROM pg_subscription WHERE oid = \(id) AND subenabled")
+        {
+            let remedy = "lock on the publisher, disable the subscription, or use another lock-schema"
+            throw ConnectionFailure(.passing, "the subscription \(excerpt(name)) writes to the schema; \(remedy)")
+        }
+        let statements = [query("SELECT version, oldest_client FROM dlock.meta"), next].compactMap(\.self)
+        guard let row = try await connection.rows(statements).first else {
+            if let version = try await schemaVersion(), version >= 3 { return version }
+            throw ConnectionFailure(.failed, "the table \(schema.name).meta is empty; run 'dlock schema --apply'")
+        }
+        let numbers = row.compactMap { $0.flatMap { Int($0) } }
         guard numbers.count == 2 else { throw MalformedAnswer() }
         guard numbers[1] <= PostgresSchema.version else {
             let found = "the schema \(schema.name) has version \(numbers[0]), which is too new for this client"
@@ -39,12 +65,31 @@ struct ServerState: Sendable {
                 "\(found) (version \(PostgresSchema.version)); upgrade dlock or the library"
             )
         }
+        return numbers[0]
     }
 
+    /// Refuses a Pgpool-II that sends each statement to all nodes. Behind any other proxy the server logs a syntax
+    /// error, so only an installation and the doctor ask.
+    func refuseStatementReplication() async throws {
+        guard isPooled || values["port"] != connection.server.hostAndPort.port,
+            let mode = try? await connection.rows(.simple("PGPOOL SHOW backend_clustering_mode")).first?.first ?? nil,
+            ["native_replication", "snapshot_isolation"].contains(mode)
+        else { return }
+        let found = "it is Pgpool-II in \(mode) mode, where each node would draw another token"
+        throw ConnectionFailure(.failed, "\(found); use streaming_replication, or another database")
+    }
+
+    private func number(_ name: String) -> Int64 { values[name].flatMap { Int64($0) } ?? 0 }
+
     private static let sql = """
+        WITH t AS (SELECT oid, relname, relfilenode FROM pg_class WHERE relname IN ('meta', 'claims')
+                      AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = 'dlock'))
         VALUES ('version', current_setting('server_version_num')), ('process', pg_backend_pid()::text),
-               ('read-only', current_setting('transaction_read_only')),
-               ('installed', EXISTS (SELECT FROM pg_class WHERE relname = 'meta' AND relnamespace =
-                                     (SELECT oid FROM pg_namespace WHERE nspname = $1))::text)
+               ('read-only', current_setting('transaction_read_only')), ('port', current_setting('port')),
+               ('time', (date_part('epoch', clock_timestamp()) * 1e6)::bigint::text),
+               ('installed', EXISTS (SELECT FROM t WHERE relname = 'meta')::text),
+               ('tables', (SELECT relfilenode FROM t WHERE relname = 'claims')::text),
+               ('subscription', (SELECT srsubid FROM pg_subscription_rel
+                                  WHERE srrelid = (SELECT oid FROM t WHERE relname = 'claims') LIMIT 1)::text)
         """
 }

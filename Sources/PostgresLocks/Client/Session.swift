@@ -11,6 +11,9 @@ final class Session: Sendable {
         var isBusy = false
         var isClosed = false
         var batch: [Call] = []
+        var callCount = 0
+        /// When the server has last failed to complete a batch in time.
+        var lastStall: LeaseClock.Instant?
         var lastAnswer: LeaseClock.Instant?
         /// The connection ends then, unless that batch is answered.
         var silenceEnd: LeaseClock.Instant?
@@ -18,7 +21,8 @@ final class Session: Sendable {
         var check: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
     }
 
-    let caller: Caller
+    let procedure: Procedure
+    private let hasOtherHosts: Bool
     private let connection: ConnectionHandle
     private let clock: LeaseClock
     private let timers: Timers
@@ -26,18 +30,21 @@ final class Session: Sendable {
     private let state = Mutex(State())
 
     init(
-        _ caller: Caller,
-        on connection: ConnectionHandle,
+        _ procedure: Procedure,
+        hasOtherHosts: Bool,
         clock: LeaseClock,
         timers: Timers,
         onMessage: @escaping @Sendable (Substring) -> Void
     ) {
-        (self.caller, self.connection, self.clock, self.timers) = (caller, connection, clock, timers)
-        self.onMessage = onMessage
+        (self.procedure, connection, self.clock, self.timers) = (procedure, procedure.server.connection, clock, timers)
+        (self.hasOtherHosts, self.onMessage) = (hasOtherHosts, onMessage)
     }
 
     /// When a batch was last answered.
     var lastAnswer: LeaseClock.Instant? { state.withLock { $0.lastAnswer } }
+
+    /// How many calls were made; `nil` while any is unanswered.
+    var completedCalls: Int? { state.withLock { $0.isBusy ? nil : $0.callCount } }
 
     /// Queues a call. It reads no answer in this step, so the caller may hold a mutex.
     func send(_ call: Call) {
@@ -47,6 +54,7 @@ final class Session: Sendable {
                 guard state.queue.add(call) else {
                     throw .refused("\(CallQueue.capacity) requests are waiting already")
                 }
+                state.callCount += 1
                 state.silenceEnd = state.silenceEnd.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
                 scheduleCheck(at: min(call.deadline, state.silenceEnd ?? call.deadline), &state)
                 return exchange(&state.isBusy, with: true)
@@ -75,12 +83,12 @@ final class Session: Sendable {
             return state.batch
         }
         guard !batch.isEmpty else { return }
-        connection.bound.value.send(caller.statement(batch.map { $0.request })) { reply in
+        procedure.call(batch.map { $0.request }) { reply in
             switch reply {
-            case .success(let rows):
+            case .success(let text):
                 self.state.withLock { $0.lastAnswer = self.clock.now }
                 self.flush()
-                self.answer(batch, rows.first?.first.flatMap { $0 } ?? "")
+                self.answer(batch, text)
             case .failure(let error):
                 self.fail(batch, error)
                 guard !self.state.withLock({ $0.isClosed }) else { return }
@@ -110,10 +118,19 @@ final class Session: Sendable {
     }
 
     private func answer(_ batch: [Call], _ text: String) {
-        let lines = text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-        guard lines.count >= batch.count else { return fail(batch, MalformedAnswer()) }
-        for (call, line) in zip(batch, lines) { call.succeed(Substring(line)) }
-        for line in lines.dropFirst(batch.count) { onMessage(Substring(line)) }
+        var lines = Words(text[...], separator: "\n")
+        for call in batch { call.succeed((try? lines.next()) ?? "") }
+        // Heartbeats make up for further messages.
+        for _ in 0..<Words.maximumCount {
+            guard !lines.isEmpty, let line = try? lines.next() else { return }
+            onMessage(line)
+        }
+    }
+
+    private func isStallRepeated() -> Bool {
+        let now = clock.now
+        return state.withLock { exchange(&$0.lastStall, with: now) }.map { $0.duration(to: now) < .seconds(30) }
+            ?? false
     }
 
     private func fail(_ batch: [Call], _ cause: any Error) {
@@ -123,6 +140,10 @@ final class Session: Sendable {
             if error.needsNewConnection {
                 connection.bound.value.end(ConnectionFailure(.passing, error.reason()))
                 failure = RequestFailure.notSent(error.reason())
+            } else if error.isStall, hasOtherHosts, isStallRepeated() {
+                // A former primary without its standby stays writable, but commits nothing.
+                connection.bound.value.hasStalled = true
+                connection.bound.value.end(ConnectionFailure(.passing, error.reason()))
             }
         }
         for call in batch { call.fail(failure) }

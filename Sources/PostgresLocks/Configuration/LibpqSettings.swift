@@ -28,23 +28,51 @@ struct LibpqSettings {
     private static let ignored = [
         "client_encoding", "fallback_application_name", "keepalives", "keepalives_count", "keepalives_idle",
         "keepalives_interval", "load_balance_hosts", "sslcompression", "sslnegotiation", "sslsni", "tcp_user_timeout",
-        "connection_limit", "pool", "pool_timeout", "schema", "search_path", "supa",
+        "connection_limit", "pool", "pool_timeout", "schema", "search_path", "supa", "charset", "serverVersion",
+        "socket_timeout", "statement_cache_size", "prepared_statement_cache_size", "encoding", "prepared_statements",
+        "ApplicationName", "connectTimeout", "currentSchema", "prepareThreshold", "reWriteBatchedInserts",
+        "socketTimeout", "stringtype", "tcpKeepAlive",
     ]
 
-    static let names = variables.keys.sorted() + limited.map(\.name) + ignored + ["password", "pgbouncer", "ssl"]
+    static let names =
+        variables.keys.sorted() + limited.map(\.name) + ignored + ["password", "pgbouncer", "ssl", "sslaccept"]
     /// Where the packages of Linux distributions, and where other builds, have their socket.
     static let socketFolders = ["/var/run/postgresql", "/tmp"]
 
     var values: [String: String]
+    /// The variables that choose the server or the database, although the URL names a host.
+    private(set) var steeringVariables: [String] = []
 
-    init(_ url: ServerURL<PostgresConfiguration>, _ environment: (String) -> String?) throws(LockError) {
+    init(_ text: String, _ environment: (String) -> String?) throws(LockError) {
+        let url = try ServerURL<PostgresConfiguration>(ConnectionString.url(text))
         values = url.options
         guard let database = PercentCoding.decode(Substring(url.path.utf8.dropFirst())) else { throw Self.badCode }
         let (hosts, ports) = try Self.split(url.servers)
         let parts = ["user": url.user, "password": url.password, "dbname": database, "host": hosts, "port": ports]
         for (name, value) in parts { setDefault(name, value) }
+        try readAliases()
+        try refuseUnsupported(environment)
+        try fillIn(from: environment)
+        if values["sslmode"] == "no-verify" { values["sslmode"] = "require" }
+        if let text = values["connect_timeout"] {
+            guard let seconds = Int(text) else { throw .invalid("connect_timeout takes a number of seconds") }
+            if seconds > 0 { setDefault("connect-timeout", "\(min(seconds, 86_400))s") }
+        }
+        // systemd sets no HOME for root's units.
+        let home = environment("HOME").flatMap { $0.isEmpty ? nil : $0 } ?? SystemUser.current?.home
+        setDefault("passfile", home.map { "\($0)/.pgpass" })
+        try findCertificates(home: home)
+    }
+
+    /// The options of other drivers.
+    private mutating func readAliases() throws(LockError) {
+        switch values["sslaccept"] {
+        case nil, "accept_invalid_certs": break
+        case "strict": if values["sslmode"] != "disable" { values["sslmode"] = "verify-full" }
+        default: throw .invalid("sslaccept takes strict or accept_invalid_certs")
+        }
         if let ssl = values["ssl"] {
-            guard ssl == "true" else { throw .invalid("ssl takes only true; use sslmode") }
+            guard ssl == "true" || ssl == "require" else { throw .invalid("ssl takes only true; use sslmode") }
             setDefault("sslmode", "require")
         }
         if values["pgbouncer"] == "true" { setDefault("pooler", "transaction") }
@@ -52,20 +80,53 @@ struct LibpqSettings {
         if ["ca", "server-name", "fingerprint"].contains(where: values.keys.contains) {
             setDefault("sslmode", "verify-full")
         }
-        for (name, variable) in Self.variables { setDefault(name, environment(variable)) }
+    }
+
+    private func refuseUnsupported(_ environment: (String) -> String?) throws(LockError) {
         for (name, variable, allowed) in Self.limited {
             guard let value = values[name] ?? environment(variable), !value.isEmpty, !allowed.contains(value) else {
                 continue
             }
             let limit = allowed.isEmpty ? "is not supported" : "can only be \(allowed.joined(separator: " or "))"
-            throw .invalid(values[name] == nil ? "\(variable) \(limit); unset it" : "\(name) \(limit); leave it out")
+            guard values[name] == nil else { throw .invalid("\(name) \(limit); leave it out") }
+            guard name == "service" else { throw .invalid("\(variable) \(limit); unset it") }
+            // Beside a complete URL, the service is meant for the command. In other modes its CA would add a check.
+            guard ["host", "port", "user", "dbname"].allSatisfy(values.keys.contains),
+                ["disable", "verify-ca", "verify-full"].contains(values["sslmode"])
+            else {
+                throw .invalid(
+                    "\(variable) \(limit); unset it, or give the URL a user, host, port, database, and sslmode=verify-full or disable"
+                )
+            }
         }
-        if let text = values["connect_timeout"] {
-            guard let seconds = Int(text) else { throw .invalid("connect_timeout takes a number of seconds") }
-            if seconds > 0 { setDefault("connect-timeout", "\(min(seconds, 86_400))s") }
+    }
+
+    private mutating func fillIn(from environment: (String) -> String?) throws(LockError) {
+        let written = values
+        for (name, variable) in Self.variables { setDefault(name, environment(variable)) }
+        if let name = values["dbname"]?.filter({ $0 != " " }), name.contains("://") || name.contains("password=") {
+            let place = written["dbname"] == nil ? "PGDATABASE" : "dbname"
+            throw .invalid("\(place) takes the name of a database, not a connection string")
         }
-        setDefault("passfile", environment("HOME").map { "\($0)/.pgpass" })
-        try findCertificates(home: environment("HOME"))
+        if written["options"] == nil { values["options"] = values["options"].flatMap(Self.withoutReadOnly) }
+        guard written["host"] != nil else { return }
+        var steering = [values["dbname"] == nil ? "user" : "dbname"]
+        if values["port"] != "\(PostgresConfiguration.usualPort)" { steering.append("port") }
+        steeringVariables = steering.filter { written[$0] != values[$0] }.compactMap { Self.variables[$0] }
+    }
+
+    /// A lock has to write, so a read-only `PGOPTIONS` can only be meant for the command.
+    private static func withoutReadOnly(_ options: String) -> String? {
+        var words: [Substring] = []
+        for word in options.split(separator: " ", omittingEmptySubsequences: false) {
+            let setting = word.lowercased().replacing("-", with: "_")
+            if !["on", "true", "yes", "1"].contains(where: { setting.hasSuffix("transaction_read_only=" + $0) }) {
+                words.append(word)
+            } else if let flag = words.lastIndex(where: { !$0.isEmpty }), words[flag] == "-c" {
+                words.removeSubrange(flag...)
+            }
+        }
+        return words.isEmpty ? nil : words.joined(separator: " ")
     }
 
     /// The servers, in their order.
@@ -98,10 +159,19 @@ struct LibpqSettings {
             guard values["sslmode"] == "verify-full" else {
                 throw .invalid("sslrootcert=system needs sslmode=verify-full")
             }
-        } else if values["fingerprint"] == nil {
-            setDefault("ca", values["sslrootcert"] ?? file("root.crt"))
+        } else if values["fingerprint"] == nil, values["ca"] == nil {
+            values["ca"] = values["sslrootcert"] ?? file("root.crt")
+            if values["ca"] != nil, values["sslmode"] != "disable", let list = file("root.crl"),
+                try servers().contains(where: { if case .host = $0 { true } else { false } })
+            {
+                throw .invalid(
+                    "the revocation list \(list) is not supported; to connect without it, use ca= or fingerprint="
+                )
+            }
         }
-        setDefault("cert", values["sslcert"] ?? file("postgresql.crt"))
+        // Containers name a missing file to keep libpq from reading the default one.
+        let isOff = values["sslcert"].map { access($0, F_OK) != 0 && errno == ENOENT }
+        if isOff != true { setDefault("cert", values["sslcert"] ?? file("postgresql.crt")) }
         if values["cert"] != nil { setDefault("key", values["sslkey"] ?? file("postgresql.key")) }
         guard values["sslmode"] == "disable" else { return }
         for name in ["ca", "cert", "key", "server-name", "fingerprint"] { values[name] = nil }
@@ -115,6 +185,7 @@ struct LibpqSettings {
             let host = server[..<(server[(bracket ?? server.startIndex)...].firstIndex(of: ":") ?? server.endIndex)]
             let bare = bracket != nil && host.last == "]" ? host.dropFirst().dropLast() : host
             guard let name = PercentCoding.decode(Substring(bare)) else { throw badCode }
+            guard bracket == nil || !name.isEmpty else { throw .invalid("the IPv6 address between [ and ] is empty") }
             hosts.append(name)
             ports.append(String(server[host.endIndex...].dropFirst()))
         }

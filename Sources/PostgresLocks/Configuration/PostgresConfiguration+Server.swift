@@ -1,6 +1,5 @@
 package import DistributedLocks
 package import NetworkSupport
-import SystemCLibrary
 
 extension PostgresConfiguration: ServerConfiguration {
     package static let service = "PostgreSQL"
@@ -10,6 +9,7 @@ extension PostgresConfiguration: ServerConfiguration {
     package static let needsUser = false
     package static let greetsOneByOne = false
     package static let negotiatesTLS = true
+    package static let longestLoginPause = Duration.seconds(65)
     package static let usual = PostgresConfiguration(serverNames: [])
     package static var otherOptionNames: [String] { LibpqSettings.names }
 
@@ -32,7 +32,12 @@ extension PostgresConfiguration: ServerConfiguration {
             .connectWait,
         ] + URLOption.security
 
+    package var currentPasswords: [String?] { serverNames.map { try? password(for: $0) } }
+
     package var attemptTimeout: Duration { connectTimeout }
+
+    /// The server's timeout for a query of the catalog. Its error comes before the client gives up.
+    var queryTimeout: Duration { connectTimeout * 4 / 5 }
 
     package var tls: ServerTLS? {
         get {
@@ -59,8 +64,8 @@ extension PostgresConfiguration: ServerConfiguration {
         return url(user: credentials?.user ?? user) + query + (more ?? "") + (isImplied ? "&sslmode=prefer" : "")
     }
 
-    /// The role that logs in.
-    var role: String { credentials?.user ?? user ?? Self.systemUser }
+    /// The role that logs in. Without any, the server says that the user is missing.
+    var role: String { credentials?.user ?? user ?? SystemUser.current?.name ?? "" }
 
     package func validate() throws(LockError) {
         try validateServers()
@@ -83,14 +88,6 @@ extension PostgresConfiguration: ServerConfiguration {
             user.map { PercentCoding.encode($0) + "@" }, database.map { "/" + PercentCoding.encode($0) }
         )
         return "postgres://\(user ?? "")\(hosts.joined(separator: ","))\(path ?? "")"
-    }
-
-    /// Empty if the system has no entry; the server then says that the user is missing.
-    private static let systemUser = withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { room in
-        var (entry, found) = (passwd(), UnsafeMutablePointer<passwd>?.none)
-        guard let start = room.baseAddress, getpwuid_r(geteuid(), &entry, start, room.count, &found) == 0, found != nil
-        else { return "" }
-        return String(cString: entry.pw_name)
     }
 }
 

@@ -4,6 +4,8 @@ import NetworkSupport
 extension PostgresConfiguration {
     /// Reads a URL such as `postgres://app@db1,db2/shop?sslmode=verify-full`.
     ///
+    /// It also reads `host=db1 dbname=shop`, `jdbc:postgresql://` and `postgresql+driver://`.
+    ///
     /// As in libpq, the `PG*` variables, `~/.pgpass` and `~/.postgresql` fill in what the URL leaves out.
     ///
     /// - Throws: `LockError.invalid`, which never contains the password.
@@ -14,7 +16,7 @@ extension PostgresConfiguration {
     package init(url: String, fallbackPasswordVariable: String?, environment: ((String) -> String?)?) throws(LockError)
     {
         let environment = environment ?? Password.processVariable
-        let settings = try LibpqSettings(ServerURL(url), environment)
+        let settings = try LibpqSettings(url, environment)
         let values = settings.values
         self.init(serverNames: try settings.servers())
         (user, database, passwordFile) = (values["user"], values["dbname"], values["passfile"])
@@ -30,5 +32,13 @@ extension PostgresConfiguration {
             ).map { ServerCredentials(user: nil, secret: $0) }
         }
         try validate()
+    }
+
+    package static func isOtherNotation(_ text: String) -> Bool { ConnectionString.isRecognized(text) }
+
+    package static func warnings(url: String, environment: (String) -> String?) -> [String] {
+        ((try? LibpqSettings(url, environment))?.steeringVariables ?? []).map {
+            "\($0) selects the locks, so a process with another value gets others; write the port and the database in the URL"
+        }
     }
 }

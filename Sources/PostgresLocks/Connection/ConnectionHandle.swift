@@ -15,9 +15,11 @@ struct ConnectionHandle: Sendable {
         (usesTLS, method, process) = (connection.usesTLS, connection.login.method, connection.login.process)
     }
 
-    /// Sends statements without waiting in between, and returns their rows. It has no timeout: end the connection.
     @discardableResult
-    func rows(_ statements: Statement...) async throws -> ReplyAssembler.Rows {
+    func rows(_ statement: Statement) async throws -> ReplyAssembler.Rows { try await rows([statement]) }
+
+    /// Sends statements without waiting in between, and returns their rows. It has no timeout: end the connection.
+    func rows(_ statements: [Statement]) async throws -> ReplyAssembler.Rows {
         let replies = statements.map { ($0, bound.eventLoop.makePromise(of: ReplyAssembler.Rows.self)) }
         bound.eventLoop.execute {
             for (statement, reply) in replies { bound.value.send(statement) { reply.completeWith($0) } }

@@ -12,158 +12,57 @@ final class Connector<Ready: Sendable>: Sendable {
         var onReconnect: @Sendable () -> Void = {}
         var onNotification: @Sendable (String) -> Void = { _ in }
         var onDenied: @Sendable (LockError) -> Void = { _ in }
+        /// Whether leases depend on the next connection.
+        var isUrgent: @Sendable () -> Bool = { false }
     }
 
     let gate: ConnectionGate<Ready>
     private let loop: NIOLoopBoundBox<ConnectorLoop<Ready>?>
+    private let executor: EventLoopExecutor
     private let mayStart = Atomic(true)
     private let isClosed = Atomic(false)
 
     init(_ configuration: PostgresConfiguration, on platform: ClientPlatform, timers: Timers, _ handlers: Handlers) {
         let owner = ConnectorLoop(configuration, platform, timers, handlers)
-        gate = owner.reconnector.gate
+        (gate, executor) = (owner.reconnector.gate, platform.executor)
         loop = NIOLoopBoundBox.makeBoxSendingValue(owner, eventLoop: platform.executor.eventLoop)
     }
 
     /// See `ConnectionGate.connection`.
     func connection(_ wait: ConnectionWait) async throws -> Ready {
         if let current = gate.current { return current }
-        if mayStart.exchange(false, ordering: .relaxed) {
-            loop.eventLoop.execute { [loop] in loop.value?.reconnector.start() }
-        }
+        start()
         return try await gate.connection(wait)
+    }
+
+    /// Begins to connect, for the first time or after ``park(if:)``.
+    func start() {
+        guard mayStart.exchange(false, ordering: .relaxed), !isClosed.load(ordering: .relaxed) else { return }
+        loop.eventLoop.execute { [loop] in loop.value?.reconnector.start() }
+    }
+
+    /// Whether the connection is missing only because it was given up.
+    var isParked: Bool { gate.isPaused }
+
+    /// Closes an idle connection until it is needed again. Returns whether it has.
+    func park(if isIdle: @escaping @Sendable (Ready) -> Bool) async -> Bool {
+        guard !isClosed.load(ordering: .relaxed) else { return false }
+        return await withCheckedContinuation { continuation in
+            executor.onLoop { [self] in
+                guard let current = gate.current, isIdle(current) else { return continuation.resume(returning: false) }
+                // Before the gate loses the connection: a request that finds none has to start the next one.
+                mayStart.store(true, ordering: .relaxed)
+                loop.value?.park()
+                continuation.resume(returning: true)
+            }
+        }
     }
 
     /// Sends the server a goodbye; it would log the end of TLS without one.
     func close() {
         // After the first call the event loop may shut down.
         guard !isClosed.exchange(true, ordering: .relaxed) else { return }
-        mayStart.store(false, ordering: .relaxed)
         gate.close()
         loop.eventLoop.execute { [loop] in loop.value.take()?.stop() }
-    }
-}
-
-/// Logs in to the servers that a `Reconnector` finds. Lives on one event loop.
-private final class ConnectorLoop<Ready: Sendable>: ConnectionOwner {
-    private struct Link {
-        let connection: PostgresConnection
-        let endpoint: Endpoint
-        /// Ends a login and preparation that take too long; `nil` once the connection is in use.
-        var timeout: Timers.Ticket?
-    }
-
-    let reconnector: Reconnector<Ready>
-    private let configuration: PostgresConfiguration
-    private let platform: ClientPlatform
-    private let timers: Timers
-    private let handlers: Connector<Ready>.Handlers
-    private var links: [Int: Link] = [:]
-    /// Why the first choice of `sslmode=prefer` or `allow` has failed in this round.
-    private var fallbacks: [Endpoint: ConnectionFailure] = [:]
-    private var epoch = 0
-
-    private var eventLoop: any EventLoop { platform.executor.eventLoop }
-
-    init(
-        _ configuration: PostgresConfiguration,
-        _ platform: ClientPlatform,
-        _ timers: Timers,
-        _ handlers: Connector<Ready>.Handlers
-    ) {
-        (self.configuration, self.platform, self.timers, self.handlers) = (configuration, platform, timers, handlers)
-        let names = configuration.serverNames
-        reconnector = Reconnector(
-            configuration,
-            names: names,
-            on: platform,
-            timers: timers,
-            onDenied: handlers.onDenied
-        )
-        reconnector.owner = self
-    }
-
-    func stop() {
-        for link in links.keys { dropped(link) }
-        reconnector.stop()
-    }
-
-    func roundBegan() { fallbacks = [:] }
-
-    func receiver(of link: Int) -> TransportReceiver {
-        TransportReceiver(
-            onBytes: { [weak self] in self?.links[link]?.connection.received($0) },
-            onEnd: { [weak self] in self?.links[link]?.connection.end($0) }
-        )
-    }
-
-    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint) {
-        let login = Login(configuration, isLocal: endpoint.name.isLocal, nonce: "\(OwnerID(from: platform.random))") {
-            [configuration] () throws(LockError) in try configuration.password(for: endpoint.name)
-        }
-        let connection = PostgresConnection(on: transport, encryption(for: endpoint), login)
-        connection.onLogin = { [weak self] in self?.prepare(link) }
-        connection.onEnd = { [weak self] in self?.ended(link, $0) }
-        connection.onNotification = handlers.onNotification
-        let (bound, limit) = (NIOLoopBound(connection, eventLoop: eventLoop), configuration.connectTimeout)
-        let timeout = timers.schedule(at: platform.clock.now.advanced(by: limit)) {
-            bound.eventLoop.execute { bound.value.end(.init(.passing, "no answer within \(limit.shortText)")) }
-        }
-        links[link] = Link(connection: connection, endpoint: endpoint, timeout: timeout)
-        connection.start()
-    }
-
-    func dropped(_ link: Int) {
-        guard let link = links.removeValue(forKey: link) else { return }
-        timers.cancel(link.timeout)
-        link.connection.end(ConnectionFailure(.passing, "the connection was closed"))
-    }
-
-    private func encryption(for endpoint: Endpoint) -> PostgresConnection.Encryption {
-        guard case .host = endpoint.name else { return .none }
-        return switch (configuration.sslMode, isFallback: fallbacks[endpoint] != nil) {
-        case (.disable, _), (.allow, false), (.prefer, true): .none
-        case (.allow, true), (.prefer, false): .optional
-        case (.require, _), (.verifyCA, _), (.verifyFull, _): .required
-        }
-    }
-
-    private func prepare(_ number: Int) {
-        guard let link = links[number] else { return }
-        let handle = ConnectionHandle(link.connection, to: link.endpoint.name, on: eventLoop)
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        platform.tasks.start { [handlers, epoch, executor = platform.executor] in
-            do throws(ConnectionFailure) {
-                let ready = try await handlers.prepare(handle, epoch)
-                executor.onLoop { bound.value.accept(number, ready) }
-            } catch {
-                executor.onLoop { handle.bound.value.end(error) }
-            }
-        }
-    }
-
-    private func accept(_ number: Int, _ ready: Ready) {
-        guard let timeout = links[number]?.timeout.take() else { return }
-        timers.cancel(timeout)
-        epoch += 1
-        reconnector.greeted(number)
-        links[number]?.connection.onServed = { [weak reconnector] in reconnector?.served() }
-        if reconnector.gate.connected(ready), epoch > 1 { handlers.onReconnect() }
-    }
-
-    private func ended(_ number: Int, _ cause: ConnectionFailure) {
-        guard let link = links.removeValue(forKey: number) else { return }
-        timers.cancel(link.timeout)
-        var failure = cause.at("\(link.endpoint)")
-        let (usesTLS, mode) = (link.connection.usesTLS, configuration.sslMode)
-        if link.timeout == nil {
-            reconnector.gate.lost(failure)
-        } else if let first = fallbacks[link.endpoint] {
-            if first.reason != failure.reason { failure.reason = "\(first.reason); then: \(failure.reason)" }
-        } else if link.connection.isKindRefused, mode == (usesTLS ? .prefer : .allow) {
-            fallbacks[link.endpoint] = failure
-            return reconnector.again(number)
-        }
-        reconnector.failed(number, failure)
     }
 }

@@ -22,6 +22,8 @@ final class PostgresConnection {
     var onNotification: (String) -> Void = { _ in }
     /// Called once, before the open statements fail.
     var onEnd: (ConnectionFailure) -> Void = { _ in }
+    /// Whether the server answers, but completes no request.
+    var hasStalled = false
     private(set) var login: Login
     /// Whether the server has agreed to TLS.
     private(set) var usesTLS = false
@@ -41,7 +43,9 @@ final class PostgresConnection {
         phase = encryption == .none ? .loggingIn : .negotiating
     }
 
-    func start() { transport.write(phase == .negotiating ? .sslRequest : login.startupMessage) }
+    func start() {
+        if phase != .ended { transport.write(phase == .negotiating ? .sslRequest : login.startupMessage) }
+    }
 
     func send(_ statement: Statement, then completion: @escaping Completion) {
         guard phase == .ready else { return completion(.failure(RequestFailure.notSent("the connection has ended"))) }

@@ -6,16 +6,14 @@ import NetworkSupport
 struct PostgresDiagnosis {
     private let configuration: PostgresConfiguration
     private let checkup: Checkup
-    private let schema: PostgresSchema
     private let platform: ClientPlatform
 
     static func run(_ configuration: PostgresConfiguration, _ checkup: Checkup) async -> [Finding] {
         do {
             let platform = try ClientPlatform(for: configuration, checkup.clock, checkup.random, checkup.logger)
-            let schema = try PostgresSchema(named: configuration.schema)
-            let diagnosis = Self(configuration: configuration, checkup: checkup, schema: schema, platform: platform)
+            let diagnosis = Self(configuration: configuration, checkup: checkup, platform: platform)
             let (findings, isInstalled) = try await AdminConnection.with(configuration, on: platform) {
-                (try await diagnosis.examine($0), $0.state.isInstalled)
+                (try await diagnosis.examine($0), $0.isInstalled)
             }
             guard findings.isFit else { return findings + [.skippedTrial] }
             guard isInstalled else {
@@ -31,53 +29,51 @@ struct PostgresDiagnosis {
         }
     }
 
-    private func examine(_ server: AdminConnection) async throws -> [Finding] {
+    private func examine(_ server: ServerState) async throws -> [Finding] {
         let connection = server.connection
+        try await server.refuseStatementReplication()
+        let start = [
+            Finding.Check.connection.ok("PostgreSQL \(server.version) at \(connection.server)"),
+            try await Blockers.finding(on: server, clock: checkup.clock),
+        ]
+        // The other checks would wait for the same tables.
+        guard start.isFit else { return start }
         let asked = checkup.wallClock.now
-        let values = try await connection.values(.unnamed(ServerRules.sql, [schema.name]))
+        let values = try await connection.values(server.query(ServerRules.sql))
         let rules = ServerRules(values: values, ttl: checkup.ttl)
         let clock = Finding.clock(rules.time, asked: asked, answered: checkup.wallClock.now)
         let roundTrip = try await checkup.medianTime { try await connection.rows(.simple("SELECT 1")) }
         let limit = min(configuration.requestTimeout, configuration.silenceLimit(for: [checkup.ttl]))
         let route = RouteRules(configuration, connection)
-        return [
-            Finding.Check.connection.ok("PostgreSQL \(server.state.version) at \(connection.server)"),
+        let way: [Finding] = [
             .roundTrip(roundTrip, limit: limit, remedy: "Use a longer lease and timeout, or a closer server."), clock,
             route.tls, route.users,
-            route.pooler(isPooled: server.state.isPooled, sharesProcesses: try await sharesProcesses(server)),
-        ] + (await examineSchema(server, rules)) + rules.findings
+            route.pooler(isPooled: server.isPooled, sharesProcesses: try await sharesProcesses(server)),
+        ]
+        return try await start + way + examineSchema(server) + (server.isInstalled ? [rules.bloat] : [])
+            + rules.findings
     }
 
-    private func examineSchema(_ server: AdminConnection, _ rules: ServerRules) async -> [Finding] {
-        let check = Finding.Check("schema", why: "The tables and functions of the locks are in a schema of their own.")
-        guard server.state.isInstalled else {
-            let found = "\(schema.name) is not installed"
-            if rules.mayInstall, configuration.installation == .auto {
-                return [check.ok("\(found); the first lock does it")]
-            }
+    private func examineSchema(_ server: ServerState) async throws -> [Finding] {
+        let values = try await server.connection.values(server.query(SchemaRules.sql))
+        let findings = SchemaRules(schema: server.schema, installation: configuration.installation, values: values)
+            .findings
+        do {
+            if server.isInstalled, findings.isFit { try await server.checkSchema() }
+            return findings
+        } catch {
             return [
-                check.unfit(
-                    "\(found), and this client may not do it",
-                    remedy: "To install it, \(schema.installationAdvice)."
+                SchemaRules.check.unfit(
+                    ConnectionFailure(inHandshake: error).reason,
+                    remedy: "Fix what the error names."
                 )
             ]
-        }
-        guard rules.rights.verdict != .unfit else { return [rules.rights] }
-        do {
-            try await ServerState.checkVersion(of: schema, on: server.connection)
-            guard let version = try await server.schemaVersion() else { throw MalformedAnswer() }
-            let found = "\(schema.name), version \(version), owned by \(rules.owner)"
-            let remedy = "Upgrade it with 'dlock schema --apply'; \(PostgresSchema.upgradeRights)."
-            let isOld = version < PostgresSchema.version
-            return [isOld ? check.warning(found, remedy: remedy) : check.ok(found), rules.rights, rules.bloat]
-        } catch {
-            return [check.unfit(ConnectionFailure(inHandshake: error).reason, remedy: "Fix what the error names.")]
         }
     }
 
     /// Whether a connection changes its server process, or two connections have the same.
-    private func sharesProcesses(_ first: AdminConnection) async throws -> Bool {
-        guard first.state.isPooled else { return false }
+    private func sharesProcesses(_ first: ServerState) async throws -> Bool {
+        guard first.isPooled else { return false }
         return try await AdminConnection.with(configuration, on: platform) { second in
             var processes: [ReplyAssembler.Rows] = []
             for server in [first, second, first, first] {

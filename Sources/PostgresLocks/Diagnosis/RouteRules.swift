@@ -28,7 +28,7 @@ struct RouteRules {
 
     func pooler(isPooled: Bool, sharesProcesses: Bool) -> Finding {
         let check = Finding.Check("pooler", why: "Notifications do not pass a pooler in transaction mode.")
-        let polls = "waiters poll every \(MailPoller.waiterInterval.shortText)"
+        let polls = "the first waiter polls every \(QueuePosition.shortestPoll.shortText)"
         switch (configuration.pooler, isPooled, sharesProcesses) {
         case (.session, _, true):
             return check.unfit("it is in transaction mode, but the URL says session", remedy: "Remove pooler=session.")

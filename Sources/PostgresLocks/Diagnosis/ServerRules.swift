@@ -3,24 +3,17 @@ import NetworkSupport
 
 /// Findings about the settings and statistics of a server: a value without I/O.
 struct ServerRules {
-    /// Reads only what every role may see. The parameter is the name of the schema.
+    /// Reads only what every role may see.
     static let sql = """
-        WITH s AS (SELECT oid, nspowner FROM pg_namespace WHERE nspname = $1),
-             t AS (SELECT c.oid, relname FROM pg_class c, s WHERE relnamespace = s.oid AND relkind = 'r')
-        SELECT name, setting FROM pg_settings
+        WITH t AS (SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+                    WHERE nspname = 'dlock' AND relkind = 'r')
+        SELECT name, reset_val FROM pg_settings
          WHERE name IN ('fsync', 'synchronous_standby_names', 'statement_timeout', 'transaction_timeout', 'autovacuum',
                         'max_connections')
         UNION ALL VALUES
           ('time', (date_part('epoch', clock_timestamp()) * 1e6)::bigint::text),
           ('connections', (SELECT sum(numbackends) FROM pg_stat_database)::text),
           ('standbys', (SELECT count(*) FROM pg_stat_replication)::text),
-          ('owner', (SELECT pg_get_userbyid(nspowner) FROM s)::text),
-          ('may-install', coalesce((SELECT has_schema_privilege(oid, 'CREATE') FROM s),
-                                   has_database_privilege(current_database(), 'CREATE'))::text),
-          ('USAGE on the schema', (SELECT has_schema_privilege(oid, 'USAGE') FROM s)::text),
-          ('EXECUTE on its routines', (SELECT bool_and(has_function_privilege(p.oid, 'EXECUTE')) FROM pg_proc p, s
-                                        WHERE pronamespace = s.oid AND proname IN ('run', 'step', 'guard'))::text),
-          ('SELECT on meta', (SELECT has_table_privilege(oid, 'SELECT') FROM t WHERE relname = 'meta')::text),
           ('bytes', (SELECT sum(pg_total_relation_size(oid)) FROM t)::text),
           ('dead-rows', (SELECT sum(pg_stat_get_dead_tuples(oid)) FROM t)::text)
         """
@@ -29,19 +22,8 @@ struct ServerRules {
     let ttl: Duration
 
     var time: UnixTime { UnixTime(microseconds: number("time")) }
-    var owner: String { excerpt(values["owner"] ?? "") }
-    var mayInstall: Bool { values["may-install"] == "true" }
     /// Those that do not need the schema.
     var findings: [Finding] { [persistence, failover, timeouts, connections] }
-
-    var rights: Finding {
-        let missing = ["USAGE on the schema", "EXECUTE on its routines", "SELECT on meta"].filter {
-            values[$0] != "true"
-        }
-        guard !missing.isEmpty else { return Finding.Check.rights.ok("this role may lock and guard") }
-        let remedy = "Give it the grants at the top of 'dlock schema'."
-        return Finding.Check.rights.unfit("this role lacks \(missing.joined(separator: ", "))", remedy: remedy)
-    }
 
     var bloat: Finding {
         let check = Finding.Check("bloat", why: "Each lock leaves dead rows, which only a vacuum removes.")
@@ -71,7 +53,8 @@ struct ServerRules {
         case (false, true):
             let remedy = "Set synchronous_standby_names, or protect writes with dlock.guard or the fencing token."
             return check.warning("replication is asynchronous", remedy: remedy)
-        case (false, false): return check.ok("no standby is connected")
+        case (false, false):
+            return check.ok("no standby is connected; one that an archive or the storage feeds is not visible")
         }
     }
 

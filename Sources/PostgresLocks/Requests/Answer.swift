@@ -4,10 +4,10 @@ import NetworkSupport
 /// One line of the result of `dlock.run`. docs/postgres-schema.md lists them.
 enum Answer: Sendable {
     case granted(FencingToken)
-    case queued(place: Int64, ahead: Int, Blocker)
+    case queued(place: Int64, ahead: Int, Blocker, longestLease: Duration?)
     indirect case busy(Contention)
     case limit(Int)
-    case places(HeartbeatAnswer)
+    case places(HeartbeatAnswer, seen: (tables: Int64, longestLease: Duration)?)
     indirect case withdrawn(Contention)
     case changed(FencingToken)
     case forced([Holder])
@@ -15,7 +15,8 @@ enum Answer: Sendable {
     case status([LockStatus.Participant])
     case list([LockStatus])
     case note(LockNote)
-    case released, unknown, held, awaited, lost, refused, written, ok
+    case connections(used: Int32, limit: Int32)
+    case released, unknown, held, awaited, lost, replaced, refused, written, ok
 
     init(_ line: Substring) throws(MalformedAnswer) {
         var words = Words(line)
@@ -24,12 +25,19 @@ enum Answer: Sendable {
         case "released": self = .released
         case "held": self = .held
         case "queued":
-            let (place, check, contention): (Int64, _, _) = try (words.number(), words.check(), words.contention())
-            let blocker = Blocker(handsOver: true, remaining: check, holders: contention.holders)
-            self = .queued(place: place, ahead: contention.ahead ?? 0, blocker)
+            let (place, check, ahead): (Int64, _, Int32) = try (words.number(), words.check(), words.number())
+            let holders = try words.participants()
+            let blocker = Blocker(handsOver: true, remaining: check, holders: holders.map { $0.holder })
+            self = .queued(
+                place: place,
+                ahead: Int(ahead),
+                blocker,
+                longestLease: holders.compactMap { $0.remaining }.max()
+            )
         case "busy": self = .busy(try words.contention())
         case "limit": self = .limit(try words.number())
-        case "places": self = .places(try words.heartbeat())
+        case "places":
+            self = try .places(words.heartbeat(), seen: words.isEmpty ? nil : (words.number(), words.check()))
         case "withdrawn": self = .withdrawn(try words.contention())
         case "changed": self = .changed(try words.token())
         case "forced": self = .forced(try words.participants().map(\.holder))
@@ -37,11 +45,16 @@ enum Answer: Sendable {
         case "status": self = .status(try words.participants())
         case "list":
             var list: [LockStatus] = []
-            while !words.isEmpty { list.append(try LockStatus(words.name(), words.participants())) }
+            while !words.isEmpty {
+                guard list.count < Words.maximumCount else { throw MalformedAnswer() }
+                list.append(try LockStatus(words.name(), words.participants()))
+            }
             self = .list(list)
         case "note":
             let time = UnixTime(microseconds: try words.number())
             self = .note(LockNote(bytes: words.isEmpty ? [] : try words.bytes(), storeTime: time))
+        case "connections": self = try .connections(used: words.number(), limit: words.number())
+        case "replaced": self = .replaced
         case "unknown": self = .unknown
         case "awaited": self = .awaited
         case "lost": self = .lost

@@ -5,8 +5,12 @@ import NetworkSupport
 struct Request: Sendable {
     enum Operation: String {
         case acquire, heartbeat, release, renew, mode, force, status, watch, list, note, mail, reconnect
+        case park, connections
         case writeNote = "write-note"
     }
+
+    /// How long the server keeps a watcher.
+    static let watchTime = Duration.seconds(60)
 
     let operation: Operation
     let name: LockName?
@@ -17,6 +21,7 @@ struct Request: Sendable {
         fields.reserveCapacity(400)
         append(#"{"op":""#, operation.rawValue, "\"")
         add("name", bytes: name?.bytes)
+        if [.acquire, .status, .watch, .list, .force].contains(operation) { add("guards", true) }
     }
 
     /// A request about a claim, with a time of 1 ms to ten years.
@@ -38,9 +43,9 @@ struct Request: Sendable {
         add("asked", claimant.holder.waitingSince?.microseconds)
     }
 
-    init(heartbeat name: LockName, _ claimants: [Claimant], sent: LeaseClock.Instant) {
+    init(heartbeat name: LockName, _ waiters: [Request]) {
         self.init(.heartbeat, name)
-        add("waiters", Self.array(claimants.map { Request(acquire: $0, mayWait: true, sent: sent) }))
+        add("waiters", Self.array(waiters))
     }
 
     init(change claim: LockClaim, to mode: LockMode) {
@@ -57,14 +62,38 @@ struct Request: Sendable {
         }
     }
 
-    init(watch name: LockName, for time: Duration) {
+    init(watch name: LockName) {
         self.init(.watch, name)
-        add("ms", time.milliseconds)
+        add("ms", Self.watchTime.milliseconds)
     }
 
     init(note: [UInt8], under claim: LockClaim, for time: Duration) {
         self.init(.writeNote, claim, for: time)
         add("note", bytes: note)
+    }
+
+    /// Adds the tables in which the client last saw its claim, and the lease of the holder ahead of it.
+    func seen(in tables: Int64?, behind lease: Duration? = nil) -> Request {
+        var request = self
+        request.add("tables", tables)
+        request.add("lease", lease.map { max($0, .zero).expiryMilliseconds })
+        return request
+    }
+
+    /// The answer of a database without the schema; `nil` if the request needs the schema.
+    func answerWithoutSchema(at time: UnixTime) -> String? {
+        switch operation {
+        case .acquire, .heartbeat: nil
+        case .release: "unknown"
+        case .renew: "replaced"
+        case .mode, .writeNote: "lost"
+        case .force: "forced"
+        case .status, .watch: "status"
+        case .list: "list"
+        case .note: "note \(time.microseconds)"
+        case .mail, .reconnect: "ok"
+        case .park, .connections: "refused"
+        }
     }
 
     /// Whether it is sent alone, since it or its answer can be large.

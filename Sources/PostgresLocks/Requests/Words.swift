@@ -3,15 +3,32 @@ import NetworkSupport
 
 /// Reads an ``Answer`` or a ``Message`` word by word.
 struct Words {
-    private var rest: ArraySlice<Substring.UTF8View>
+    /// The most entries of a list in an answer: a status has 10,000 holders and as many waiters.
+    static let maximumCount = 20_000
+
+    private let separator: UInt8
+    /// The next word, and the text from its end.
+    private var word: Substring.UTF8View?
+    private var rest: Substring.UTF8View
 
     init(_ text: Substring, separator: Unicode.Scalar = " ") {
-        rest = text.utf8.split(separator: UInt8(ascii: separator), omittingEmptySubsequences: false)[...]
+        (self.separator, rest) = (UInt8(ascii: separator), text.utf8)
+        findWord()
     }
 
-    var isEmpty: Bool { rest.isEmpty }
+    var isEmpty: Bool { word == nil }
 
-    mutating func next() throws(MalformedAnswer) -> Substring { Substring(try required(rest.popFirst())) }
+    mutating func next() throws(MalformedAnswer) -> Substring {
+        let found = try required(word.take())
+        if rest.popFirst() != nil { findWord() }
+        return Substring(found)
+    }
+
+    private mutating func findWord() {
+        let end = rest.firstIndex(of: separator) ?? rest.endIndex
+        (word, rest) = (rest[..<end], rest[end...])
+    }
+
     mutating func number<Number: FixedWidthInteger>() throws(MalformedAnswer) -> Number { try required(Number(next())) }
     mutating func token() throws(MalformedAnswer) -> FencingToken { FencingToken(rawValue: try number()) }
     mutating func bytes() throws(MalformedAnswer) -> [UInt8] { try required([UInt8](hex: next())) }
@@ -33,7 +50,9 @@ struct Words {
         let blocker = Blocker(handsOver: true, remaining: try check(), holders: [])
         var places: [HeartbeatAnswer.Place] = []
         while !isEmpty {
+            guard places.count < Self.maximumCount else { throw MalformedAnswer() }
             let word = try next()
+            if word == "seen" { break }
             var value = Words(word.drop { $0 == "=" })
             places.append(
                 try word.first == "=" ? .granted(value.token()) : .queued(ahead: Int(value.number() as Int32))
@@ -45,7 +64,8 @@ struct Words {
     /// The claims up to the next word that is none.
     mutating func participants() throws(MalformedAnswer) -> [LockStatus.Participant] {
         var participants: [LockStatus.Participant] = []
-        while rest.first?.contains(UInt8(ascii: ",")) == true {
+        while word?.contains(UInt8(ascii: ",")) == true {
+            guard participants.count < Self.maximumCount else { throw MalformedAnswer() }
             var fields = Words(try next(), separator: ",")
             participants.append(try fields.participant())
         }
@@ -63,10 +83,11 @@ struct Words {
         if !skipNull() { claim.holder.processID = try number() as Int32 }
         if !skipNull() { claim.holder.label = String(decoding: try bytes(), as: UTF8.self) }
         if !skipNull() { claim.holder.waitingSince = UnixTime(microseconds: try number()) }
+        if !isEmpty { claim.holder.guardedBy = try number() as Int32 }
         return claim
     }
 
-    private mutating func skipNull() -> Bool { rest.first?.elementsEqual("-".utf8) == true && rest.popFirst() != nil }
+    private mutating func skipNull() -> Bool { word?.elementsEqual("-".utf8) == true && (try? next()) != nil }
 }
 
 private func required<Value>(_ value: Value?) throws(MalformedAnswer) -> Value {

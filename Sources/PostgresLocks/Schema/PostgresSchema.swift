@@ -3,7 +3,7 @@ public import DistributedLocks
 /// The tables and functions that a ``PostgresStore`` needs in its database.
 public struct PostgresSchema: Hashable, Sendable {
     /// The version that this library installs.
-    public static let version = 2
+    public static let version = 3
 
     /// The name of the schema.
     public let name: String
@@ -22,7 +22,14 @@ public struct PostgresSchema: Hashable, Sendable {
     }
 
     /// One statement that installs the schema, or upgrades an older one. Run it in a transaction of its own.
-    public var sql: String { adapt(SchemaScript().sql(mayUpgrade: true)) }
+    ///
+    /// It skips an upgrade with a warning if its role lacks the rights, or if a publication covers the schema.
+    public var sql: String { sql(subscribersAreReady: false) }
+
+    /// The same. With `subscribersAreReady` it also upgrades a published schema: all subscribers have this version.
+    public func sql(subscribersAreReady: Bool) -> String {
+        adapt(SchemaScript().sql(for: .script, subscribersAreReady: subscribersAreReady))
+    }
 
     /// Rewrites SQL for the schema `dlock` to use this one.
     func adapt(_ sql: String) -> String {

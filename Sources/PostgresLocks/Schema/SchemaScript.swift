@@ -3,27 +3,40 @@ import CPostgresSchema
 /// Assembles the SQL files. CONTRIBUTING.md has the rules for a new version.
 struct SchemaScript {
     /// Reads the version from the text of a routine; no row if there is none. Replication and restores can bring a
-    /// `meta` of another version, and a function of its own would survive `pg_restore --clean` of an older dump.
+    /// `meta` of another version.
     static let installedVersion = """
         SELECT coalesce(substring(prosrc FROM 'schema_version constant int := ([0-9]+)')::int, 1)
           FROM pg_catalog.pg_proc JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace
          WHERE nspname = 'dlock' AND proname = 'step' LIMIT 1
         """
 
+    /// A publication that sends the changes of the schema to subscribers; no row if there is none.
+    static let publication = """
+        SELECT pubname FROM pg_catalog.pg_publication WHERE puballtables
+         UNION ALL SELECT pubname FROM pg_catalog.pg_publication_tables WHERE schemaname = 'dlock' LIMIT 1
+        """
+
+    /// Who runs the SQL: the first lock, `dlock schema --apply`, or a tool that got it as text.
+    enum Caller {
+        case client, command, script
+    }
+
     var version = PostgresSchema.version
     /// The changes of tables and types, by the version that has made them. Each runs once.
-    var steps = [1: String(cString: dlock_tables_1_sql)]
+    var steps = [1: String(cString: dlock_tables_1_sql), 3: String(cString: dlock_tables_3_sql)]
     /// Routines and views. Each upgrade replaces all of them.
     var routines = [
         dlock_queue_sql, dlock_status_sql, dlock_requests_sql, dlock_batch_sql, dlock_sweep_sql, dlock_run_sql,
-        dlock_guard_sql,
+        dlock_guard_sql, dlock_meta_sql,
     ].map { String(cString: $0) }
 
-    func sql(mayUpgrade: Bool) -> String {
+    func sql(for caller: Caller, subscribersAreReady: Bool = false) -> String {
         let steps = steps.sorted { $0.key < $1.key }.map { "IF installed < \($0.key) THEN\n\n\($0.value)\nEND IF;\n" }
         return String(cString: dlock_install_sql)
             .replacing("@installed", with: Self.installedVersion)
-            .replacing("@may_upgrade", with: "\(mayUpgrade)")
+            .replacing("@publication", with: Self.publication)
+            .replacing("@caller", with: "\(caller)")
+            .replacing("@subscribers_are_ready", with: "\(subscribersAreReady)")
             .replacing("-- @include\n", with: (steps + routines).joined(separator: "\n"))
             .replacing("@version", with: "\(version)")
     }

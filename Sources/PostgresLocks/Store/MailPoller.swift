@@ -10,9 +10,8 @@ final class MailPoller: Sendable {
         var watchEnd: LeaseClock.Instant?
     }
 
-    static let waiterInterval = Duration.milliseconds(50)
     /// For forced releases, and for the changes that a reader of a status waits for.
-    static let holderInterval = Duration.milliseconds(500)
+    private static let holderInterval = Duration.milliseconds(500)
 
     private let client: PostgresClient
     private let waiters: QueueClient
@@ -24,26 +23,43 @@ final class MailPoller: Sendable {
         (self.client, self.waiters, self.holders, self.tasks) = (client, waiters, holders, tasks)
     }
 
-    /// Polls for as long as the store has claims or watches.
-    func schedule(watchingUntil end: LeaseClock.Instant? = nil) {
-        guard client.session?.caller.polls == true else { return }
-        let (now, hasWaiters, hasHolders) = (client.clock.now, waiters.hasWaiters, !holders.isEmpty)
-        let due = now.advanced(by: hasWaiters ? Self.waiterInterval : Self.holderInterval)
+    /// Polls for as long as the store has holders, watches, or waiters whose turn can come soon.
+    func schedule(for waiter: QueuePosition? = nil, watchingUntil end: LeaseClock.Instant? = nil) {
+        guard client.session?.procedure.caller.polls == true else { return }
+        let (now, hasHolders) = (client.clock.now, !holders.isEmpty)
         state.withLock { state in
             if let end { state.watchEnd = max(end, state.watchEnd ?? end) }
-            guard !state.isPolling, hasWaiters || hasHolders || now < state.watchEnd ?? now else { return }
+            let slow = hasHolders || now < state.watchEnd ?? now ? Self.holderInterval : nil
+            guard !state.isPolling, let interval = [waiter?.pollInterval(at: now), slow].compactMap(\.self).min()
+            else { return }
+            let due = now.advanced(by: interval)
             if let timer = state.timer, timer.due <= due { return }
             client.timers.cancel(state.timer?.ticket)
             state.timer = (client.timers.schedule(at: due) { [weak self] in self?.poll() }, due)
         }
     }
 
+    private var mostUrgent: (waiter: QueuePosition, interval: Duration)? {
+        let now = client.clock.now
+        return client.positions.withLock { positions in
+            positions.values.compactMap { waiter in waiter.pollInterval(at: now).map { (waiter, $0) } }.min {
+                $0.1 < $1.1
+            }
+        }
+    }
+
     private func poll() {
         state.withLock { ($0.timer, $0.isPolling) = (nil, true) }
         tasks.start { [self] in
-            _ = try? await client.send(Request(.mail))
+            if let session = client.session {
+                // No message says that a waiter has moved up. A heartbeat does.
+                if let (waiter, interval) = mostUrgent, interval > QueuePosition.shortestPoll {
+                    waiters.becameFirst(waiter.claim.owner)
+                }
+                _ = try? await client.call(Request(.mail), on: session).reply()
+            }
             state.withLock { $0.isPolling = false }
-            schedule()
+            schedule(for: mostUrgent?.waiter)
         }
     }
 }

@@ -1,4 +1,6 @@
 import DistributedLocks
+import Logging
+import NetworkSupport
 import Synchronization
 
 /// The held claims of one store, and their losses.
@@ -7,17 +9,21 @@ import Synchronization
 final class PostgresHolders: Sendable {
     private let client: PostgresClient
     private let tasks: BackgroundTasks
+    private let logger: Logger
+    /// The tables at the last grant; see ``ServerState/tables``.
+    private let tables = Mutex<Int64?>(nil)
     /// Each holder has the reason that its loss would have.
     private let table = Mutex(ClaimTable<Void, Never, LossReason>())
 
-    init(_ client: PostgresClient, tasks: BackgroundTasks) {
-        (self.client, self.tasks) = (client, tasks)
+    init(_ client: PostgresClient, on platform: ClientPlatform) {
+        (self.client, tasks, logger) = (client, platform.tasks, platform.logger)
     }
 
     var isEmpty: Bool { table.withLock { $0.all.isEmpty } }
 
     func add(_ claim: LockClaim) throws(LockError) -> HolderSignals {
         let signals = HolderSignals(noticingWaiters: true)
+        tables.withLock { $0 = client.installed?.tables }
         guard table.withLock({ $0.enter(claim, at: (), .held(.removed, signals)) }) else {
             throw .closed(store: client.configuration.label)
         }
@@ -42,15 +48,18 @@ final class PostgresHolders: Sendable {
     /// Asks the server about a claim, and raises its signals. Returns why it is lost; `nil` if it is held.
     @discardableResult
     func confirm(_ claim: LockClaim, extendingBy ttl: Duration? = nil) async throws -> LossReason? {
-        switch try await client.send(Request(.renew, claim, for: ttl), lease: ttl).answer {
+        let request = Request(.renew, claim, for: ttl).seen(in: tables.withLock { $0 })
+        let answer = try await client.send(request, lease: ttl).answer
+        switch answer {
         case .held: return nil
         case .awaited:
             table.withLock { $0[claim.owner]?.signals }?.contention?.raise()
             return nil
-        case .lost:
+        case .lost, .replaced:
             guard case .held(let reason, let signals) = table.withLock({ $0.remove(claim.owner) })?.state else {
                 return .removed
             }
+            if case .replaced = answer, reason == .removed { warnOfReplacement() }
             signals.loss.raise(reason)
             return reason
         default: throw MalformedAnswer()
@@ -76,6 +85,14 @@ final class PostgresHolders: Sendable {
         let ended = table.withLock { $0.close() }
         ended.announce(.closed) { _ in }
         return ended.toRelease
+    }
+
+    private func warnOfReplacement() {
+        guard tables.withLock({ $0.take() }) != nil else { return }
+        let name = client.configuration.schema
+        logger.warning(
+            "the schema \(name) was replaced or emptied, as by a restore; leave it out of dumps: pg_dump --exclude-schema=\(name)"
+        )
     }
 
     private func check(_ claim: LockClaim) { tasks.start { _ = try? await self.confirm(claim) } }

@@ -1,10 +1,12 @@
 public import DistributedLocks
 import NetworkSupport
+import Synchronization
 
 extension PostgresStore {
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
+        defer { client.positions.withLock { $0[request.claim.owner] = nil } }
         return try await waiters.acquire(request, by: PostgresAcquire(request, on: self))
     }
 }
@@ -12,24 +14,30 @@ extension PostgresStore {
 /// One call of ``PostgresStore/acquire(_:)``.
 private final class PostgresAcquire: QueueRequest, Sendable {
     private let store: PostgresStore
-    private let mayWait: Bool
+    private let waitLimit: WaitLimit
     private let claimant: Claimant
 
     init(_ request: LockRequest, on store: PostgresStore) {
-        (self.store, mayWait) = (store, request.waitLimit != .none)
+        (self.store, waitLimit) = (store, request.waitLimit)
         claimant = Claimant(request, nonce: store.random.next())
     }
 
     var isConnected: Bool { store.client.session != nil }
-    var lastAnswer: LeaseClock.Instant? { store.client.session?.lastAnswer }
+    /// A server is not silent just because the client has parked.
+    var lastAnswer: LeaseClock.Instant? {
+        store.client.connector.isParked ? store.clock.now : store.client.session?.lastAnswer
+    }
 
     func connect(_ wait: ConnectionWait) async throws { _ = try await store.client.connector.connection(wait) }
 
     func ask(_ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws -> QueueAnswer {
         let sent = store.clock.now
-        let request = Request(acquire: claimant.queued(at: attempt.queuedAt), mayWait: mayWait, sent: sent)
+        let request = Request(acquire: claimant.queued(at: attempt.queuedAt), mayWait: waitLimit != .none, sent: sent)
         let reply = try await store.client.send(request, until: deadline) { [self] in
-            guard case .queued(let place, let ahead, let blocker) = $0 else { return nil }
+            guard case .queued(let place, let ahead, let blocker, let lease) = $0 else { return nil }
+            let claim = claimant.claim
+            store.client.positions.withLock { $0[claim.owner] = QueuePosition(claim, deadline: waitLimit.deadline) }
+            store.client.note(claim.owner, ahead: ahead, behind: lease)
             return store.waiters.admit(claimant.queued(at: place), behind: blocker, ahead: ahead, sent: sent)
         }
         switch reply.answer {
@@ -38,7 +46,9 @@ private final class PostgresAcquire: QueueRequest, Sendable {
         case .limit(let limit): return .otherLimit(limit)
         default:
             guard let queued = reply.admitted else { throw MalformedAnswer() }
-            store.poller.schedule()
+            if let position = store.client.positions.withLock({ $0[claimant.claim.owner] }) {
+                store.waits(at: position)
+            }
             return .queued(queued)
         }
     }

@@ -70,6 +70,8 @@ extension PostgresStore {
         let signals = try holders.add(claim)
         // A repeated request may be granted while its first copy still waits.
         waiters.endWait(of: claim.owner, with: .again)
+        // The grant may have come just before the store parked.
+        client.connector.start()
         poller.schedule()
         return signals
     }

@@ -1,9 +1,6 @@
 public import DistributedLocks
 
 extension PostgresStore {
-    /// How long the server keeps a watcher.
-    private static let watchTime = Duration.seconds(60)
-
     /// The holders and waiters of `name`, at most 10,000 of each; see `LockStore.status`.
     public func status(of name: LockName) async throws -> LockStatus {
         try await status(of: name, Request(.status, name))
@@ -12,11 +9,12 @@ extension PostgresStore {
     /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         observers.add(signal, for: name)
-        let start = clock.now
-        let status = try await status(of: name, Request(watch: name, for: Self.watchTime))
+        // Nothing announces the installation of the schema.
+        let limit = clock.now.advanced(by: client.installed == nil ? .seconds(1) : Request.watchTime)
+        let status = try await status(of: name, Request(watch: name))
         // Nothing announces an expiry.
         let expiries = status.holders.compactMap { $0.remaining.map(clock.now.advanced(by:)) }
-        let end = expiries.reduce(start.advanced(by: Self.watchTime), min)
+        let end = expiries.reduce(limit, min)
         client.timers.schedule(at: end) { [weak signal] in signal?.raise() }
         poller.schedule(watchingUntil: end)
         return status

@@ -9,7 +9,7 @@ import Synchronization
 /// Waiters form a queue in a table, and a release hands the lock to the first of them. `dlock.guard` checks a lease
 /// inside your own transaction; see ``PostgresGuard``.
 ///
-/// All locks share one connection. It is opened on first use, and installs the schema if that is missing.
+/// All locks share one connection. It is opened on first use. The first acquire installs a missing schema.
 public final class PostgresStore: LockStore {
     /// The servers and the database, without user or password.
     public let label: String
@@ -27,6 +27,7 @@ public final class PostgresStore: LockStore {
     let holders: PostgresHolders
     let repeater: ReleaseRepeater
     let poller: MailPoller
+    private let parking: Parking
     let observers = ChangeObservers<LockName>()
     let random: RandomSource
 
@@ -49,19 +50,22 @@ public final class PostgresStore: LockStore {
     ) throws(LockError) {
         let platform = try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
         let (tasks, receiver) = (platform.tasks, Receiver())
-        let client = try PostgresClient(configuration, on: platform) { event in
+        let client = try PostgresClient(configuration, on: platform) {
+            receiver.reference.withLock { $0.store }?.holders.isEmpty == false
+        } onEvent: { event in
             receiver.reference.withLock { $0.store }?.handle(event)
         }
         (label, self.clock, self.random, self.client) = (configuration.label, clock, random, client)
         (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
         waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers)
-        holders = PostgresHolders(client, tasks: tasks)
+        holders = PostgresHolders(client, on: platform)
         poller = MailPoller(client, waiters: waiters, holders: holders, tasks: tasks)
+        parking = Parking(client, waiters: waiters, holders: holders, on: platform)
         repeater = ReleaseRepeater(on: platform, send: client.repeatRelease)
         receiver.reference.withLock { $0.store = self }
     }
 
-    /// Makes a store for the database at a URL, for example `postgres://app@db1/shop`.
+    /// Makes a store for the database at a URL, for example `postgres://app@db1:5432/shop`.
     ///
     /// - Parameter url: See ``PostgresConfiguration/init(url:)``.
     /// - Throws: `LockError.invalid` for a malformed URL.
@@ -93,7 +97,7 @@ public final class PostgresStore: LockStore {
 
     private func releaseAll() async {
         let deadline = await waiters.close(closeHolders: holders.close) { [client] claim, kept, deadline in
-            guard client.session != nil else { return false }
+            guard client.connector.isParked || client.session != nil else { return false }
             return (try? await client.send(Request(.release, claim, for: kept), until: deadline)) != nil
         }
         if client.session != nil { await repeater.finish(until: deadline) }
@@ -106,6 +110,12 @@ public final class PostgresStore: LockStore {
         observers.raiseAll()
     }
 
+    /// The server has queued or confirmed a waiter.
+    func waits(at position: QueuePosition) {
+        poller.schedule(for: position)
+        parking.consider()
+    }
+
     private func handle(_ event: PostgresClient.Event) {
         switch event {
         case .message(.granted(let owner, let token, let nonce)):
@@ -114,6 +124,7 @@ public final class PostgresStore: LockStore {
         case .message(.revoked(let owner)): holders.wasRevoked(owner)
         case .message(.changed(let name)): observers.raise(name)
         case .denied(let error): waiters.failWaiters(error) { _ in true }
+        case .confirmed(let position): waits(at: position)
         case .reconnected:
             waiters.confirmWaiters { _ in true }
             holders.checkAll()

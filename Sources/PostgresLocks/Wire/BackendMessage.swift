@@ -10,7 +10,7 @@ enum BackendMessage: Hashable, Sendable {
     case notice(PostgresError)
     case notification(String)
     /// The value of a setting, which may come at any time.
-    case parameter
+    case parameter(String, String)
     /// A part of a reply that says nothing new, such as `BindComplete`.
     case progress
 
@@ -35,7 +35,11 @@ enum BackendMessage: Hashable, Sendable {
             else { return nil }
             self = .notification(payload)
         case "Z": self = .ready
-        case "S": self = .parameter
+        case "S":
+            guard let name = body.readNullTerminatedString(), let value = body.readNullTerminatedString() else {
+                return nil
+            }
+            self = .parameter(name, value)
         case "1", "2", "C", "I", "T", "n": self = .progress
         default: return nil
         }

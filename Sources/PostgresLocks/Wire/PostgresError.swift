@@ -33,16 +33,27 @@ extension PostgresError {
         "\(message)\(remedy.map { "; \($0)" } ?? "") \(LockError.Cause.server(code: code))"
     }
 
-    /// The meaning of this error during the login. PgBouncer has one code for everything, so its text decides.
-    var loginFailure: ConnectionFailure {
-        func poolerSays(_ words: String...) -> Bool { code == "08P01" && words.contains { message.contains($0) } }
-        if code == "53300" || poolerSays("no more connections") {
+    /// The meaning of this error during the login. Poolers have one code for everything, so their text decides.
+    func loginFailure(needsSASLprep: Bool) -> ConnectionFailure {
+        func poolerSays(_ words: String...) -> Bool {
+            ["08P01", "XX000"].contains(code) && words.contains { message.contains($0) }
+        }
+        if code == "53300" || poolerSays("no more connections", "Max client connections") {
             var failure = ConnectionFailure(.passing, reason("raise the connection limit, or use a pooler"))
             failure.isFull = true
             return failure
         }
-        if code == "28P01" || poolerSays("authentication failed", "no such user") {
-            return ConnectionFailure(.denied, reason("check the user and the password"))
+        if code == "28P01"
+            || poolerSays(
+                "authentication failed",
+                "no such user",
+                "failed to authenticate",
+                "user not found",
+                "Wrong password"
+            )
+        {
+            let more = needsSASLprep ? "; this client lacks SASLprep, so give the password in Unicode form NFKC" : ""
+            return ConnectionFailure(.denied, reason("check the user and the password" + more))
         }
         if code == "28000" || poolerSays("SSL required", "login rejected") {
             return ConnectionFailure(.denied, reason("check the user, sslmode, and the server's pg_hba.conf"))
@@ -54,6 +65,8 @@ extension PostgresError {
         if ["22", "42"].contains(code.prefix(2)) || poolerSays("unsupported startup parameter") {
             return ConnectionFailure(.failed, reason("check options= in the URL, and PGOPTIONS"))
         }
-        return ConnectionFailure(.passing, reason())
+        var failure = ConnectionFailure(.passing, reason())
+        failure.mayBeDenial = code == "XX000"
+        return failure
     }
 }

@@ -30,6 +30,9 @@ struct ReplyAssembler: Sendable {
             }
             rows.append(row)
             hasBegun = true
+        // The queue of notifications is full. `dlock.run` has committed, and heartbeats make up for its messages.
+        case .error(let found) where found.code == "54000" && found.routine == "PreCommit_Notify" && !rows.isEmpty:
+            break
         case .error(let found): error = found
         // The commit stands, but a failover may undo it. So its outcome is unknown, whatever the rows say.
         case .notice(let notice) where notice.routine == "SyncRepWaitForLSN":

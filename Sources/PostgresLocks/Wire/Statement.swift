@@ -1,4 +1,5 @@
 import NIOCore
+import NetworkSupport
 
 /// SQL and its parameters, as text. The reply to each statement ends with `ReadyForQuery`.
 enum Statement: Sendable {
@@ -8,6 +9,14 @@ enum Statement: Sendable {
     case unnamed(String, [String?])
     case prepare(name: String, String)
     case execute(name: String, [String?])
+
+    /// SQL with a timeout in the server, which would otherwise keep waiting for a client that has given up.
+    ///
+    /// The setting ends with the transaction, so a pooler passes it to no other client. The comment keeps Pgpool-II
+    /// from asking a standby.
+    static func limited(_ sql: String, to limit: Duration) -> Statement {
+        .simple("/*NO LOAD BALANCE*/ SET LOCAL statement_timeout = \(Int32(clamping: limit.milliseconds));\n\(sql)")
+    }
 
     var bytes: ByteBuffer {
         var buffer = ByteBuffer()

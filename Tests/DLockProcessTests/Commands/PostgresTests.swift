@@ -69,8 +69,9 @@ import Testing
                 set -e
                 upgrade() { for _ in 1 2 3 4 5; do dlock schema --apply && break; done; }
                 export PGPASSWORD=$DLOCK_POSTGRES_PASSWORD
-                dump=$(pg_dump --clean "${DLOCK_STORE%%[?]*}")
+                dump=$(pg_dump "${DLOCK_STORE%%[?]*}")
                 upgrade
+                psql -Xqc 'DROP SCHEMA dlock CASCADE' "${DLOCK_STORE%%[?]*}"
                 printf '%s\\n' "$dump" | psql -Xq -v ON_ERROR_STOP=1 "${DLOCK_STORE%%[?]*}" >/dev/null
                 unset PGPASSWORD
                 upgrade

@@ -25,7 +25,7 @@ extension FuzzTarget {
     static let postgresAnswers = FuzzTarget(name: "postgres-answers") { bytes in
         let line = Input(bytes).text[...]
         _ = try? Message(line)
-        guard case .queued(_, _, let blocker) = try? Answer(line), let remaining = blocker.remaining else { return }
+        guard case .queued(_, _, let blocker, _) = try? Answer(line), let remaining = blocker.remaining else { return }
         let now = LeaseClock.Instant(offset: .seconds(1))
         try require(now.advanced(by: remaining) >= now, "the next check is not in the past")
     }

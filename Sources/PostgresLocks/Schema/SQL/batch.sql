@@ -22,7 +22,7 @@ BEGIN
            AND NOT EXISTS (SELECT FROM dlock.claims WHERE name = n.name AND NOT held AND rank >= n.front OFFSET 0)
            AND NOT watched
     ), counted AS (
-        UPDATE dlock.names SET era = next >> 18, token = next, oldest = next, front = greatest(front, t)
+        UPDATE dlock.names SET era = next >> 18, token = next, oldest = next, front = greatest(front, t), tokens = NULL
           FROM free WHERE ctid = free.row
     ), claimed AS (
         INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,

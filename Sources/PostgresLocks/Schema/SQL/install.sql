@@ -19,11 +19,17 @@
 
 DO $install$
 DECLARE
-    may_upgrade constant boolean := @may_upgrade;
+    -- Logical replication stops at a table or column that a subscriber lacks. So subscribers get this version first.
+    subscribers_are_ready constant boolean := @subscribers_are_ready;
+    -- A script only warns of an obstacle, so that it can run at each deployment. A client never upgrades.
+    caller constant text := '@caller';
     caller_role constant text := pg_catalog.current_setting('role');
     caller_timeout constant text := pg_catalog.current_setting('lock_timeout');
     schema_id oid;
+    owner_id oid;
     installed int := 0;
+    publication text;
+    obstacle text;
     known_routines oid[];
     new_routine regprocedure;
 BEGIN
@@ -34,35 +40,69 @@ PERFORM pg_catalog.pg_advisory_xact_lock(1684827952, 0);
 <<changes>>
 BEGIN
 
--- IF NOT EXISTS would need the right to create schemas, even if this one exists.
-IF NOT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = 'dlock') THEN CREATE SCHEMA dlock; END IF;
-SELECT oid INTO schema_id FROM pg_catalog.pg_namespace WHERE nspname = 'dlock';
+SELECT oid, nspowner INTO schema_id, owner_id FROM pg_catalog.pg_namespace WHERE nspname = 'dlock';
 
 IF EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = schema_id AND relname = 'meta') THEN
-    EXIT changes WHEN NOT may_upgrade;
+    EXIT changes WHEN caller = 'client';
     installed := (@installed);
     IF installed IS NULL THEN
         RAISE 'the schema % is damaged, or belongs to another program', 'dlock' USING ERRCODE = 'DL004';
     END IF;
     EXIT changes WHEN installed >= @version;
-
-    -- New objects get the owner of the old ones, also if an administrator upgrades.
-    PERFORM pg_catalog.set_config('role', pg_catalog.pg_get_userbyid(proowner), true) FROM pg_catalog.pg_proc
-      WHERE pronamespace = schema_id AND proname = 'step';
-    -- Requests queue behind each lock that the upgrade waits for.
-    PERFORM pg_catalog.set_config('lock_timeout', '200ms', true);
-    -- Each step reads this table first, and no guard does. So no step calls routines of two versions.
-    LOCK dlock.clients;
 ELSIF EXISTS (SELECT FROM pg_catalog.pg_depend
                WHERE refclassid = 'pg_catalog.pg_namespace'::regclass AND refobjid = schema_id AND deptype = 'n') THEN
     -- The grants above are for a whole schema, and must not reach the routines of an application.
     RAISE 'the schema % is not empty', 'dlock' USING ERRCODE = 'DL004';
 END IF;
+
+publication := (@publication);
+-- A publication of a schema lists no table while the schema is empty.
+IF publication IS NULL AND pg_catalog.to_regclass('pg_catalog.pg_publication_namespace') IS NOT NULL THEN
+    SELECT pubname INTO publication FROM pg_catalog.pg_publication p
+      JOIN pg_catalog.pg_publication_namespace ON pnpubid = p.oid WHERE pnnspid = schema_id;
+END IF;
+IF publication IS NOT NULL AND NOT subscribers_are_ready THEN
+    obstacle := pg_catalog.format('the publication %s covers the schema %s, so its subscribers need version @version first',
+                                  publication, 'dlock');
+    IF caller <> 'script' THEN RAISE '%', obstacle USING ERRCODE = 'DL005'; END IF;
+    RAISE WARNING '%', obstacle USING HINT =
+        CASE WHEN installed = 0 THEN 'Their replication stops until this script has run on each of them.'
+             ELSE 'Nothing was changed. Upgrade them, then use dlock schema --subscribers-ready.' END;
+    EXIT changes WHEN installed > 0;
+END IF;
+
+IF installed > 0 THEN
+    SELECT proowner INTO owner_id FROM pg_catalog.pg_proc WHERE pronamespace = schema_id AND proname = 'step';
+    IF caller = 'script' AND NOT (pg_catalog.pg_has_role(owner_id, 'MEMBER')
+                                  AND pg_catalog.has_schema_privilege(owner_id, schema_id, 'CREATE')) THEN
+        RAISE WARNING 'the schema % stays at version %', 'dlock', installed
+            USING HINT = 'Upgrade as the owner of its routines, who needs CREATE on it.';
+        EXIT changes;
+    END IF;
+    -- New objects get the owner of the old ones, also if an administrator upgrades.
+    PERFORM pg_catalog.set_config('role', pg_catalog.pg_get_userbyid(owner_id), true);
+    -- Requests queue behind each lock that the upgrade waits for.
+    PERFORM pg_catalog.set_config('lock_timeout', '200ms', true);
+    -- Each step reads this table first, and no guard does. So no step calls routines of two versions.
+    LOCK dlock.clients;
+ELSIF caller <> 'script' AND caller_role = 'none' AND pg_catalog.current_setting('is_superuser') = 'off' THEN
+    -- A login may be short-lived. Its group, which owns the schema or else the database, stays.
+    BEGIN
+        PERFORM pg_catalog.set_config('role', rolname, true) FROM pg_catalog.pg_roles r, pg_catalog.pg_database
+          WHERE datname = pg_catalog.current_database() AND r.oid = coalesce(owner_id, datdba)
+            AND NOT rolsuper AND pg_catalog.pg_has_role(r.oid, 'USAGE');
+    EXCEPTION WHEN insufficient_privilege THEN
+        NULL;  -- a membership without the option SET
+    END;
+END IF;
+
+IF schema_id IS NULL THEN
+    CREATE SCHEMA dlock;
+    SELECT oid INTO schema_id FROM pg_catalog.pg_namespace WHERE nspname = 'dlock';
+END IF;
 known_routines := ARRAY(SELECT oid FROM pg_catalog.pg_proc WHERE pronamespace = schema_id);
 
 -- @include
-
-UPDATE dlock.meta SET version = @version WHERE one;
 
 -- Replaced routines keep their grants. New ones are private.
 FOR new_routine IN SELECT oid FROM pg_catalog.pg_proc

@@ -39,51 +39,98 @@ BEGIN
     RETURN NULL;
 END $$;
 
-CREATE OR REPLACE FUNCTION dlock.read(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+-- The holders of a name: by their tokens if those are known.
+CREATE OR REPLACE FUNCTION dlock.holding(lock_name bytea, oldest bigint, tokens bigint[]) RETURNS SETOF dlock.claims
+LANGUAGE sql STABLE AS $$
+    SELECT c.* FROM unnest(tokens) t,
+           LATERAL (SELECT * FROM dlock.claims WHERE name = lock_name AND held AND rank = t LIMIT 1) c
+     UNION ALL
+    SELECT * FROM dlock.claims WHERE name = lock_name AND held AND rank >= oldest AND tokens IS NULL
+$$;
+
+-- Reads the name, its holders, and the places of at most so many waiters.
+CREATE OR REPLACE FUNCTION dlock.read(lock_name bytea, now bigint, most bigint) RETURNS dlock.queue
+LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue;
-    is_held boolean;
+    has_claims boolean;
 BEGIN
-    SELECT era, token, oldest, front, watched, 0::bigint,
-           EXISTS (SELECT FROM dlock.claims c WHERE c.name = r.name AND NOT held AND rank >= n.front),
-           EXISTS (SELECT FROM dlock.claims c WHERE c.name = r.name AND held AND rank >= n.oldest)
-      INTO q.era, q.token, q.oldest, q.front, q.watched, q.holders, q.waiting, is_held
-      FROM dlock.names n WHERE name = r.name ORDER BY era DESC LIMIT 1;
-    IF is_held THEN
-        SELECT count(*), min(rank), min(mode), min(expires), max(expires)
-          INTO q.holders, q.oldest, q.mode, q.first_end, q.last_end
-          FROM dlock.claims WHERE name = r.name AND held AND rank >= q.oldest;
-    ELSIF NOT FOUND THEN
-        SELECT swept_token, swept_token, r.now, false, 0::bigint, false
-          INTO q.token, q.oldest, q.front, q.watched, q.holders, q.waiting FROM dlock.meta WHERE one;
+    SELECT ctid, token, oldest, front, watched, tokens, 0::bigint,
+           (SELECT c FROM dlock.claims c WHERE c.name = lock_name AND held AND rank >= n.oldest ORDER BY rank LIMIT 1),
+           ARRAY(SELECT rank FROM dlock.claims c WHERE c.name = lock_name AND NOT held AND rank >= n.front
+                  ORDER BY rank LIMIT most)
+      INTO q.address, q.token, q.oldest, q.front, q.watched, q.tokens, q.holders, q.holder, q.places
+      FROM dlock.names n WHERE name = lock_name ORDER BY era DESC LIMIT 1;
+    q.mode := (q.holder).mode;
+    IF q.mode IS NULL THEN
+        IF NOT FOUND THEN
+            SELECT (SELECT swept_token FROM dlock.meta WHERE one), 0::bigint, now, false, 0::bigint,
+                   '{}'::bigint[], EXISTS (SELECT FROM dlock.claims WHERE name = lock_name)
+              INTO q.token, q.oldest, q.front, q.watched, q.holders, q.places, has_claims;
+            IF q.token IS NULL THEN
+                PERFORM dlock.restore_meta();
+                q.token := 0;
+            END IF;
+            -- A TRUNCATE or a restore has left claims without their name.
+            IF has_claims THEN
+                SELECT greatest(q.token, max(rank)) INTO q.token FROM dlock.claims WHERE name = lock_name AND held;
+                INSERT INTO dlock.names VALUES (lock_name, q.token >> 18, q.token, 0, 0, true);
+                RETURN dlock.read(lock_name, now, most);
+            END IF;
+        END IF;
+    ELSIF q.mode = 0 THEN
+        q.holders := 1;
+        q.first_end := (q.holder).expires;
+        q.last_end := q.first_end;
+    ELSIF q.tokens IS NULL OR (q.holder).rank > now - 100000 THEN
+        SELECT count(*), min(rank), min(mode), min(expires), max(expires), NULL::bigint[]
+          INTO q.holders, q.oldest, q.mode, q.first_end, q.last_end, q.tokens
+          FROM dlock.claims WHERE name = lock_name AND held AND rank >= q.oldest;
+        -- Lookups by token cost more, and pay only behind a long holder.
+        IF q.holders < 16 AND q.oldest <= now - 100000 THEN
+            q.tokens := ARRAY(SELECT rank FROM dlock.holding(lock_name, q.oldest, NULL));
+        END IF;
+    ELSE
+        SELECT count(*), min(rank), min(mode), min(expires), max(expires), array_agg(rank)
+          INTO q.holders, q.oldest, q.mode, q.first_end, q.last_end, q.tokens
+          FROM dlock.holding(lock_name, q.oldest, q.tokens);
     END IF;
+    q.waiting := cardinality(q.places) > 0;
     RETURN q;
 END $$;
 
--- Reads the queue, removes expired holders, and completes a downgrade.
+CREATE OR REPLACE FUNCTION dlock.is_outdated(q dlock.queue, now bigint) RETURNS boolean LANGUAGE sql IMMUTABLE AS
+$$ SELECT q.first_end <= now OR q.mode = -2 $$;
+
+-- Removes expired holders, and completes a downgrade.
 -- It never waits for a guard: a guarded holder is skipped, and stays in the way.
-CREATE OR REPLACE FUNCTION dlock.load(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.expire(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
 DECLARE
-    q dlock.queue := dlock.read(r);
     c record;
     changed boolean;
 BEGIN
-    IF q.first_end <= r.now OR q.mode = -2 THEN
-        FOR c IN SELECT owner, expires FROM dlock.claims
-                  WHERE name = r.name AND held AND rank >= q.oldest AND (expires <= r.now OR mode = -2)
-                    FOR UPDATE SKIP LOCKED LOOP
-            IF c.expires <= r.now THEN
-                DELETE FROM dlock.claims WHERE owner = c.owner;
-            ELSE
-                UPDATE dlock.claims SET mode = -1 WHERE owner = c.owner;
-            END IF;
-            changed := true;
-        END LOOP;
-        q := dlock.read(r);
-        q.changed := changed;
-        SELECT max(CASE WHEN expires <= r.now THEN greatest(expires, since) ELSE since END) INTO q.pinned
-          FROM dlock.claims WHERE name = r.name AND held AND rank >= q.oldest AND (expires <= r.now OR mode = -2);
-    END IF;
+    FOR c IN SELECT owner, expires FROM dlock.claims
+              WHERE name = r.name AND held AND rank >= q.oldest AND (expires <= r.now OR mode = -2)
+                FOR UPDATE SKIP LOCKED LOOP
+        IF c.expires <= r.now THEN
+            DELETE FROM dlock.claims WHERE owner = c.owner;
+        ELSE
+            UPDATE dlock.claims SET mode = -1 WHERE owner = c.owner;
+        END IF;
+        changed := true;
+    END LOOP;
+    q := dlock.read(r.name, r.now, cardinality(q.places));
+    q.changed := changed;
+    SELECT max(CASE WHEN expires <= r.now THEN greatest(expires, since) ELSE since END) INTO q.pinned
+      FROM dlock.claims WHERE name = r.name AND held AND rank >= q.oldest AND (expires <= r.now OR mode = -2);
+    RETURN q;
+END $$;
+
+CREATE OR REPLACE FUNCTION dlock.load(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+DECLARE
+    q dlock.queue := dlock.read(r.name, r.now, 1);
+BEGIN
+    IF dlock.is_outdated(q, r.now) THEN RETURN dlock.expire(r, q); END IF;
     RETURN q;
 END $$;
 
@@ -93,6 +140,9 @@ LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
     q.token := greatest(q.token + 1, now);
     IF q.holders = 0 THEN q.oldest := q.token; END IF;
+    IF q.tokens IS NOT NULL THEN
+        q.tokens := CASE WHEN q.holders BETWEEN 1 AND 15 THEN q.tokens || q.token END;
+    END IF;
     q.holders := q.holders + 1;
     q.mode := mode;
     q.first_end := least(q.first_end, ends);
@@ -103,18 +153,25 @@ BEGIN
     RETURN q;
 END $$;
 
--- Adds the claim of a request as a waiter, at r.place.
+-- Adds the claim of a request as a waiter, at r.place. Returns null if it is there already.
 CREATE OR REPLACE FUNCTION dlock.enqueue(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+DECLARE
+    holder uuid;
 BEGIN
     INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
                               client, presence, nonce, host, pid, label, asked)
     VALUES (r.owner, r.name, false, r.place, r.mode, r.ms * 1000, r.now + 3 * dlock.beat(r.ms * 1000), r.now, false,
-            false, r.client, r.presence, r.nonce, r.host, r.pid, r.label, r.asked);
+            false, r.client, r.presence, r.nonce, r.host, r.pid, r.label, r.asked) ON CONFLICT (owner) DO NOTHING;
+    IF NOT FOUND THEN RETURN NULL; END IF;
     IF NOT q.waiting THEN
-        UPDATE dlock.claims SET alone = false WHERE name = r.name AND held AND rank >= q.oldest AND alone;
+        IF q.mode <> 0 OR (q.holder).alone THEN
+            FOR holder IN SELECT owner FROM dlock.holding(r.name, q.oldest, q.tokens) WHERE alone LOOP
+                UPDATE dlock.claims SET alone = false WHERE owner = holder;
+            END LOOP;
+        END IF;
         q.waiting := true;
     END IF;
-    IF r.place < q.front OR q.era IS NULL THEN
+    IF r.place < q.front OR q.address IS NULL THEN
         q.front := least(q.front, r.place);
         q.dirty := true;
     END IF;
@@ -133,7 +190,8 @@ BEGIN
                           ELSE expires END,
            ttl = r.ms * 1000, client = r.client, presence = r.presence, nonce = r.nonce
      WHERE owner = r.owner AND (name = r.name) IS TRUE RETURNING held INTO is_held;
-    IF NOT FOUND THEN RETURN dlock.enqueue(r, q); END IF;
+    IF NOT FOUND THEN q := dlock.enqueue(r, q); END IF;
+    IF q.token IS NULL THEN RAISE 'dlock: the owner has another name' USING ERRCODE = 'unique_violation'; END IF;
     q.durable := q.durable OR is_held;
     RETURN q;
 END $$;
@@ -148,7 +206,7 @@ DECLARE
     ends bigint;
 BEGIN
     WHILE q.waiting LOOP
-        SELECT owner, rank, mode, ttl, expires, client, presence, nonce INTO w FROM dlock.claims
+        SELECT ctid, owner, rank, mode, ttl, expires, client, presence, nonce INTO w FROM dlock.claims
          WHERE name = r.name AND NOT held AND rank >= q.front ORDER BY rank LIMIT 1;
         q.waiting := FOUND;
         EXIT WHEN NOT FOUND;
@@ -159,14 +217,16 @@ BEGIN
         ELSIF dlock.admits(q, w.mode) AND grants < 256 THEN
             ends := r.now + w.ttl;
             -- Another client that polls may have crashed unnoticed. It gets its full lease when it asks again.
-            IF w.presence IS NULL AND w.client IS DISTINCT FROM r.client THEN ends := least(ends, w.expires); END IF;
+            IF w.presence IS NULL AND w.client IS DISTINCT FROM r.client THEN ends := w.expires; END IF;
             q := dlock.admit(q, w.mode, r.now, ends);
             grants := grants + 1;
-            UPDATE dlock.claims SET held = true, rank = q.token, expires = ends, since = r.now WHERE owner = w.owner;
+            UPDATE dlock.claims SET held = true, rank = q.token, expires = ends, since = r.now WHERE ctid = w.ctid;
             -- Stored mail can be read even if the standby never confirmed this commit. So its reader has to ask.
             q.mail := q.mail || dlock.tell(r, w.client, w.presence,
                 CASE WHEN w.presence IS NULL THEN concat('first ', w.owner)
                      ELSE concat_ws(' ', 'granted', w.owner, q.token, w.nonce) END);
+            -- The next waiter cannot join, and its heartbeat comes before this lease ends. So it need not be read.
+            EXIT WHEN w.mode = 0 AND ends - r.now > 5000000;
         ELSE
             -- No message if its next heartbeat comes early enough.
             IF grants = 256 OR (moved OR q.changed)
@@ -192,14 +252,15 @@ BEGIN
         q.watched := false;
         q.dirty := true;
     END IF;
-    IF q.dirty AND q.era IS NOT NULL THEN
+    IF q.dirty AND q.address IS NOT NULL THEN
         UPDATE dlock.names SET era = q.token >> 18, token = q.token, oldest = q.oldest, watched = q.watched,
-                               front = CASE WHEN q.waiting THEN q.front ELSE greatest(q.front, r.now) END
-         WHERE name = r.name AND era = q.era;
+                               front = CASE WHEN q.waiting THEN q.front ELSE greatest(q.front, r.now) END,
+                               tokens = q.tokens
+         WHERE ctid = q.address;
     ELSIF q.dirty THEN
         INSERT INTO dlock.names VALUES (r.name, q.token >> 18, q.token, q.oldest, q.front, q.watched);
     END IF;
-    RETURN (answer, q.durable, q.mail, q.dirty AND q.era IS NULL)::dlock.outcome;
+    RETURN (answer, q.durable, q.mail, q.dirty AND q.address IS NULL)::dlock.outcome;
 END $$;
 
 -- Ends a request that has changed a holder.

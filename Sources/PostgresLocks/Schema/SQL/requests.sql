@@ -1,51 +1,97 @@
 -- REQUESTS THAT WRITE. Each names its owner, so a retry changes nothing more.
 -- `(...) IS TRUE` keeps the planner on the index of owners.
 
+-- An acquire whose claim the server has, or once had.
+CREATE OR REPLACE FUNCTION dlock.acquire_again(r dlock.request, q dlock.queue) RETURNS dlock.outcome
+LANGUAGE plpgsql AS $$
+DECLARE
+    c record;
+BEGIN
+    q := dlock.serve(r, dlock.confirm(r, q), false);
+    SELECT held, rank, expires INTO c FROM dlock.claims WHERE owner = r.owner;
+    RETURN dlock.save(r, q, CASE WHEN c.held AND c.expires > r.now THEN concat('granted ', c.rank)
+        WHEN r.wait THEN concat_ws(' ', 'queued', c.rank, dlock.next_check(r, q, r.mode) - r.now,
+                                   dlock.contention(r, q, c.rank))
+        ELSE 'busy ' || dlock.contention(r, q, c.rank) END);
+END $$;
+
 CREATE OR REPLACE FUNCTION dlock.acquire(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
-    q dlock.queue := dlock.load(r);
-    c record;
-    answer text;
+    q dlock.queue := dlock.read(r.name, r.now, 256);
+    longer dlock.queue;
+    holders text;
+    o dlock.outcome;
 BEGIN
-    IF q.holders > 0 OR q.waiting THEN
-        PERFORM FROM dlock.claims WHERE owner = r.owner;
-        IF FOUND OR r.place IS NOT NULL THEN
-            q := dlock.serve(r, dlock.confirm(r, q), false);
-            SELECT held, rank, expires INTO c FROM dlock.claims WHERE owner = r.owner;
-            RETURN dlock.save(r, q, CASE WHEN c.held AND c.expires > r.now THEN concat('granted ', c.rank)
-                WHEN r.wait THEN concat_ws(' ', 'queued', c.rank, dlock.next_check(r, q, r.mode) - r.now,
-                                           dlock.contention(r, q, c.rank))
-                ELSE 'busy ' || dlock.contention(r, q, c.rank) END);
+    -- Behind a live exclusive holder no waiter can be served, and the insert detects a retry.
+    IF q.mode = 0 AND q.first_end > r.now AND r.wait AND r.place IS NULL THEN
+        holders := dlock.describe(q.holder, r.now, false);
+    ELSE
+        IF q.holders > 0 OR q.waiting THEN
+            IF dlock.is_outdated(q, r.now) THEN q := dlock.expire(r, q); END IF;
+            PERFORM FROM dlock.claims WHERE owner = r.owner;
+            IF FOUND OR r.place IS NOT NULL AND (q.holders > 0 OR q.waiting) THEN
+                RETURN dlock.acquire_again(r, q);
+            END IF;
+            IF q.waiting THEN q := dlock.serve(r, q, false); END IF;
         END IF;
-        IF q.waiting THEN q := dlock.serve(r, q, false); END IF;
+        IF NOT q.waiting AND dlock.admits(q, r.mode) THEN
+            q := dlock.admit(q, r.mode, r.now, r.now + r.ms * 1000);
+            INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
+                                      client, presence, nonce, host, pid, label, asked)
+            VALUES (r.owner, r.name, true, q.token, r.mode, r.ms * 1000, r.now + r.ms * 1000, r.now, true, false,
+                    r.client, r.presence, NULL, r.host, r.pid, r.label, r.asked);
+            RETURN dlock.save(r, q, concat('granted ', q.token));
+        ELSIF r.mode > 0 AND q.mode > 0 AND q.mode <> r.mode THEN
+            RETURN dlock.save(r, q, concat('limit ', q.mode));
+        ELSIF r.wait IS NOT TRUE THEN
+            RETURN dlock.save(r, q, 'busy ' || dlock.contention(r, q, NULL));
+        END IF;
+        IF q.changed OR q.places[1] <> q.front OR NOT q.waiting THEN q.places := dlock.places(r, q, NULL); END IF;
+        holders := dlock.holders(r, q, 16);
     END IF;
 
-    IF NOT q.waiting AND dlock.admits(q, r.mode) THEN
-        q := dlock.admit(q, r.mode, r.now, r.now + r.ms * 1000);
-        INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
-                                  client, presence, nonce, host, pid, label, asked)
-        VALUES (r.owner, r.name, true, q.token, r.mode, r.ms * 1000, r.now + r.ms * 1000, r.now, true, false,
-                r.client, r.presence, NULL, r.host, r.pid, r.label, r.asked);
-        answer := concat('granted ', q.token);
-    ELSIF r.mode > 0 AND q.mode > 0 AND q.mode <> r.mode THEN
-        answer := concat('limit ', q.mode);
-    ELSIF r.wait THEN
-        r.place := greatest(r.now, q.front);
-        IF q.waiting THEN
-            SELECT greatest(r.place, rank + 1) INTO r.place FROM dlock.claims
-             WHERE name = r.name AND NOT held AND rank >= q.front ORDER BY rank DESC LIMIT 1;
-        END IF;
-        answer := concat_ws(' ', 'queued', r.place, dlock.next_check(r, q, r.mode) - r.now,
-                            dlock.contention(r, q, NULL));
-        q := dlock.enqueue(r, q);
-    ELSE
-        answer := 'busy ' || dlock.contention(r, q, NULL);
+    r.place := greatest(r.now, q.front, q.places[cardinality(q.places)] + 1);
+    IF cardinality(q.places) = 256 THEN
+        SELECT greatest(r.place, rank + 1) INTO r.place FROM dlock.claims
+         WHERE name = r.name AND NOT held AND rank >= q.front ORDER BY rank DESC LIMIT 1;
     END IF;
-    RETURN dlock.save(r, q, answer);
+    longer := dlock.enqueue(r, q);
+    IF longer.token IS NULL THEN RETURN dlock.acquire_again(r, q); END IF;
+    o.answer := concat_ws(' ', 'queued', r.place, dlock.next_check(r, q, r.mode) - r.now, cardinality(q.places),
+                          holders);
+    IF longer.dirty OR longer.changed OR longer.mail IS NOT NULL THEN RETURN dlock.save(r, longer, o.answer); END IF;
+    RETURN o;
+END $$;
+
+-- Changes when the claims are truncated, dropped or restored, and by VACUUM FULL.
+CREATE OR REPLACE FUNCTION dlock.tables() RETURNS bigint LANGUAGE sql STABLE AS
+$$ SELECT pg_relation_filenode('dlock.claims')::bigint $$;
+
+-- The waiter w has seen a holder in tables that were replaced. That holder runs until it notices its loss, so a
+-- placeholder keeps the name for the lease that the waiter last saw, at most ten minutes.
+CREATE OR REPLACE FUNCTION dlock.replace_holder(w dlock.request, q dlock.queue) RETURNS dlock.queue
+LANGUAGE plpgsql AS $$
+DECLARE
+    lease bigint := least(w.lease, 600000) * 1000;
+BEGIN
+    PERFORM FROM dlock.claims WHERE owner = w.owner AND expires > w.now;
+    IF FOUND THEN RETURN q; END IF;
+    -- These may be from a dump, and end too early.
+    IF q.holders > 0 THEN
+        UPDATE dlock.claims SET expires = w.now + lease
+         WHERE name = w.name AND held AND rank >= q.oldest AND expires > w.now AND expires < w.now + lease;
+        q.last_end := greatest(q.last_end, w.now + lease);
+        RETURN q;
+    END IF;
+    q := dlock.admit(q, 0, w.now, w.now + lease);
+    INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred, label)
+    VALUES (gen_random_uuid(), w.name, true, q.token, 0, lease, w.now + lease, w.now, false, true,
+            'a holder from before the tables were replaced');
+    RETURN q;
 END $$;
 
 -- Confirms r.waiters. Answers with the time to the next check, and for each waiter: how many are ahead, or = and
--- its token.
+-- its token. With r.tables it adds what the next heartbeat needs for dlock.replace_holder.
 CREATE OR REPLACE FUNCTION dlock.heartbeat(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
     q dlock.queue := dlock.load(r);
@@ -58,20 +104,23 @@ BEGIN
     r.waiters := NULL;
     FOR i IN 0 .. jsonb_array_length(waiters) - 1 LOOP
         w := dlock.parse(r, waiters -> i);
+        IF w.lease > 0 AND w.tables <> dlock.tables() THEN q := dlock.replace_holder(w, q); END IF;
         q := dlock.confirm(w, q);
         owners := owners || w.owner;
         r.place := greatest(r.place, w.place);
     END LOOP;
     q := dlock.serve(r, q, false);
 
-    places := ARRAY(SELECT rank FROM dlock.claims
-                     WHERE name = r.name AND NOT held AND rank BETWEEN q.front AND r.place ORDER BY rank);
+    places := dlock.places(r, q, r.place);
     answer := concat('places ', dlock.next_check(r, q, q.mode) - r.now);
     FOREACH w.owner IN ARRAY owners LOOP
         SELECT answer || CASE WHEN held AND expires > r.now THEN concat(' =', rank)
                               ELSE concat(' ', width_bucket(rank - 1, places)) END
           INTO answer FROM dlock.claims WHERE owner = w.owner;
     END LOOP;
+    IF r.tables IS NOT NULL THEN
+        answer := concat_ws(' ', answer, 'seen', dlock.tables(), greatest(q.last_end - r.now, 0));
+    END IF;
     RETURN dlock.save(r, q, answer);
 END $$;
 
@@ -93,7 +142,7 @@ BEGIN
     DELETE FROM dlock.claims
      WHERE ctid = (SELECT ctid FROM dlock.claims
                     WHERE owner = r.owner AND (name = r.name) IS TRUE FOR UPDATE SKIP LOCKED)
-    RETURNING held, rank, expires, alone INTO c;
+    RETURNING held, rank, mode, expires, alone INTO c;
     IF NOT FOUND THEN
         -- If the claim is there, a guard has locked it. It ends now, and stays in the way until the guard ends.
         UPDATE dlock.claims SET expires = 0, since = r.now
@@ -112,6 +161,13 @@ BEGIN
     -- A crash may undo a release that is not durable. It must not bring a long lease back.
     o.durable := c.expires - r.now > 60000000;
     IF c.alone THEN RETURN o; END IF;
+    IF c.mode = 0 THEN
+        -- It was the only holder, so the name says all.
+        SELECT ctid, token, oldest, front, watched, 0::bigint, true, true, o.durable
+          INTO q.address, q.token, q.oldest, q.front, q.watched, q.holders, q.waiting, q.changed, q.durable
+          FROM dlock.names WHERE name = r.name ORDER BY era DESC LIMIT 1;
+        IF FOUND THEN RETURN dlock.save(r, dlock.serve(r, q, false), o.answer); END IF;
+    END IF;
     RETURN dlock.hand_over(r, o.answer, o.durable);
 END $$;
 
@@ -132,6 +188,7 @@ BEGIN
     IF NOT FOUND THEN
         -- A new primary may know the holder as a waiter, and would grant it a lock that it never releases.
         DELETE FROM dlock.claims WHERE owner = r.owner AND (name = r.name AND NOT held) IS TRUE;
+        IF r.tables <> dlock.tables() THEN o.answer := 'replaced'; END IF;
     ELSIF NOT is_alone THEN
         SELECT n.front INTO front FROM dlock.names n WHERE name = r.name ORDER BY era DESC LIMIT 1;
         PERFORM FROM dlock.claims
@@ -169,7 +226,7 @@ END $$;
 -- Ends all holders, or the one with r.owner or r.token.
 CREATE OR REPLACE FUNCTION dlock.force(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
-    q dlock.queue := dlock.read(r);
+    q dlock.queue := dlock.read(r.name, r.now, 1);
     c dlock.claims;
     taken text[];
     mail text[];
@@ -178,7 +235,7 @@ BEGIN
     FOR c IN SELECT * FROM dlock.claims WHERE name = r.name AND held AND rank >= q.oldest AND expires > r.now
                 AND owner = coalesce(r.owner, owner) AND rank = coalesce(r.token, rank) ORDER BY rank LOOP
         UPDATE dlock.claims SET expires = 0, since = r.now WHERE owner = c.owner;
-        taken := taken || dlock.describe(c, r.now);
+        taken := taken || dlock.describe(c, r.now, false);
         mail := mail || dlock.tell(r, c.client, c.presence, concat('revoked ', c.owner));
     END LOOP;
     IF taken IS NULL THEN

@@ -16,6 +16,32 @@ BEGIN
     RETURN r;
 END $$;
 
+-- Whether this server process has served another client, as behind a pooler in transaction mode.
+CREATE OR REPLACE FUNCTION dlock.is_shared(client bigint) RETURNS boolean LANGUAGE sql AS $$
+    SELECT set_config('dlock_seen.client',
+                      CASE WHEN current_setting('dlock_seen.client', true) NOT IN ('', client::text) THEN 'several'
+                           ELSE client::text END, false) = 'several'
+$$;
+
+-- The connections in use and their limit: of the server, the database or the role, whichever is the fullest.
+CREATE OR REPLACE FUNCTION dlock.connections() RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN (WITH backends AS (SELECT datid, usesysid FROM pg_stat_get_activity(NULL)
+                               WHERE datid IS NOT NULL AND usesysid IS NOT NULL),
+                 limits (used, most) AS (
+                SELECT count(*), current_setting('max_connections')::int
+                                 - current_setting('superuser_reserved_connections')::int
+                                 - coalesce(current_setting('reserved_connections', true)::int, 0) FROM backends
+                 UNION ALL SELECT (SELECT count(*) FROM backends WHERE datid = oid), datconnlimit
+                             FROM pg_database WHERE datname = current_database()
+                 UNION ALL SELECT (SELECT count(*) FROM backends WHERE usesysid = oid), rolconnlimit
+                             FROM pg_roles WHERE rolname = session_user)
+            SELECT concat_ws(' ', 'connections', used, most) FROM limits WHERE most > 0
+             ORDER BY used::float8 / most DESC LIMIT 1);
+EXCEPTION WHEN insufficient_privilege THEN
+    RETURN 'refused';
+END $$;
+
 -- The requests that need no queue.
 CREATE OR REPLACE FUNCTION dlock.other(r dlock.request, epoch bigint) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
@@ -26,6 +52,7 @@ BEGIN
     WHEN 'mail' THEN
         WITH taken AS (DELETE FROM dlock.mail WHERE client = r.client RETURNING message)
         SELECT array_agg(concat(r.client, ' ', message)) INTO o.mail FROM taken;
+        PERFORM dlock.is_shared(r.client);
     WHEN 'status' THEN
         o.answer := concat_ws(' ', 'status', dlock.status(r));
     WHEN 'list' THEN
@@ -36,6 +63,12 @@ BEGIN
     WHEN 'reconnect' THEN
         INSERT INTO dlock.clients VALUES (r.client, other.epoch, r.now + 86400000000)
             ON CONFLICT (client) DO UPDATE SET epoch = excluded.epoch, expires = excluded.expires;
+    WHEN 'park' THEN
+        UPDATE dlock.claims SET presence = NULL, expires = greatest(expires, r.now + least(r.ms, 60000) * 1000)
+         WHERE owner = r.owner AND (name = r.name AND NOT held) IS TRUE;
+        IF NOT FOUND THEN o.answer := 'refused'; END IF;
+    WHEN 'connections' THEN
+        o.answer := CASE WHEN dlock.is_shared(r.client) THEN 'refused' ELSE dlock.connections() END;
     WHEN 'sweep' THEN
         PERFORM dlock.sweep();
     ELSE
@@ -62,7 +95,6 @@ DECLARE
     total dlock.outcome;
     litter int := size;
     lines text[];
-    mail text[];
     message text;
     ignored text;  -- an assignment is several times faster than PERFORM
 BEGIN
@@ -109,18 +141,17 @@ BEGIN
             ELSE o := dlock.other(r, caller_epoch);
         END CASE;
         lines[i] := o.answer;
-        total.durable := total.durable OR o.durable;
-        mail := mail || o.mail;
+        IF o.durable THEN total.durable := true; END IF;
         IF o.created THEN litter := litter + 8; END IF;
-    END LOOP;
-
-    -- The caller's own messages follow its answers.
-    FOREACH message IN ARRAY coalesce(mail, '{}') LOOP
-        IF split_part(message, ' ', 1)::bigint = caller THEN
-            lines := lines || substr(message, strpos(message, ' ') + 1);
-        ELSE
-            total.mail := total.mail || message;
-        END IF;
+        CONTINUE WHEN o.mail IS NULL;
+        FOREACH message IN ARRAY o.mail LOOP
+            -- The caller's own messages follow its answers.
+            IF split_part(message, ' ', 1)::bigint = caller THEN
+                lines[greatest(size, array_upper(lines, 1)) + 1] := substr(message, strpos(message, ' ') + 1);
+            ELSE
+                total.mail := total.mail || message;
+            END IF;
+        END LOOP;
     END LOOP;
     total.answer := array_to_string(lines, E'\n', '');
 

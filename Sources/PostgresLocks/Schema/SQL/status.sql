@@ -6,46 +6,57 @@ CREATE OR REPLACE FUNCTION dlock.guarded(owner uuid) RETURNS boolean LANGUAGE sq
 $$;
 
 -- A claim as one word: owner,mode,token,milliseconds left,held since,host,pid,label,asked. A hyphen is null.
-CREATE OR REPLACE FUNCTION dlock.describe(c dlock.claims, now bigint) RETURNS text LANGUAGE plpgsql STABLE AS $$
+-- With `guards`, a holder that only its guard keeps also has the server process of that transaction.
+CREATE OR REPLACE FUNCTION dlock.describe(c dlock.claims, now bigint, guards boolean) RETURNS text
+LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    lease text;
+    process int;
 BEGIN
-    RETURN concat_ws(',', c.owner, greatest(c.mode, -1),
-        CASE WHEN NOT c.held THEN '-,-,-'
-             -- A holder that only its guard keeps is worth another check soon.
-             WHEN c.expires <= now THEN concat_ws(',', c.rank, 250, '-')
-             ELSE concat_ws(',', c.rank, (c.expires - now + 999) / 1000, c.since) END,
+    IF NOT c.held THEN
+        lease := '-,-,-';
+    ELSIF c.expires > now THEN
+        lease := concat_ws(',', c.rank, (c.expires - now + 999) / 1000, c.since);
+    ELSE
+        -- It is worth another check soon.
+        lease := concat_ws(',', c.rank, 250, '-');
+        SELECT min(pid) INTO process FROM pg_locks
+         WHERE guards AND locktype = 'advisory' AND mode = 'ShareLock' AND objsubid = 2 AND classid = 1684827954
+           AND objid::bigint = uuid_hash(c.owner)::bigint & 4294967295;
+    END IF;
+    RETURN concat_ws(',', c.owner, greatest(c.mode, -1), lease,
         coalesce(encode(c.host, 'hex'), '-'), coalesce(c.pid::text, '-'), coalesce(encode(c.label, 'hex'), '-'),
-        coalesce(c.asked::text, '-'));
+        coalesce(c.asked::text, '-'), process);
 END $$;
 
 CREATE OR REPLACE FUNCTION dlock.holders(r dlock.request, q dlock.queue, most int) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
     RETURN nullif(array_to_string(ARRAY(
-        SELECT dlock.describe(c, r.now) FROM dlock.claims c
-         WHERE name = r.name AND held AND rank >= q.oldest AND (expires > r.now OR dlock.guarded(owner))
-         ORDER BY rank LIMIT most), ' '), '');
+        SELECT dlock.describe(c, r.now, r.guards) FROM dlock.holding(r.name, q.oldest, q.tokens) c
+         WHERE expires > r.now OR dlock.guarded(owner) ORDER BY rank LIMIT most), ' '), '');
 END $$;
 
--- How many waiters are ahead of a place, counted up to 256, and some of the holders.
-CREATE OR REPLACE FUNCTION dlock.contention(r dlock.request, q dlock.queue, place bigint) RETURNS text
+-- The places of the waiters ahead of a place, at most 256.
+CREATE OR REPLACE FUNCTION dlock.places(r dlock.request, q dlock.queue, place bigint) RETURNS bigint[]
 LANGUAGE plpgsql AS $$
-DECLARE
-    ahead bigint := 0;
 BEGIN
-    IF q.waiting THEN
-        SELECT count(*) INTO ahead FROM (SELECT FROM dlock.claims WHERE name = r.name AND NOT held AND rank >= q.front
-                                            AND rank < coalesce(place, 9223372036854775807) LIMIT 256) w;
-    END IF;
-    RETURN concat_ws(' ', ahead, dlock.holders(r, q, 16));
+    IF NOT q.waiting THEN RETURN '{}'; END IF;
+    RETURN ARRAY(SELECT rank FROM dlock.claims WHERE name = r.name AND NOT held AND rank >= q.front
+                    AND rank < coalesce(place, 9223372036854775807) ORDER BY rank LIMIT 256);
 END $$;
+
+-- How many waiters are ahead of a place, and some of the holders.
+CREATE OR REPLACE FUNCTION dlock.contention(r dlock.request, q dlock.queue, place bigint) RETURNS text LANGUAGE sql AS
+$$ SELECT concat_ws(' ', cardinality(dlock.places(r, q, place)), dlock.holders(r, q, 16)) $$;
 
 -- The holders of a name, then its waiters, at most 10,000 of each. One snapshot, so that a hand-over hides no claim.
 CREATE OR REPLACE FUNCTION dlock.status(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
     RETURN (SELECT nullif(array_to_string(
-                ARRAY(SELECT dlock.describe(c, r.now) FROM dlock.claims c
+                ARRAY(SELECT dlock.describe(c, r.now, r.guards) FROM dlock.claims c
                        WHERE c.name = r.name AND held AND rank >= n.oldest AND (expires > r.now OR dlock.guarded(owner))
                        ORDER BY rank LIMIT 10000)
-             || ARRAY(SELECT dlock.describe(c, r.now) FROM dlock.claims c
+             || ARRAY(SELECT dlock.describe(c, r.now, r.guards) FROM dlock.claims c
                        WHERE c.name = r.name AND NOT held AND rank >= n.front
                          AND dlock.alive(r, expires, client, presence)
                        ORDER BY rank LIMIT 10000), ' '), '')
@@ -55,7 +66,7 @@ END $$;
 -- The status, and one message at the next change of the holders within r.ms.
 CREATE OR REPLACE FUNCTION dlock.watch(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
-    q dlock.queue := dlock.read(r);
+    q dlock.queue := dlock.read(r.name, r.now, 1);
 BEGIN
     INSERT INTO dlock.watchers VALUES (r.name, r.client, r.presence, r.now + r.ms * 1000)
         ON CONFLICT (name, client) DO UPDATE SET presence = excluded.presence, expires = excluded.expires;

@@ -1,0 +1,91 @@
+import DistributedLocks
+import NIOCore
+import NetworkSupport
+import Synchronization
+
+/// Calls `dlock.run` on one connection. Only a claim installs a missing schema; other requests find an empty store.
+final class Procedure: Sendable {
+    struct Installed {
+        let version: Int
+        /// See ``ServerState/tables``.
+        var tables: Int64
+    }
+
+    let caller: Caller
+    let server: ServerState
+    private let configuration: PostgresConfiguration
+    private let platform: ClientPlatform
+    private let state = Mutex<Installed?>(nil)
+
+    init(_ caller: Caller, on server: ServerState, _ configuration: PostgresConfiguration, _ platform: ClientPlatform) {
+        (self.caller, self.server, self.configuration, self.platform) = (caller, server, configuration, platform)
+    }
+
+    /// The schema as this connection has last seen it; `nil` while there is none.
+    var installed: Installed? { state.withLock { $0 } }
+
+    func note(tables: Int64) { state.withLock { $0?.tables = tables } }
+
+    func prepare(_ server: ServerState) async throws {
+        let version = try await server.checkSchema(sendingAlso: caller.preparation)
+        // From now on the server refuses what is still on its way on earlier connections.
+        if caller.isReconnect { try await server.connection.rows(caller.statement([Request(.reconnect)])) }
+        state.withLock { $0 = Installed(version: version, tables: server.tables) }
+    }
+
+    /// Runs one batch at a time. It is called on the event loop, and completes there.
+    func call(_ requests: [Request], then completion: @escaping @Sendable (Result<String, any Error>) -> Void) {
+        guard installed == nil else {
+            return server.connection.bound.value.send(caller.statement(requests)) { reply in
+                completion(reply.map { $0.first?.first.flatMap { $0 } ?? "" })
+            }
+        }
+        platform.tasks.start { [self] in
+            do {
+                let answers = try await findSchema(for: requests)
+                platform.executor.onLoop {
+                    if let answers { completion(.success(answers)) } else { self.call(requests, then: completion) }
+                }
+            } catch {
+                platform.executor.onLoop { completion(.failure(error)) }
+            }
+        }
+    }
+
+    /// Returns the answers of an empty store; `nil` once the schema is there.
+    private func findSchema(for requests: [Request]) async throws -> String? {
+        var server = try await currentState()
+        if !server.isInstalled {
+            let answers = requests.compactMap { $0.answerWithoutSchema(at: server.time) }
+            if answers.count == requests.count { return answers.joined(separator: "\n") }
+            do {
+                try await server.install(for: .client, within: configuration.requestTimeout * 2)
+            } catch let error as PostgresError where error.code == "42501" {
+                let reason = error.reason(server.schema.installationAdvice)
+                throw ConnectionFailure(.denied, "cannot install the schema: \(reason)")
+            }
+            server = try await currentState()
+        }
+        return try await endingOnError {
+            try await prepare(server)
+            return nil
+        }
+    }
+
+    private func currentState() async throws -> ServerState {
+        try await endingOnError {
+            try await ServerState(on: server.connection, server.schema, timeout: configuration.queryTimeout)
+        }
+    }
+
+    /// A late part of the handshake fails as an early one does: the client reconnects, perhaps to another host.
+    private func endingOnError<Value>(_ step: () async throws -> Value) async throws -> Value {
+        do {
+            return try await step()
+        } catch {
+            let failure = ConnectionFailure(inHandshake: error)
+            platform.executor.onLoop { self.server.connection.bound.value.end(failure) }
+            throw failure.kind == .passing ? RequestFailure.notSent(failure.reason) : failure
+        }
+    }
+}

@@ -1,0 +1,55 @@
+import DistributedLocks
+import Testing
+
+@testable import PostgresLocks
+
+@Suite struct QueuePositionTests {
+    private func time(_ seconds: Int) -> LeaseClock.Instant { .init(offset: .seconds(seconds)) }
+
+    private func position(ahead: Int, deadline: Int? = nil) throws -> QueuePosition {
+        let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: OwnerID(high: 0, low: 1))
+        var position = QueuePosition(claim, deadline: deadline.map(time))
+        position.note(ahead: ahead, at: time(0))
+        return position
+    }
+
+    @Test func `In a queue that stands still only the front polls, until it moves`() throws {
+        #expect(
+            try (0...2).map { try position(ahead: $0).pollInterval(at: time(60)) } == [
+                .milliseconds(50), .milliseconds(500), nil,
+            ]
+        )
+        var waiter = try position(ahead: 9)
+        waiter.note(ahead: 9, at: time(60))
+        #expect(waiter.pollInterval(at: time(60)) == nil)
+        waiter.note(ahead: 8, at: time(60))
+        #expect(waiter.pollInterval(at: time(60)) == .milliseconds(200))
+        #expect(waiter.pollInterval(at: time(65)) == .milliseconds(2_500))
+    }
+
+    @Test(arguments: [(50, nil), (51, 30), (80, 2), (90, 2), (91, 0)] as [(Int, Int?)])
+    func `The fuller the server, the nearer to the front waiters give way`(used: Int, first: Int?) throws {
+        #expect(try (0...256).first { try position(ahead: $0).givesWay(used: used, of: 100) } == first)
+    }
+
+    @Test func `Even the first waiter gives way if it has the last of a few connections`() throws {
+        #expect(try position(ahead: 0).givesWay(used: 4, of: 4))
+    }
+
+    @Test func `A parked waiter returns before its turn and before its timeout`() throws {
+        #expect(try position(ahead: 100).absence(at: time(0)) == .seconds(10))
+        #expect(try position(ahead: 100, deadline: 3).absence(at: time(0)) == .milliseconds(2_500))
+        #expect(try position(ahead: 2).absence(at: time(600)) == .seconds(5))
+    }
+
+    @Test func `Repeated reads or a release keep the connection, and a single read does not`() {
+        var use = RecentUse()
+        let busy = [
+            (Request.Operation.status, 0), (.status, 1), (.acquire, 5), (.release, 6), (.status, 15), (.status, 20),
+        ].map {
+            use.note($0, at: time($1))
+            return use.isBusy(at: time($1))
+        }
+        #expect(busy == [false, true, false, true, true, false])
+    }
+}
