@@ -21,14 +21,18 @@ extension FuzzTarget {
         }
         try require(again.url.utf8.elementsEqual(store.url.utf8), "what was read again is written the same")
         try require(!again.hasWrittenPassword, "no password is written")
-        try compare(text, store.url, as: RedisConfiguration.self)
-        try compare(text, store.url, as: ZooKeeperConfiguration.self)
+        // The registry trims the text, and the configurations do not.
+        try compare(text.withoutUnseenEnds, store.url, as: RedisConfiguration.self)
+        try compare(text.withoutUnseenEnds, store.url, as: ZooKeeperConfiguration.self)
     }
 
     /// URLs with a password: it is never shown. The zero byte separates what is around it.
     static let secrets = FuzzTarget(name: "secrets") { bytes in
         var input = Input(bytes)
-        let schemes = ["redis", "rediss", "zookeeper", "zookeepers", "redis+unix", "REDIS", "file", "memory", "redsi"]
+        let schemes = [
+            "redis", "rediss", "zookeeper", "zookeepers", "redis+unix", "REDIS", "postgres", "jdbc:postgresql", "file",
+            "memory", "redsi",
+        ]
         let scheme = schemes[Int(input.choice()) % schemes.count]
         let parts = input.parts(atMost: 3).map { String(decoding: $0, as: UTF8.self) }
         let before = String(parts[0].filter { !"/?#:".contains($0) })
@@ -40,8 +44,8 @@ extension FuzzTarget {
             try StoreRegistry.standard.store(at: text, environment: environment)
         }) {
         // The URLs of other schemes have no passwords.
-        case .success(let store) where schemes.prefix(6).contains(scheme): try hide(store.url)
-        case .failure(let error) where schemes.prefix(6).contains(scheme): try hide("\(error)")
+        case .success(let store) where schemes.prefix(8).contains(scheme): try hide(store.url)
+        case .failure(let error) where schemes.prefix(8).contains(scheme): try hide("\(error)")
         default: break
         }
         if let configuration = try? RedisConfiguration(url: text) { try hide("\(configuration)\(configuration.label)") }
