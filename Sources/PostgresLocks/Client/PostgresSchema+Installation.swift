@@ -48,7 +48,7 @@ extension ServerState {
     /// The version of the installed routines; `nil` if there are none. Any role can read it.
     func schemaVersion() async throws -> Int? { try await value(SchemaScript.installedVersion).flatMap { Int($0) } }
 
-    func install(for caller: SchemaScript.Caller, subscribersAreReady: Bool = false, within limit: Duration)
+    func install(for caller: SchemaScript.Installer, subscribersAreReady: Bool = false, within limit: Duration)
         async throws
     {
         try await refuseStatementReplication()

@@ -17,7 +17,7 @@ struct SchemaScript {
         """
 
     /// Who runs the SQL: the first lock, `dlock schema --apply`, or a tool that got it as text.
-    enum Caller {
+    enum Installer {
         case client, command, script
     }
 
@@ -30,7 +30,7 @@ struct SchemaScript {
         dlock_guard_sql, dlock_meta_sql,
     ].map { String(cString: $0) }
 
-    func sql(for caller: Caller, subscribersAreReady: Bool = false) -> String {
+    func sql(for caller: Installer, subscribersAreReady: Bool = false) -> String {
         let steps = steps.sorted { $0.key < $1.key }.map { "IF installed < \($0.key) THEN\n\n\($0.value)\nEND IF;\n" }
         return String(cString: dlock_install_sql)
             .replacing("@installed", with: Self.installedVersion)
