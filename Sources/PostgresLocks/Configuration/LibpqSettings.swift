@@ -41,7 +41,7 @@ struct LibpqSettings {
 
     var values: [String: String]
     /// The variables that choose the server or the database, although the URL names a host.
-    private(set) var steeringVariables: [String] = []
+    private(set) var addressVariables: [String] = []
 
     init(_ text: String, _ environment: (String) -> String?) throws(LockError) {
         let url = try ServerURL<PostgresConfiguration>(ConnectionString.url(text))
@@ -110,9 +110,9 @@ struct LibpqSettings {
         }
         if written["options"] == nil { values["options"] = values["options"].flatMap(Self.withoutReadOnly) }
         guard written["host"] != nil else { return }
-        var steering = [values["dbname"] == nil ? "user" : "dbname"]
-        if values["port"] != "\(PostgresConfiguration.usualPort)" { steering.append("port") }
-        steeringVariables = steering.filter { written[$0] != values[$0] }.compactMap { Self.variables[$0] }
+        var keywords = [values["dbname"] == nil ? "user" : "dbname"]
+        if values["port"] != "\(PostgresConfiguration.usualPort)" { keywords.append("port") }
+        addressVariables = keywords.filter { written[$0] != values[$0] }.compactMap { Self.variables[$0] }
     }
 
     /// A lock has to write, so a read-only `PGOPTIONS` can only be meant for the command.

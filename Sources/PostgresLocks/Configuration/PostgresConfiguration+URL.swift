@@ -37,7 +37,7 @@ extension PostgresConfiguration {
     package static func isOtherNotation(_ text: String) -> Bool { ConnectionString.isRecognized(text) }
 
     package static func warnings(url: String, environment: (String) -> String?) -> [String] {
-        ((try? LibpqSettings(url, environment))?.steeringVariables ?? []).map {
+        ((try? LibpqSettings(url, environment))?.addressVariables ?? []).map {
             "\($0) selects the locks, so a process with another value gets others; write the port and the database in the URL"
         }
     }
