@@ -66,6 +66,8 @@ import Testing
             }
             try await target.sql("ALTER SUBSCRIPTION copy DISABLE")
             try await target.lockOnce()
+            try await target.sql("REVOKE SELECT ON pg_subscription_rel FROM PUBLIC")
+            try await target.lockOnce()
         }
     }
 

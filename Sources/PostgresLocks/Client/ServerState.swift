@@ -45,9 +45,7 @@ struct ServerState: Sendable {
     @discardableResult
     func checkSchema(sendingAlso next: Statement? = nil) async throws -> Int {
         // Its locks would not exclude the publisher's, and a duplicate key would stop the replication.
-        if let id = values["subscription"].flatMap({ UInt32($0) }),
-            let name = try await value("SELECT subname FROM pg_subscription WHERE oid = \(id) AND subenabled")
-        {
+        if values["has-subscriptions"] == "true", let name = try await value(Self.subscription) {
             let remedy = "lock on the publisher, disable the subscription, or use another lock-schema"
             throw ConnectionFailure(.passing, "the subscription \(excerpt(name)) writes to the schema; \(remedy)")
         }
@@ -82,14 +80,21 @@ struct ServerState: Sendable {
     private func number(_ name: String) -> Int64 { values[name].flatMap { Int64($0) } ?? 0 }
 
     private static let sql = """
-        WITH t AS (SELECT oid, relname, relfilenode FROM pg_class WHERE relname IN ('meta', 'claims')
+        WITH t AS (SELECT relname, relfilenode FROM pg_class WHERE relname IN ('meta', 'claims')
                       AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = 'dlock'))
         VALUES ('version', current_setting('server_version_num')), ('process', pg_backend_pid()::text),
                ('read-only', current_setting('transaction_read_only')), ('port', current_setting('port')),
                ('time', (date_part('epoch', clock_timestamp()) * 1e6)::bigint::text),
                ('installed', EXISTS (SELECT FROM t WHERE relname = 'meta')::text),
                ('tables', (SELECT relfilenode FROM t WHERE relname = 'claims')::text),
-               ('subscription', (SELECT srsubid FROM pg_subscription_rel
-                                  WHERE srrelid = (SELECT oid FROM t WHERE relname = 'claims') LIMIT 1)::text)
+               ('has-subscriptions', (pg_relation_size('pg_subscription_rel') > 0
+                                      AND has_table_privilege('pg_subscription_rel', 'SELECT')
+                                      AND has_column_privilege('pg_subscription', 'subname', 'SELECT'))::text)
+        """
+
+    /// A query of its own, since a server may hide these catalogs.
+    private static let subscription = """
+        SELECT subname FROM pg_subscription s JOIN pg_subscription_rel ON srsubid = s.oid
+         WHERE subenabled AND srrelid = to_regclass('dlock.claims') LIMIT 1
         """
 }
