@@ -37,6 +37,8 @@ struct ChildDriver: Sendable {
     /// systemd sends `SIGTERM` to all processes of a service (KillMode=control-group), the guard among them. Passed on,
     /// it would reach the command twice, which means "at once" to many programs.
     mutating func received(_ signal: Int32) async {
+        // The child may be stopped already, with the report of that still on its way.
+        if signal == SIGCONT, !mayContinue() { return await handle(.received(signal), without: .send(signal)) }
         if signal == SIGTERM, !wasSentToAll, ChildEnvironment.inherited["INVOCATION_ID"] != nil {
             child.look()
             // The first process of the service gets it first.

@@ -109,6 +109,18 @@ import Testing
         #expect(try await exit == .exited(5))
     }
 
+    @Test func `SIGCONT is not passed on without the lock, though no stop has been reported`() async throws {
+        let traps = "trap 'exit 1' CONT; trap 'exit 42' WINCH"
+        async let exit = run(
+            "\(traps); touch \(scratch.path("ready")); while :; do sleep 0.05; done",
+            mayContinue: false
+        )
+        #expect(await eventually { scratch.contains("ready") })
+        signals.deliver(SIGCONT)
+        signals.deliver(SIGWINCH)
+        #expect(try await exit == .exited(42))
+    }
+
     @Test func `A stopped child whose lock was lost meanwhile is killed`() async throws {
         let script = "echo $$ > \(scratch.path("pid")); kill -STOP $$; exit 5"
         async let exit = run(script, mayContinue: false)
