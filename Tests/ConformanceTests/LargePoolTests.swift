@@ -42,7 +42,7 @@ import Testing
                     try await other.pool("big", of: 0..<size).withResource { resource, _ in resource }
                 }
                 try await waitUntil("the waiter", within: .seconds(120)) {
-                    try await mine.status(of: "big:pool:\(size - 1)").waiters.count == 1
+                    try await mine.status(of: "big").waiters.count == 1
                 }
                 ends[41].open(())
                 #expect(try await waiter.value == 41)

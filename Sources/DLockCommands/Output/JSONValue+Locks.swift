@@ -22,6 +22,8 @@ extension JSONValue {
             "mode": .string(participant.mode.kind.rawValue),
             "permits": permits.map { .integer(Int64($0)) },
             "resource": participant.resource.map(JSONValue.string),
+            "wanted_count": participant.wantedCount.map { .integer(Int64($0)) },
+            "wanted_resources": participant.wantedResources.map { .array($0.map(JSONValue.string)) },
             "owner": participant.owner.map { .string($0.description) },
             "token": participant.token.map { .unsigned($0.rawValue) },
             "remaining_seconds": participant.remaining.map(Self.seconds),
@@ -87,6 +89,7 @@ extension JSONValue {
         members([
             "host": holder.host.map(JSONValue.string),
             "pid": holder.processID.map { .integer(Int64($0)) },
+            "user": holder.user.map(JSONValue.string),
             "label": holder.label.map(JSONValue.string),
             "guarded_by": holder.guardedBy.map { .integer(Int64($0)) },
         ])

@@ -167,7 +167,8 @@ public final class MemoryStore: LockStore, PromptReleasing {
     /// A deferred release: releases a held claim after `delay`; see ``LockStore/release(_:after:)``. A kept claim ends
     /// with the store object.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        try change(claim.name) { record, step -> ClaimRemoval in
+        defer { observers.raise(claim.name) }
+        return try change(claim.name) { record, step -> ClaimRemoval in
             let expiry = step.now.advanced(by: delay)
             let isHeld = try record.queue.retag(claim.owner, step.place(of: claim), step.context, &step.news) { tag in
                 tag.expiring(expiry)

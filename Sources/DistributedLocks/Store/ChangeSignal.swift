@@ -6,13 +6,20 @@ import Synchronization
 /// has raised it. Raising it too often does no harm.
 public final class ChangeSignal: Sendable {
     private let latch = Latch<Void>()
+    private let onRaise: (@Sendable () -> Void)?
 
     /// Makes a signal that has not been raised.
-    public init() {}
+    public init() { onRaise = nil }
+
+    /// For a reader that waits for several things. `onRaise` must return at once.
+    init(onRaise: @escaping @Sendable () -> Void) { self.onRaise = onRaise }
 
     /// Reports that the holders may have changed, or that the store can no longer notice it. May be called from
     /// anywhere; returns at once.
-    public func raise() { latch.open(()) }
+    public func raise() {
+        latch.open(())
+        onRaise?()
+    }
 
     /// Whether it has been raised.
     package var isRaised: Bool { latch.current != nil }
@@ -42,6 +49,14 @@ package final class ChangeObservers<Key: Hashable & Sendable>: Sendable {
         observers.withLock { observers in
             observers[key, default: []].removeAll { $0.signal == nil }
             observers[key, default: []].append(Observer(signal: signal))
+        }
+    }
+
+    /// Removes a reader.
+    package func remove(_ signal: ChangeSignal, for key: Key) {
+        observers.withLock { observers in
+            observers[key]?.removeAll { $0.signal === signal }
+            if observers[key]?.isEmpty == true { observers[key] = nil }
         }
     }
 

@@ -29,7 +29,8 @@ extension LockStatus: Codable {
 }
 
 /// The keys are `host`, `processID`, `label`, `waitingSince` and `heldSince` (microseconds since 1970), `mode`,
-/// `permits`, `owner`, `token`, `remainingNanoseconds`, `resource` and `guardedBy`. Unknown values are left out.
+/// `permits`, `owner`, `token`, `remainingNanoseconds`, `resource`, `wantedCount`, `wantedResources`, `user` and
+/// `guardedBy`. Unknown values are left out.
 extension LockStatus.Participant: Codable {
     private struct Fields: Codable {
         let host: String?
@@ -43,6 +44,9 @@ extension LockStatus.Participant: Codable {
         let token: FencingToken?
         let remainingNanoseconds: Int64?
         let resource: String?
+        let wantedCount: Int?
+        let wantedResources: [String]?
+        let user: String?
         let guardedBy: Int32?
     }
 
@@ -66,7 +70,8 @@ extension LockStatus.Participant: Codable {
             waitingSince: fields.waitingSince.map(UnixTime.init(microseconds:)),
             heldSince: fields.heldSince.map(UnixTime.init(microseconds:))
         )
-        holder.guardedBy = fields.guardedBy
+        (holder.user, holder.guardedBy) = (fields.user, fields.guardedBy)
+        (wantedCount, wantedResources) = (fields.wantedCount, fields.wantedResources)
         (token, resource) = (fields.token, fields.resource)
         remaining = fields.remainingNanoseconds.map { .nanoseconds($0) }
     }
@@ -86,6 +91,9 @@ extension LockStatus.Participant: Codable {
             token: token,
             remainingNanoseconds: remaining.map { Int64(clamping: $0.attoseconds / 1_000_000_000) },
             resource: resource,
+            wantedCount: wantedCount,
+            wantedResources: wantedResources,
+            user: holder.user,
             guardedBy: holder.guardedBy
         ).encode(to: encoder)
     }

@@ -14,6 +14,10 @@ public struct LockStatus: Hashable, Sendable {
         public var remaining: Duration?
         /// The resource that a holder of a ``ResourcePool`` has.
         public var resource: String?
+        /// How many resources a waiter of a pool needs; `nil` for all other participants.
+        public var wantedCount: Int?
+        /// The resources that a waiter of a pool can use; `nil` if its list is unknown.
+        public var wantedResources: [String]?
 
         /// Describes a participant.
         public init(

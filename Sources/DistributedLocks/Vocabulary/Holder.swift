@@ -6,6 +6,8 @@ public struct Holder: Hashable, Sendable {
     public var host: String?
     /// The process id on that machine.
     public var processID: Int32?
+    /// The Unix user of that process. Only a status of a folder that a group shares has it.
+    public var user: String?
     /// On PostgreSQL, if the lease has ended: the server process whose guarded transaction still keeps the lock.
     public var guardedBy: Int32?
     /// The program's own label, up to ``StoreCapabilities/maximumLabelLength`` bytes.
@@ -41,7 +43,9 @@ extension Holder: CustomStringConvertible {
     }
 
     private var text: String {
-        let details = [processID.map { "pid \($0)" }, label].compactMap(\.self).joined(separator: ", ")
+        let details = [user.map { "user \($0)" }, processID.map { "pid \($0)" }, label].compactMap(\.self).joined(
+            separator: ", "
+        )
         return switch (host, details.isEmpty) {
         case (let host?, true): host
         case (let host?, false): "\(host) (\(details))"

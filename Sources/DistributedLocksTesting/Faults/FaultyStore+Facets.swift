@@ -52,3 +52,9 @@ extension FaultyStore: Reconnecting {
 extension FaultyStore: ServerNaming {
     package func server(of name: LockName) -> String? { (base as? any ServerNaming)?.server(of: name) }
 }
+
+extension FaultyStore: WaiterRemoving {
+    package func removeWaiter(_ claim: LockClaim) async throws {
+        try await call(.forceRelease) { try await base.forceWithdrawal(of: claim) }
+    }
+}

@@ -8,6 +8,8 @@ struct FileURL: Hashable, Sendable {
     let host: String
     /// The absolute path, without a slash at its end.
     let path: String
+    /// The value of the only option, `?group=`.
+    private(set) var group: String?
 
     /// Whether the folder is on this machine.
     var isLocal: Bool { host.isEmpty || host.lowercased() == "localhost" }
@@ -25,7 +27,15 @@ struct FileURL: Hashable, Sendable {
         } else {
             host = ""
         }
-        guard !rest.contains("?"), !rest.contains("#"), let decoded = PercentCoding.decode(Substring(rest)),
+        if let mark = rest.firstIndex(of: "?") {
+            let (query, start) = (String(rest[mark...]).withoutUnseenEnds.unicodeScalars, "?group=".unicodeScalars)
+            let value = query.dropFirst(start.count)
+            guard query.starts(with: start), !value.isEmpty, !value.contains(where: "?&#".unicodeScalars.contains),
+                let name = PercentCoding.decode(Substring(value))
+            else { return nil }
+            (group, rest) = (name, rest[..<mark])
+        }
+        guard !rest.contains("#"), let decoded = PercentCoding.decode(Substring(rest)),
             decoded.isAbsolutePath
         else { return nil }
         guard let path = Self.absolutePath(decoded), path != "/" else { return nil }

@@ -3,7 +3,8 @@ import DistributedLocks
 /// Reads the holders and the waiters of a lock that are at some places.
 struct StatusRequest: RoutedRequest {
     let keys: LockKeys
-    let places: Range<Int>
+    let holders: Range<Int>
+    let waiters: Range<Int>
     let isWatching: Bool
     var script: Script { .status }
     var options: RequestOptions { isWatching ? [.repeatable, .watching] : .repeatable }
@@ -12,7 +13,7 @@ struct StatusRequest: RoutedRequest {
         call.keys.append(keys.lock)
         call.keys.append(.queue, of: keys)
         call.keys.append(.clients, of: keys)
-        for _ in 0..<2 {
+        for places in [holders, waiters] {
             call.arguments.append(Int64(places.lowerBound))
             call.arguments.append(Int64(places.upperBound - 1))
         }

@@ -14,9 +14,20 @@ extension RedisStore {
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         try await translatingErrors(in: slot(of: name)) {
             let keys = try keys(of: name)
-            observers.add(signal, for: keys.lock)
+            let early = [keys.lock, keys.companion(.clients)].map { (key: $0, signal: ChangeSignal()) }
+            for (key, signal) in early { observers.add(signal, for: key) }
+            defer { for (key, signal) in early { observers.remove(signal, for: key) } }
             let isWatched = claims.tracks.load(ordering: .relaxed)
             let status = try await status(of: name, keys, isWatching: isWatched)
+            // Each renewal of one of several holders changes the lock. Their hash changes when one comes or goes.
+            let isShared = isWatched && status.holders.first.map { $0.mode != .exclusive } == true
+            let watched = early[isShared ? 1 : 0]
+            observers.add(signal, for: watched.key)
+            if watched.signal.isRaised { signal.raise() }
+            if isShared, let expiry = status.holders.compactMap(\.remaining).min() {
+                let pause = min(expiry + .milliseconds(1), .seconds(60))
+                timers.schedule(at: clock.now.advanced(by: pause)) { [weak signal] in signal?.raise() }
+            }
             if !isWatched {
                 // With the first connection it becomes known whether the server reports changes: then the reader reads
                 // again.
@@ -43,8 +54,10 @@ extension RedisStore {
     }
 
     private static let namesAtATime = 100
-    private static let participantsPerRequest = 500
-    private static let maximumWaiters = 10_000
+    /// Holders are ordered by expiry, so a renewal between two requests can hide one. Every pool fits into one.
+    private static let holdersPerRequest = 5_000
+    private static let waitersPerRequest = 500
+    private static let maximumParticipants = 10_000
 
     /// Asks for several names at the same time.
     private func status(of names: [LockName]) async throws -> [LockStatus] {
@@ -71,18 +84,21 @@ extension RedisStore {
 
     private func status(of name: LockName, _ keys: LockKeys, isWatching: Bool = false) async throws -> LockStatus {
         var status = LockStatus(name: name)
-        var first = 0
+        var (holders, waiters) = (0..<Self.holdersPerRequest, 0..<Self.waitersPerRequest)
         while true {
-            let places = first..<first + Self.participantsPerRequest
-            let reply = try await calls.run(StatusRequest(keys: keys, places: places, isWatching: isWatching))
+            let request = StatusRequest(keys: keys, holders: holders, waiters: waiters, isWatching: isWatching)
+            let reply = try await calls.run(request)
             let answer = reply.value
             if configuration.topology != .server { status.server = reply.connection.server?.description }
             // A lock of one holder has no second page.
-            if first == 0 || answer.holders.first?.mode != .exclusive { status.holders += answer.holders }
+            if holders.lowerBound == 0 || answer.holders.first?.mode != .exclusive { status.holders += answer.holders }
             status.waiters += answer.waiters
-            first += Self.participantsPerRequest
-            let isLast = max(answer.waiters.count, answer.holders.count) < Self.participantsPerRequest
-            if isLast || first >= Self.maximumWaiters { return status }
+            let hasMore = [(answer.holders, holders), (answer.waiters, waiters)].contains { found, places in
+                found.count >= places.count && places.upperBound < Self.maximumParticipants
+            }
+            guard hasMore else { return status }
+            holders = holders.upperBound..<holders.upperBound + holders.count
+            waiters = waiters.upperBound..<waiters.upperBound + waiters.count
         }
     }
 

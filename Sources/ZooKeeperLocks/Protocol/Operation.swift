@@ -22,6 +22,8 @@ enum Operation: Hashable, Sendable {
     case watch(paths: [String])
     /// The names of the nodes below each of several nodes, in one answer. Servers have this since 3.6.
     case getChildrenOfAll(paths: [String])
+    /// The data of each of several nodes, in one answer. Servers have this since 3.6.
+    case getDataOfAll(paths: [String])
     /// All of them, or none.
     case multi([MultiOperation])
     /// Ends the session, and deletes the nodes that go with it.
@@ -50,7 +52,7 @@ extension Operation {
         case .setAccess: .setACL
         case .getChildren: .getChildren
         case .watch: .setWatches
-        case .getChildrenOfAll: .multiRead
+        case .getChildrenOfAll, .getDataOfAll: .multiRead
         case .multi: .multi
         case .closeSession: .closeSession
         }
@@ -60,7 +62,7 @@ extension Operation {
     var isWrite: Bool {
         switch self {
         case .create, .delete, .setData, .setAccess, .multi, .closeSession: true
-        case .exists, .getData, .getChildren, .watch, .getChildrenOfAll: false
+        case .exists, .getData, .getChildren, .watch, .getChildrenOfAll, .getDataOfAll: false
         }
     }
 
@@ -112,9 +114,10 @@ extension Operation {
             // No transaction is later: so there are no events of nodes that exist.
             bytes.writeJute(Int64.max)
             WatchPaths(data: paths).write(below: chroot, into: &bytes)
-        case .getChildrenOfAll(let paths):
+        case .getChildrenOfAll(let paths), .getDataOfAll(let paths):
+            let step: OpCode = if case .getDataOfAll = self { .getData } else { .getChildren }
             for path in paths {
-                bytes.writeMultiHeader(type: OpCode.getChildren.rawValue, isDone: false)
+                bytes.writeMultiHeader(type: step.rawValue, isDone: false)
                 bytes.writeJute(chroot.full(path))
                 bytes.writeJute(false)
             }

@@ -14,6 +14,8 @@ enum Reply: Hashable, Sendable {
     case children([String])
     /// The same for each of several nodes.
     case childrenOfAll([Result<[String], ServerError>])
+    /// ``data(_:_:)`` for each of several nodes.
+    case dataOfAll([Result<Reply, ServerError>])
     /// A transaction has happened.
     case results([MultiResult])
 }
@@ -58,6 +60,16 @@ extension Reply {
                     switch type {
                     case MultiResult.failureType: .failure(ServerError(rawValue: try reader.readInt()))
                     case OpCode.getChildren.rawValue: .success(try reader.readChildren())
+                    default: throw .badResult(type)
+                    }
+                }
+            )
+        case .getDataOfAll(let paths):
+            self = .dataOfAll(
+                try reader.readResults(of: paths.count) { (type, reader) throws(JuteError) in
+                    switch type {
+                    case MultiResult.failureType: .failure(ServerError(rawValue: try reader.readInt()))
+                    case OpCode.getData.rawValue: .success(.data(try reader.readBytes(), try Stat(from: &reader)))
                     default: throw .badResult(type)
                     }
                 }

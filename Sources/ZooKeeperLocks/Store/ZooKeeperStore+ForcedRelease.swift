@@ -70,3 +70,15 @@ extension ZooKeeperStore {
         return true
     }
 }
+
+extension ZooKeeperStore: WaiterRemoving {
+    package func removeWaiter(_ claim: LockClaim) async throws {
+        let place = try nodes(of: claim.name)
+        try await translatingErrors {
+            for waiter in try await queue(place, children(of: place.queue)).waiters
+            where waiter.text.owner == claim.owner {
+                _ = try await delete(waiter.paths, until: requestDeadline)
+            }
+        }
+    }
+}

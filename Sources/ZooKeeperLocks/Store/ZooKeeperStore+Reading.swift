@@ -5,6 +5,10 @@ import Synchronization
 extension ZooKeeperStore {
     /// How many nodes are asked about in one go.
     private static let portion = 256
+    /// How many nodes of claims one request reads: some 300 KB.
+    private static let claimsPerRequest = 1_024
+    /// So many are read one by one, since a server before 3.6 ends the connection at a request for several.
+    private static let fewNodes = 4
 
     /// When to give up on a request that is sent now.
     var requestDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.requestTimeout) }
@@ -50,18 +54,38 @@ extension ZooKeeperStore {
         return found
     }
 
-    /// What a server says of the children of each node: in one answer, which costs a tenth of as many answers.
+    /// Reads several nodes with one request, which costs a tenth of as many; `nil` if they must be read one by one.
+    private func read(together operation: Operation) async throws -> Reply? {
+        guard !asksSingly.load(ordering: .relaxed) else { return nil }
+        switch try await read([operation]).first {
+        case .success(let answer)?:
+            if case .failure(.unimplemented) = answer.result { asksSingly.store(true, ordering: .relaxed) }
+            return try? answer.result.get()
+        // The request or its answer was too long.
+        case .failure(.refused)?, nil: return nil
+        case .failure(let failure)?: throw failure
+        }
+    }
+
+    private func data(of paths: [String]) async throws -> [Result<Reply, ServerError>] {
+        if paths.count > Self.fewNodes,
+            case .dataOfAll(let results) = try await read(together: .getDataOfAll(paths: paths))
+        {
+            return results
+        }
+        var results: [Result<Reply, ServerError>] = []
+        for paths in paths.batches(of: Self.portion) {
+            results += try await read(paths.map { .getData(path: $0) }).map { try $0.get().result }
+        }
+        return results
+    }
+
+    /// What a server says of the children of each node.
     private func listings(of directories: [String]) async throws -> [Result<[String], ServerError>] {
-        if directories.count > 1, !asksSingly.load(ordering: .relaxed) {
-            let outcomes = try await read([.getChildrenOfAll(paths: directories)])
-            switch outcomes.first {
-            case .success(let answer)?:
-                if case .success(.childrenOfAll(let listings)) = answer.result { return listings }
-                if case .failure(.unimplemented) = answer.result { asksSingly.store(true, ordering: .relaxed) }
-            case .failure(.refused)?: break  // The answer was too long; several answers may not be.
-            case .failure(let failure)?: throw failure
-            case nil: break
-            }
+        if directories.count > 1,
+            case .childrenOfAll(let listings) = try await read(together: .getChildrenOfAll(paths: directories))
+        {
+            return listings
         }
         return try await read(directories.map { .getChildren(path: $0) }).map { outcome in
             switch try outcome.get().result {
@@ -115,10 +139,9 @@ extension ZooKeeperStore {
         var claims: [LockQueue.Claim] = []
         // The nodes of one claim were made in one transaction.
         var places: [Int64: Int] = [:]
-        for paths in paths.batches(of: Self.portion) {
-            let outcomes = try await read(paths.map { .getData(path: $0) })
-            for (path, outcome) in zip(paths, outcomes) {
-                guard let (data, stat) = try await content(of: path, try outcome.get().result) else { continue }
+        for paths in paths.batches(of: Self.claimsPerRequest) {
+            for (path, result) in zip(paths, try await data(of: paths)) {
+                guard let (data, stat) = try await content(of: path, result) else { continue }
                 if let place = places[stat.czxid] {
                     claims[place].paths.append(path)
                 } else {

@@ -14,6 +14,7 @@ import Testing
         var fixture = StoreFixture {
             var configuration = FileStoreConfiguration(directory: directory)
             configuration.kernelReportsHangUp = kernelReportsHangUp
+            configuration.kernelReportsChanges = kernelReportsHangUp
             return try FileStore(configuration)
         }
         fixture.limit = .seconds(120)

@@ -57,7 +57,7 @@ import Testing
         // Nothing of the slow part needs the guard: it is done while another process has it.
         let file = open("\(room.path)/locks/x.lock", O_RDWR | O_CLOEXEC)
         #expect(flock(file, LOCK_EX) == 0)
-        let draft = try note.draft([1], by: session.id)
+        let draft = try note.draft([1])
         #expect(try note.read().isEmpty)
         guard case .busy = try session.replace(note, with: draft, under: claim) else {
             Issue.record("the change needs the guard")

@@ -42,7 +42,7 @@ extension FuzzTarget {
         .create(path: "/a", mode: .ephemeralSequential), .create(path: "/a", mode: .container), .delete(path: "/a"),
         .exists(path: "/a"), .getData(path: "/a"), .getChildren(path: "/a"),
         .multi([.check(path: "/a")]),
-        .getChildrenOfAll(paths: ["/a", "/b"]),
+        .getChildrenOfAll(paths: ["/a", "/b"]), .getDataOfAll(paths: ["/a", "/b"]),
         .multi([MultiOperation](repeating: .delete(path: "/a"), count: 3)),
         .multi([MultiOperation](repeating: .delete(path: "/a"), count: 5)),
     ]
@@ -51,6 +51,7 @@ extension FuzzTarget {
     private static func room(_ reply: Reply) -> Int {
         switch reply {
         case .data(let bytes, _): bytes.capacity
+        case .dataOfAll(let nodes): nodes.reduce(0) { $0 + room((try? $1.get()) ?? .done) }
         case .children(let names): names.capacity * MemoryLayout<String>.stride
         case .childrenOfAll(let listings): listings.reduce(0) { $0 + room(.children((try? $1.get()) ?? [])) }
         default: 0
@@ -68,6 +69,7 @@ extension FuzzTarget {
             }
         case .results(let results):
             results.reduce(0) { if case .created(let path) = $1 { $0 + path.utf8.count } else { $0 } }
+        case .dataOfAll(let nodes): nodes.reduce(0) { $0 + size((try? $1.get()) ?? .done) }
         case .done, .stat: 0
         }
     }

@@ -14,10 +14,15 @@ import Testing
         #expect(url?.isLocal == true)
     }
 
+    @Test func `A group is no part of the path`() {
+        let url = FileURL("file:///a/?group=domain%20users\n")
+        #expect(url?.path == "/a" && url?.group == "domain users")
+    }
+
     @Test(arguments: [
         "file:", "file:a", "file://", "file:///", "file:///.", "file:///a?b", "file:///a#b", "file:///a%2",
         "file:///a?\u{301}b", "file:///a#\u{301}b",
-        "file:///a%zz",
+        "file:///a%zz", "file:///a?group=", "file:///a?group=b&c=d", "file:///a?group=b#c", "file:///a?group=%00",
         "file:///a%+1", "file:///a%00", "file:///a%ff", "http:///a", "a",
     ])
     func `Texts that name no folder are refused`(_ text: String) {

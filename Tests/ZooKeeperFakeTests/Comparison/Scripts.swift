@@ -112,6 +112,7 @@ extension Script {
         .request(client: 1, .exists(path: "/a", watch: true)), .request(client: 1, .getData(path: "/a")),
         .request(client: 1, .getChildren(path: "/a")), .request(client: 1, .delete(path: "/a/b")),
         .request(client: 1, .getChildrenOfAll(paths: ["/a/b", "/a", "/none", "/"])),
+        .request(client: 1, .getDataOfAll(paths: ["/a/b", "/a", "/none"])),
         .request(client: 1, .create(path: "/a/c", mode: .persistent)),
         .request(client: 1, .setData(path: "/a", data: [])),
         .request(client: 1, .multi([.check(path: "/a")])), .request(client: 1, .setData(path: "/a/b", data: [])),

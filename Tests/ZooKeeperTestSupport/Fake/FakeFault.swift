@@ -49,7 +49,7 @@ extension FakeRequest {
         switch self {
         case .change(let step, _): [step.path]
         case .multi(let steps): steps.map(\.path)
-        case .getChildrenOfAll(let paths): paths
+        case .getChildrenOfAll(let paths), .getDataOfAll(let paths): paths
         case .exists(let path, _), .getData(let path, _), .getChildren(let path, _): [path]
         case .setWatches(_, let paths): paths.data + paths.exists + paths.children
         case .ping, .auth, .closeSession, .unknown, .refused: []

@@ -10,6 +10,7 @@ enum FakeRequest {
     case getData(path: String, watch: Bool)
     case getChildren(path: String, watch: Bool)
     case getChildrenOfAll(paths: [String])
+    case getDataOfAll(paths: [String])
     case ping
     case setWatches(since: Int64, WatchPaths)
     case auth(scheme: String, secret: [UInt8])
@@ -51,7 +52,7 @@ extension FakeRequest {
         case .exists: self = .exists(path: try reader.readText(), watch: try reader.readBool())
         case .getData: self = .getData(path: try reader.readText(), watch: try reader.readBool())
         case .getChildren: self = .getChildren(path: try reader.readText(), watch: try reader.readBool())
-        case .multiRead: self = .getChildrenOfAll(paths: try Self.readPaths(&reader))
+        case .multiRead: self = try Self.multiRead(&reader)
         case .ping: self = .ping
         case .setWatches: self = .setWatches(since: try reader.readLong(), try WatchPaths(&reader))
         case .auth:
@@ -62,15 +63,16 @@ extension FakeRequest {
         }
     }
 
-    /// The nodes whose children are asked for, each in a request of its own.
-    private static func readPaths(_ reader: inout JuteReader) throws(JuteError) -> [String] {
-        var paths: [String] = []
+    /// Several reads of one kind.
+    private static func multiRead(_ reader: inout JuteReader) throws(JuteError) -> FakeRequest {
+        var (paths, code) = ([String](), OpCode.getChildren)
         while true {
             let type = try reader.readInt()
             let isDone = try reader.readBool()
             _ = try reader.readInt()
-            if isDone { return paths }
-            guard type == OpCode.getChildren.rawValue else { throw .badResult(type) }
+            if isDone { return code == .getData ? .getDataOfAll(paths: paths) : .getChildrenOfAll(paths: paths) }
+            if paths.isEmpty, type == OpCode.getData.rawValue { code = .getData }
+            guard type == code.rawValue else { throw .badResult(type) }
             paths.append(try reader.readText())
             _ = try reader.readBool()
         }

@@ -71,9 +71,10 @@ extension FakeZooKeeper {
                 bytes.writeJute(listed(node.scrambledChildren, of: path, server)) { $1.writeJute($0) }
             }
             if found && watch { servers[server].childWatches.add(path, connection) }
-        case .getChildrenOfAll(let paths):
+        case .getChildrenOfAll(let paths), .getDataOfAll(let paths):
+            let step: OpCode = if case .getDataOfAll = request { .getData } else { .getChildren }
             reply(xid, zxid, .ok, connection) { bytes in
-                for path in paths { writeChildren(of: path, connection, server, into: &bytes) }
+                for path in paths { write(step, of: path, connection, server, into: &bytes) }
                 bytes.writeMultiHeader(-1, true, -1)
             }
         case .setWatches(let since, let paths):
@@ -110,14 +111,19 @@ extension FakeZooKeeper {
         return true
     }
 
-    private func writeChildren(of path: String, _ connection: Int, _ server: Int, into bytes: inout ByteBuffer) {
+    private func write(_ step: OpCode, of path: String, _ connection: Int, _ server: Int, into bytes: inout ByteBuffer)
+    {
         let identities = connections[connection]?.identities ?? []
         guard let node = servers[server].tree.node(path), FakeIdentity.allows(node.access, .read, identities) else {
             let error: ServerError = servers[server].tree.node(path) == nil ? .noNode : .noAuth
             bytes.writeMultiHeader(-1, false, error.rawValue)
             return bytes.writeJute(error.rawValue)
         }
-        bytes.writeMultiHeader(OpCode.getChildren.rawValue, false, 0)
+        bytes.writeMultiHeader(step.rawValue, false, 0)
+        guard step == .getChildren else {
+            bytes.writeJute(node.data)
+            return node.clientStat.write(into: &bytes)
+        }
         bytes.writeJute(listed(node.scrambledChildren, of: path, server)) { $1.writeJute($0) }
     }
 

@@ -10,7 +10,7 @@ MIDDLE = 20 + QUESTION_WIDTH / 2
 def draw() -> Picture:
     picture = Picture("Which store to take: files on one machine, a server on several", 3 * STEP + HEIGHT + 40)
     top, second, middle, bottom = (20 + row * STEP for row in range(4))
-    question(picture, top, "Do all programs run on one machine, as one user?")
+    question(picture, top, "Do all programs run on one machine?")
     question(picture, second, "Do the locks protect data in PostgreSQL?")
     question(picture, middle, "Must every lock survive the loss of a server?")
     answer(picture, top, "files", "file:///var/lock/app", "no server to run")

@@ -2,6 +2,11 @@
 public struct FileStoreConfiguration: Sendable {
     /// The directory. It is created if only its last component is missing.
     public var directory: String
+    /// The name or number of a Unix group whose members share the directory; `nil` for a private directory.
+    ///
+    /// Root must create the directory: `install -d -o root -g GROUP -m 2770 DIRECTORY`. Members can break each other's
+    /// locks.
+    public var group: String?
     /// Finds the kind of file system that the directory is on.
     package var fileSystemProbe: @Sendable (Descriptor) -> FileSystemKind = { FileSystemKind.probe($0) }
     /// The clock for claims that are kept without a process.
@@ -13,6 +18,8 @@ public struct FileStoreConfiguration: Sendable {
     #else
         package var kernelReportsHangUp = false
     #endif
+    /// Whether to try the kernel's reports of writes to lock files. Without them the readers of a status poll.
+    package var kernelReportsChanges = true
     /// How often a session with claims checks that its files are in place, if the system does not report changes of
     /// files.
     package var tickInterval = Duration.seconds(2)

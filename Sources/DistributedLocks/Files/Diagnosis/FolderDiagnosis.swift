@@ -1,6 +1,6 @@
 import SystemCLibrary
 
-/// The checks of the folder of a ``FileStore``. The trial runs in a folder of its own, so that the store's folder stays
+/// The checks of the folder of a ``FileStore``. The trial runs in a folder of its own, so that a private folder stays
 /// as it is, or missing.
 package struct FolderDiagnosis {
     private static let folder = Finding.Check(
@@ -26,6 +26,7 @@ package struct FolderDiagnosis {
     }
 
     package func run() async -> [Finding] {
+        if let group = configuration.group { return await run(for: group) }
         let (path, exists) = (configuration.directory, DirectoryPath.exists(configuration.directory))
         let place = exists ? path : parent
         let directory: Descriptor
@@ -40,7 +41,30 @@ package struct FolderDiagnosis {
             return [found, Self.fileSystem.unfit("there are no locks in \(reason)", remedy: "Name another store.")]
         }
         let local = Self.fileSystem.ok("it is local")
-        return [found, local, await trial(in: place)] + (exists ? [leftovers(in: directory)] : [])
+        let sessions = try? Descriptor.open(LockDirectory.sessionsName, in: directory, O_RDONLY | O_DIRECTORY)
+        return [found, local, await trial(in: place)] + (exists ? [leftovers(in: sessions, Peers.isAlive(_:in:))] : [])
+    }
+
+    private func run(for group: String) async -> [Finding] {
+        let (path, probe) = (configuration.directory, configuration.fileSystemProbe)
+        let directory: LockDirectory
+        do throws(LockError) {
+            directory = try LockDirectory(
+                path: path,
+                group: group,
+                label: "file://" + path,
+                random: checkup.random,
+                probe: probe
+            )
+        } catch {
+            return [Self.folder.unfit("\(error)", remedy: "Fix the folder, or name another one.")]
+        }
+        return [
+            Self.folder.ok("\(path) is shared by root and the group \(group), who can break each other's locks"),
+            Self.fileSystem.ok("it is local"),
+            await trial(of: checkup.scratchName(), configuration),
+            leftovers(in: directory.sessions) { id, _ in Peers(directory: directory) {}.isAlive(id) },
+        ]
     }
 
     /// The folder in which the first use makes something.
@@ -78,8 +102,12 @@ package struct FolderDiagnosis {
         var scratch = configuration
         scratch.directory = "\(place)/\(checkup.scratchName())"
         defer { Self.remove(scratch.directory) }
-        return await checkup.trial(of: "trial") { _ in
-            try FileStore(scratch, clock: checkup.clock, wallClock: checkup.wallClock, random: checkup.random)
+        return await trial(of: "trial", scratch)
+    }
+
+    private func trial(of name: String, _ configuration: FileStoreConfiguration) async -> Finding {
+        await checkup.trial(of: name) { _ in
+            try FileStore(configuration, clock: checkup.clock, wallClock: checkup.wallClock, random: checkup.random)
         }
     }
 
@@ -90,12 +118,12 @@ package struct FolderDiagnosis {
         _ = entries == nil ? unlink(path) : rmdir(path)
     }
 
-    private func leftovers(in root: Descriptor) -> Finding {
+    private func leftovers(in sessions: Descriptor?, _ isAlive: (SessionID, Descriptor) -> Bool) -> Finding {
         var dead = 0
-        if let sessions = try? Descriptor.open(LockDirectory.sessionsName, in: root, O_RDONLY | O_DIRECTORY) {
+        if let sessions {
             for case (let id, .alive)? in ((try? sessions.entries()) ?? []).map(SessionFileName.parse) {
                 // A session that has just ended is not alive either, but its file is gone.
-                let isDead = !Peers.isAlive(id, in: sessions)
+                let isDead = !isAlive(id, sessions)
                 if isDead, (try? sessions.attributes(of: SessionFileName.alive.of(id))) != nil { dead += 1 }
             }
         }

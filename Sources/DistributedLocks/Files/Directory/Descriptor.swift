@@ -107,9 +107,8 @@ package final class Descriptor: Sendable {
         _ = flock(number, LOCK_UN)
     }
 
-    /// Lets only the owner read and write the file, whatever the umask was when it was made.
-    func makePrivate() throws(PlatformErrno) {
-        _ = try PlatformErrno.check { fchmod(number, 0o600) }
+    func setMode(_ mode: mode_t) throws(PlatformErrno) {
+        _ = try PlatformErrno.check { fchmod(number, mode) }
     }
 
     /// The attributes of the file.
@@ -192,8 +191,8 @@ package final class Descriptor: Sendable {
         #if os(Linux) || os(Android)
             // UTIME_NOW and UTIME_OMIT, macros that are not imported
             let (now, same) = (timespec(tv_sec: 0, tv_nsec: (1 << 30) - 1), timespec(tv_sec: 0, tv_nsec: (1 << 30) - 2))
-            _ = futimens(number, [now, same])
-            _ = futimens(number, [same, now])
+            // Only the owner may set one alone.
+            _ = futimens(number, [now, same]) == 0 ? futimens(number, [same, now]) : futimens(number, nil)
         #else
             _ = futimens(number, nil)
         #endif

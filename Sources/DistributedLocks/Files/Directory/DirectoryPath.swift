@@ -38,12 +38,7 @@ enum DirectoryPath {
     /// The user's home in the user database, not in the environment, if locks can be kept there: it has to belong to
     /// the user, and to be on a local file system.
     static func usableHome() -> String? {
-        var buffer = [CChar](repeating: 0, count: 16_384)
-        var entry = passwd()
-        var found: UnsafeMutablePointer<passwd>?
-        guard getpwuid_r(geteuid(), &entry, &buffer, buffer.count, &found) == 0, let directory = found?.pointee.pw_dir
-        else { return nil }
-        let home = String(cString: directory)
+        guard let home = SystemUser(id: geteuid())?.home else { return nil }
         guard home.isAbsolutePath, home != "/", let file = try? Descriptor.open(home, O_RDONLY | O_DIRECTORY),
             let info = try? file.attributes(), info.st_uid == geteuid(), FileSystemKind.probe(file) == .local
         else { return nil }

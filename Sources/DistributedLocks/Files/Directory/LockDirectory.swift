@@ -1,6 +1,8 @@
 import SystemCLibrary
 
-/// The directory of a ``FileStore``, checked and open: only its owner can have put files there.
+/// The directory of a ``FileStore``, checked and open: only its owner or its group can have put files there.
+///
+/// The directory of a group has no subdirectories, since members could move them.
 package final class LockDirectory: Sendable {
     /// The absolute path.
     let path: String
@@ -13,6 +15,9 @@ package final class LockDirectory: Sendable {
     let locks: Descriptor
     /// The directory of the sessions' files.
     let sessions: Descriptor
+    /// `nil` for a private directory.
+    let group: GroupFiles?
+    let random: RandomSource
 
     static let locksName = "locks"
     static let sessionsName = "sessions"
@@ -21,25 +26,37 @@ package final class LockDirectory: Sendable {
     ///
     /// - Parameters:
     ///   - path: An absolute path without a trailing slash.
+    ///   - groupName: The group that shares it.
     ///   - label: The store's label.
+    ///   - random: The source of temporary names.
     ///   - probe: Finds the kind of file system.
     /// - Throws: `LockError.denied(store:reason:)` if another user could have changed the directory, or owns it;
     ///   `LockError.unsupported(store:feature:)` on a network file system; `LockError.storeFailed(store:reason:)` or
     ///   `LockError.invalid(_:)` for other failures.
     package init(
         path: String,
+        group groupName: String?,
         label: String,
+        random: RandomSource,
         probe: @Sendable (Descriptor) -> FileSystemKind
     ) throws(LockError) {
         self.path = path
         self.label = label
         let opener = DirectoryOpener(label: label)
-        try Self.checkWay(to: path, label: label)
-        if !DirectoryPath.exists(path) { DirectoryPath.makeParents(ofDefault: path) }
-        root = try opener.open(path, in: nil, shown: path)
+        self.random = random
+        if let groupName {
+            let opened = try GroupDirectory(path: path, group: groupName, label: label).open(without: Self.locksName)
+            (root, group) = (opened.root, opened.files)
+        } else {
+            try Self.checkWay(to: path, label: label)
+            if !DirectoryPath.exists(path) { DirectoryPath.makeParents(ofDefault: path) }
+            (root, group) = (try opener.open(path, in: nil, shown: path), nil)
+        }
         if let reason = probe(root).reason { throw .unsupported(store: label, feature: reason) }
-        locks = try opener.open(Self.locksName, in: root, shown: path + "/" + Self.locksName)
-        sessions = try opener.open(Self.sessionsName, in: root, shown: path + "/" + Self.sessionsName)
+        locks = groupName != nil ? root : try opener.open(Self.locksName, in: root, shown: path + "/" + Self.locksName)
+        sessions =
+            groupName != nil
+            ? root : try opener.open(Self.sessionsName, in: root, shown: path + "/" + Self.sessionsName)
         keepFromAging()
     }
 
@@ -65,7 +82,7 @@ package final class LockDirectory: Sendable {
 
     /// The paths that must not be moved while the directory is in use: its own, and those of all its parents.
     var placesToWatch: [String] {
-        var paths = ["\(path)/\(Self.locksName)", "\(path)/\(Self.sessionsName)"]
+        var paths = group != nil ? [] : ["\(path)/\(Self.locksName)", "\(path)/\(Self.sessionsName)"]
         var rest = path.pathParts[...]
         while !rest.isEmpty {
             paths.append("/" + rest.joined(separator: "/"))
@@ -75,17 +92,21 @@ package final class LockDirectory: Sendable {
     }
 
     /// The path of a lock file, for messages.
-    func path(ofLock fileName: String) -> String { "\(path)/\(Self.locksName)/\(fileName)" }
+    func path(ofLock fileName: String) -> String { path(of: fileName, in: Self.locksName) }
 
     /// The path of a session's file, for messages.
-    func path(ofSession fileName: String) -> String { "\(path)/\(Self.sessionsName)/\(fileName)" }
+    func path(ofSession fileName: String) -> String { path(of: fileName, in: Self.sessionsName) }
+
+    private func path(of fileName: String, in subdirectory: String) -> String {
+        group == nil ? "\(path)/\(subdirectory)/\(fileName)" : "\(path)/\(fileName)"
+    }
 
     /// Whether the path still leads to these directories: they have not been removed, renamed or replaced.
     var isInPlace: Bool {
         var info = stat()
         guard lstat(path, &info) == 0 else { return false }
         return (try? root.attributes()).map(FileIdentity.init) == FileIdentity(info)
-            && holds(locks, Self.locksName) && holds(sessions, Self.sessionsName)
+            && (group != nil || holds(locks, Self.locksName) && holds(sessions, Self.sessionsName))
     }
 
     private func holds(_ directory: Descriptor, _ name: String) -> Bool {

@@ -18,8 +18,10 @@ package struct PathCheck {
     private var linksLeft = 40
 
     /// A check for the user of this process.
-    package init() {
-        trusted = [0, geteuid()]
+    package init() { self.init(user: geteuid()) }
+
+    init(user: uid_t) {
+        trusted = [0, user]
         // In a container the machine's root user may not be visible as such; the owner of `/` can change every file
         // anyway.
         var root = stat()

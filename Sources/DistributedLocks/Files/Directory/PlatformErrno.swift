@@ -67,6 +67,12 @@ extension LockError {
             self = .invalid("cannot \(action): the path is too long; choose a shorter directory")
         case ELOOP:
             self = .denied(store: store, reason: "cannot \(action): a symbolic link is in its place; remove it")
+        case EMLINK:
+            self = .denied(
+                store: store,
+                reason: "cannot \(action): it is a link, or has the wrong type, group or mode; remove it"
+            )
+            return
         case ENOENT:
             self = .storeFailed(
                 store: store,

@@ -70,11 +70,11 @@ final class LockFile: Sendable {
         makeRoom: @escaping () -> Void
     ) throws(LockError) -> LockFile? {
         do throws(PlatformErrno) {
-            let flags = O_RDWR | O_NONBLOCK | (creating ? O_CREAT : 0)
-            let file = try Descriptor.openUntimed(fileName, in: directory.locks, flags, makeRoom: makeRoom)
+            let flags = O_RDWR | (creating ? O_CREAT : 0)
+            let file = try directory.open(fileName, in: directory.locks, flags, makeRoom: makeRoom)
             let info = try file.attributes()
             guard info.kind == S_IFREG else { throw PlatformErrno(code: EINVAL) }
-            if info.st_mode & 0o777 != 0o600 { try file.makePrivate() }
+            try directory.repairMode(of: file, info)
             let identity = FileIdentity(info)
             return LockFile(file: file, identity: identity, fileName: fileName, name: name, directory: directory)
         } catch {
@@ -138,6 +138,8 @@ final class LockFile: Sendable {
 
     /// Whether the file has been removed, and is only open here.
     var isRemoved: Bool { (try? file.attributes()).map { $0.st_nlink == 0 } ?? false }
+
+    var modified: UnixTime? { try? file.attributes().modified }
 
     /// Touches the file.
     func touch() {

@@ -6,9 +6,9 @@ struct NoteFile {
     private let directory: LockDirectory
     private let makeRoom: () -> Void
 
-    private static let draftSuffix = ".draft"
+    private static let draftSuffix = GroupFiles.draftSuffix
 
-    /// Whether a file is a draft of a note, which a killed process may leave.
+    /// Whether a file is a draft, which a killed process may leave.
     static func isDraft(_ fileName: String) -> Bool {
         // The second suffix is that of earlier versions.
         fileName.hasSuffix(draftSuffix) || fileName.hasSuffix(".note.new")
@@ -29,7 +29,7 @@ struct NoteFile {
     /// The note; empty if there is none.
     func read() throws(LockError) -> [UInt8] {
         do throws(PlatformErrno) {
-            let file = try Descriptor.open(fileName, in: directory.locks, O_RDONLY | O_NONBLOCK, makeRoom: makeRoom)
+            let file = try directory.open(fileName, in: directory.locks, O_RDONLY, makeRoom: makeRoom)
             var bytes = [UInt8](repeating: 0, count: LockNote.maximumLength)
             let count = try file.read(into: &bytes, bytes.indices, at: 0)
             return Array(bytes.prefix(count))
@@ -44,18 +44,14 @@ struct NoteFile {
     /// That takes long on a busy disk, so it is done before the lock file is guarded, and only ``replace(with:)`` under
     /// the guard.
     ///
-    /// - Parameters:
-    ///   - bytes: The note.
-    ///   - session: The session that writes it. No other session has a draft of this name.
+    /// - Parameter bytes: The note.
     /// - Returns: The name of the draft; `nil` for an empty note, which has no file.
     /// - Throws: Why it cannot be written.
-    func draft(_ bytes: [UInt8], by session: SessionID) throws(LockError) -> String? {
+    func draft(_ bytes: [UInt8]) throws(LockError) -> String? {
         guard !bytes.isEmpty else { return nil }
-        let draft = "\(fileName).\(session)\(Self.draftSuffix)"
+        let draft = "\(fileName).\(OwnerID(from: directory.random))\(Self.draftSuffix)"
         do throws(PlatformErrno) {
-            let flags = O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK
-            let file = try Descriptor.open(draft, in: directory.locks, flags, makeRoom: makeRoom)
-            try file.makePrivate()
+            let file = try directory.create(draft, in: directory.locks, makeRoom: makeRoom)
             try file.write(bytes, at: 0)
             try file.sync()
             return draft

@@ -18,7 +18,7 @@ struct TokenFloor {
     /// The number; zero if the file does not exist.
     func read(makeRoom: @escaping () -> Void) throws(LockError) -> FencingToken {
         do throws(PlatformErrno) {
-            let file = try Descriptor.open(Self.fileName, in: directory.root, O_RDONLY | O_NONBLOCK, makeRoom: makeRoom)
+            let file = try directory.open(Self.fileName, in: directory.root, O_RDONLY, makeRoom: makeRoom)
             return try Self.number(in: file)
         } catch {
             if error.code == ENOENT { return FencingToken(rawValue: 0) }
@@ -31,8 +31,8 @@ struct TokenFloor {
     /// - Returns: `false` if another process is changing it.
     func raise(to token: FencingToken) throws(LockError) -> Bool {
         do throws(PlatformErrno) {
-            let file = try Descriptor.open(Self.fileName, in: directory.root, O_RDWR | O_CREAT | O_NONBLOCK)
-            if try file.attributes().st_mode & 0o777 != 0o600 { try file.makePrivate() }
+            let file = try directory.open(Self.fileName, in: directory.root, O_RDWR | O_CREAT)
+            try directory.repairMode(of: file, file.attributes())
             guard try file.tryLock(exclusive: true) else { return false }
             defer { file.unlock() }
             guard try Self.number(in: file) < token else { return true }

@@ -33,6 +33,7 @@ extension FileSession {
 
     /// Refuses the work that will not be done.
     func refuseWork(_ outcome: WaitOutcome<HeldClaim>) {
+        changes.observers.raiseAll()
         for batch in workQueue.close() {
             for arrival in batch.arrivals { arrival.end(outcome) }
             for departure in batch.departures { departure.answer?.open(.success(.notFound)) }

@@ -1,15 +1,56 @@
 extension FileSession {
     /// The holders and waiters with live sessions.
-    func status(of name: LockName) throws(LockError) -> Section<LockStatus> {
+    ///
+    /// If the name `isObserved`, the thread watches the holders. It removes one that dies, which changes the file.
+    func status(of name: LockName, isObserved: Bool) throws(LockError) -> Section<LockStatus> {
+        var marks: [QueueMark<SessionTag>] = []
         let section = try attempt(name, creating: false) { queue, step throws(LockError) -> LockStatus in
             try pruneAll(&queue, &step)
+            if isObserved || directory.group != nil { marks = try queue.marks(in: queue.allPositions).map(\.mark) }
+            if isObserved {
+                let holders = Set(marks.filter { $0.token != nil }.map(\.tag.session))
+                registry.observe(Array(holders.subtracting([id, .none])), for: name)
+            }
             return try queue.status(of: name) { $0.kept.map { max(remaining($0), .zero) } }
         }
+        if case .done(let status) = section, directory.group != nil { return .done(withUsers(status, marks)) }
         guard case .former(let file) = section else { return section }
         let holders = file.holders.map { $0.participant(remaining: $0.tag.kept.map { max(remaining($0), .zero) }) }
         return .done(
             LockStatus(name: name, holders: holders, waiters: file.waiters.map { $0.participant(remaining: nil) })
         )
+    }
+
+    /// Adds the owners of the sessions' files. The user database may be slow, so no lock file is guarded meanwhile.
+    private func withUsers(_ status: LockStatus, _ marks: [QueueMark<SessionTag>]) -> LockStatus {
+        var (names, users) = ([UInt32: String](), [OwnerID?: String]())
+        for mark in marks {
+            guard let user = peers.user(of: mark.tag.session) else { continue }
+            names[user] = names[user] ?? SystemUser(id: user)?.name ?? "\(user)"
+            users[mark.owner] = names[user]
+        }
+        var status = status
+        for index in status.holders.indices { status.holders[index].holder.user = users[status.holders[index].owner] }
+        for index in status.waiters.indices { status.waiters[index].holder.user = users[status.waiters[index].owner] }
+        return status
+    }
+
+    /// Raises the signals of the readers whose files have changed.
+    func reportChanges() {
+        for name in changes.takeChanged() {
+            registry.observe([], for: name)
+            changes.observers.raise(name)
+        }
+    }
+
+    /// Removes a waiter. Its session finds it missing, and queues it again.
+    func removeWaiter(_ claim: LockClaim) throws(LockError) -> Section<Void> {
+        let section = try attempt(claim.name, creating: false) { queue, step throws(LockError) in
+            let marks = try queue.removeAll(step.context, &step.news) { $0.owner == claim.owner && $0.token == nil }
+            for mark in marks { deliver(.review, mark) }
+        }
+        wakeThread()
+        return section
     }
 
     /// Takes the name away from the holders that match.

@@ -32,6 +32,7 @@ final class FileSession: Sendable {
     let thread: SessionThread
     let peers: Peers
     let workQueue = WorkQueue()
+    let changes = ChangeWatch()
     let timers: TimerQueue<SessionTimer>
     let cache: LockFileCache
     let tokenFloor: TokenFloor
@@ -46,7 +47,13 @@ final class FileSession: Sendable {
         let configuration = settings.configuration
         let cache = LockFileCache(limit: configuration.openFileLimit)
         let probe = configuration.fileSystemProbe
-        directory = try LockDirectory(path: configuration.directory, label: label, probe: probe)
+        directory = try LockDirectory(
+            path: configuration.directory,
+            group: configuration.group,
+            label: label,
+            random: settings.random,
+            probe: probe
+        )
         guard directory.root.hasRoom(for: SpareDescriptors.needed) else {
             throw LockError(PlatformErrno(code: EMFILE), trying: "use \(configuration.directory)", store: label)
         }

@@ -151,7 +151,9 @@ extension FileSession {
             else {
                 continue
             }
-            file.touch()
+            // One of many holders is enough, and each touch wakes the readers of the status.
+            let age = file.modified.flatMap(settings.wallClock.now.age(of:))
+            if age.map({ $0 >= configuration.touchInterval / 2 }) ?? true { file.touch() }
         }
     }
 }

@@ -24,7 +24,7 @@ struct PlaceWatch {
 
     #if os(Linux) || os(Android)
         // The removal of an open file is reported as a change of its attributes.
-        private static let ofFiles = UInt32(IN_DELETE_SELF | IN_MOVE_SELF | IN_ATTRIB)
+        private static let ofFiles = UInt32(IN_DELETE_SELF | IN_MOVE_SELF | IN_ATTRIB | IN_DONT_FOLLOW)
         private static let ofDirectories = UInt32(IN_DELETE_SELF | IN_MOVE_SELF)
 
         /// Begins to watch the session's files and directories.
@@ -76,35 +76,19 @@ struct PlaceWatch {
         /// The changes since the last call.
         mutating func changes() -> Set<Change> {
             var result: Set<Change> = []
-            var buffer = [UInt8](repeating: 0, count: 16_384)
-            while true {
-                let count = queue.withNumber { number in
-                    buffer.withUnsafeMutableBytes { read(number, $0.baseAddress, $0.count) }
+            for (watch, events) in queue.takeFileEvents() {
+                if events & UInt32(IN_Q_OVERFLOW) != 0 { result.insert(.anything) }
+                if case .lock(let name)? = meanings[watch], events == UInt32(IN_ATTRIB) {
+                    result.insert(.attributes(name))
+                } else if let meaning = meanings[watch] {
+                    result.insert(meaning)
                 }
-                guard count > 0 else { return result }
-                var offset = 0
-                // An event: the watch, a mask, a cookie, the length of the name that follows.
-                while offset + 16 <= count {
-                    let (watch, length, events) = buffer.withUnsafeBytes { bytes in
-                        (
-                            bytes.loadUnaligned(fromByteOffset: offset, as: Int32.self),
-                            bytes.loadUnaligned(fromByteOffset: offset + 12, as: UInt32.self),
-                            bytes.loadUnaligned(fromByteOffset: offset + 4, as: UInt32.self)
-                        )
-                    }
-                    if events & UInt32(IN_Q_OVERFLOW) != 0 { result.insert(.anything) }
-                    if case .lock(let name)? = meanings[watch], events == UInt32(IN_ATTRIB) {
-                        result.insert(.attributes(name))
-                    } else if let meaning = meanings[watch] {
-                        result.insert(meaning)
-                    }
-                    if events & UInt32(IN_IGNORED) != 0, case .lock(let name)? = meanings.removeValue(forKey: watch) {
-                        watches[name] = nil
-                        session.cache.unwatch(name)
-                    }
-                    offset += 16 + Int(length)
+                if events & UInt32(IN_IGNORED) != 0, case .lock(let name)? = meanings.removeValue(forKey: watch) {
+                    watches[name] = nil
+                    session.cache.unwatch(name)
                 }
             }
+            return result
         }
     #else
         /// This system has no watch.

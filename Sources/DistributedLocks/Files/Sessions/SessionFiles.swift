@@ -22,9 +22,9 @@ final class SessionFiles: Sendable {
         self.id = id
         self.directory = directory
         do throws(PlatformErrno) {
-            alive = try Self.makeAlive(id, in: directory.sessions)
+            alive = try Self.makeAlive(id, in: directory)
             do throws(PlatformErrno) {
-                wake = try Self.makeWake(id, in: directory.sessions)
+                wake = try directory.createPipe(SessionFileName.wake.of(id))
                 aliveIdentity = FileIdentity(try alive.attributes())
                 wakeIdentity = FileIdentity(try wake.attributes())
             } catch {
@@ -37,11 +37,10 @@ final class SessionFiles: Sendable {
         pipeCapacity = wake.withNumber(Self.capacity)
     }
 
-    private static func makeAlive(_ id: SessionID, in sessions: Descriptor) throws(PlatformErrno) -> Descriptor {
-        let temporary = SessionFileName.starting.of(id)
-        let file = try Descriptor.open(temporary, in: sessions, O_RDWR | O_CREAT | O_EXCL)
+    private static func makeAlive(_ id: SessionID, in directory: LockDirectory) throws(PlatformErrno) -> Descriptor {
+        let (sessions, temporary) = (directory.sessions, SessionFileName.starting.of(id))
+        let file = try directory.create(temporary, in: sessions)
         do throws(PlatformErrno) {
-            try file.makePrivate()
             guard try file.tryLock(exclusive: true) else { throw PlatformErrno(code: EWOULDBLOCK) }
             try sessions.rename(temporary, to: SessionFileName.alive.of(id))
             return file
@@ -49,16 +48,6 @@ final class SessionFiles: Sendable {
             try? sessions.remove(temporary)
             throw error
         }
-    }
-
-    private static func makeWake(_ id: SessionID, in sessions: Descriptor) throws(PlatformErrno) -> Descriptor {
-        let name = SessionFileName.wake.of(id)
-        try sessions.withNumber { number throws(PlatformErrno) in
-            _ = try PlatformErrno.check { mkfifoat(number, name, 0o600) }
-            // The umask may have removed even the owner's rights.
-            _ = try PlatformErrno.check { fchmodat(number, name, 0o600, 0) }
-        }
-        return try Descriptor.openUntimed(name, in: sessions, O_RDWR | O_NONBLOCK)
     }
 
     private static func capacity(of pipe: Int32) -> Int {

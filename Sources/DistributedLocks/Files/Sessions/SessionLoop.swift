@@ -136,18 +136,20 @@ extension SessionLoop {
         polled.append(pollfd(fd: places, events: Int16(POLLIN), revents: 0))
         let mounts = housekeeping.places?.withMounts { $0 } ?? -1
         polled.append(pollfd(fd: mounts, events: Int16(POLLPRI), revents: 0))
+        polled.append(pollfd(fd: session.changes.descriptor, events: Int16(POLLIN), revents: 0))
         let watched = watches.filter { $0.value.pipe != nil }.map(\.key)
         for id in watched {
             polled.append(pollfd(fd: watches[id]?.pipe?.withNumber { $0 } ?? -1, events: 0, revents: 0))
         }
         guard poll(&polled, nfds_t(polled.count), timeout()) > 0 else { return }
         let now = Clock.now
-        for (id, result) in zip(watched, polled.dropFirst(3)) where result.revents != 0 {
+        for (id, result) in zip(watched, polled.dropFirst(4)) where result.revents != 0 {
             session.registry.disarm(id)
             watches[id]?.hungUp(at: now)
         }
         if polled[1].revents != 0 { housekeeping.checkPlaces() }
         if polled[2].revents != 0 { housekeeping.checkMounts() }
+        if polled[3].revents != 0 { session.reportChanges() }
         if polled[0].revents != 0 { session.receiveMessages(&buffer) }
     }
 

@@ -13,19 +13,16 @@ extension SessionRegistry {
             guard let entry = state.claims[owner], let wait = entry.wait, wait.watching != sessions else {
                 return false
             }
-            let name = entry.claim.name
-            var isNews = false
-            for session in sessions {
-                let count = state.watchers[session]?[name] ?? 0
-                if count == 0, !state.armed.contains(session) {
-                    state.newlyWatched.insert(session)
-                    isNews = true
-                }
-                state.watchers[session, default: [:]][name] = count + 1
-            }
-            for session in wait.watching { state.unwatch(session, for: name) }
             state.claims[owner]?.wait?.watching = sessions
-            return isNews
+            return state.watch(sessions, insteadOf: wait.watching, for: entry.claim.name)
+        }
+    }
+
+    /// Sets the sessions that are watched for the readers of a status. Wake the thread afterwards.
+    func observe(_ sessions: [SessionID], for name: LockName) {
+        state.withLock { state in
+            let former = exchange(&state.observed[name], with: sessions.isEmpty ? nil : sessions)
+            _ = state.watch(sessions, insteadOf: former ?? [], for: name)
         }
     }
 
@@ -95,6 +92,21 @@ extension SessionRegistry {
 }
 
 extension SessionRegistry.State {
+    fileprivate mutating func watch(_ sessions: [SessionID], insteadOf former: [SessionID], for name: LockName) -> Bool
+    {
+        var isNews = false
+        for session in sessions {
+            let count = watchers[session]?[name] ?? 0
+            if count == 0, !armed.contains(session) {
+                newlyWatched.insert(session)
+                isNews = true
+            }
+            watchers[session, default: [:]][name] = count + 1
+        }
+        for session in former { unwatch(session, for: name) }
+        return isNews
+    }
+
     /// Removes one name for which `session` is watched.
     mutating func unwatch(_ session: SessionID, for name: LockName) {
         guard let count = watchers[session]?[name] else { return }

@@ -42,6 +42,8 @@ final class SessionRegistry: Sendable {
         var uses = NameUses()
         /// For each watched session, the number of waits on each name.
         var watchers: [SessionID: [LockName: Int]] = [:]
+        /// The sessions of the holders of each name whose next change a reader waits for.
+        var observed: [LockName: [SessionID]] = [:]
         /// The sessions that the thread watches, including some that no waiter needs.
         var armed: Set<SessionID> = []
         /// Whether a session has lost its last waiter since unneeded watches were closed.

@@ -4,4 +4,6 @@ enum SessionTimer: Sendable {
     case deadline(FileSession, LockClaim)
     /// The end of a claim that is kept without a process.
     case look(FileSession, LockName)
+    /// A reader has to read a status again.
+    case change(ChangeSignal)
 }

@@ -55,7 +55,9 @@ struct Sweeper {
     }
 
     private func setStamp(isOld: Bool) -> Bool {
-        guard let file = try? Descriptor.open(Self.stamp, in: directory.root, O_WRONLY | O_CREAT | O_NONBLOCK) else {
+        // Only its owner could set its time back.
+        if isOld, directory.group != nil { return (try? directory.root.remove(Self.stamp)) != nil }
+        guard let file = try? directory.open(Self.stamp, in: directory.root, O_WRONLY | O_CREAT) else {
             return false
         }
         if isOld { file.age() } else { file.touch() }

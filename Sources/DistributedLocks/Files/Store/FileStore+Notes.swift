@@ -22,7 +22,7 @@ extension FileStore {
         try LockNote.check(bytes)
         guard claim.mode == .exclusive, let session = try sessionIfAny() else { return false }
         let note = NoteFile(of: claim.name, in: session.directory, makeRoom: session.peers.makeRoom)
-        let draft = try note.draft(bytes, by: session.id)
+        let draft = try note.draft(bytes)
         // After the change the draft has another name.
         defer { note.discard(draft) }
         let result = try await section(.limited(.seconds(5), session.stuck(claim.name))) { () throws(LockError) in

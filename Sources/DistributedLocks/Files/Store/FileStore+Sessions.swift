@@ -32,7 +32,9 @@ extension FileStore {
         let isUnused = state.withLock { state in
             if case .unused = state { true } else { false }
         }
-        return !isUnused || DirectoryPath.exists(settings.configuration.directory)
+        // Only root creates the directory of a group, so its absence is an error.
+        return !isUnused || settings.configuration.group != nil
+            || DirectoryPath.exists(settings.configuration.directory)
     }
 
     static func reached(_ due: [SessionTimer]) {
@@ -42,6 +44,7 @@ extension FileStore {
             switch timer {
             case .deadline(let session, let claim):
                 _ = session.submit(WorkQueue.Departure(claim: claim, answer: nil, since: now))
+            case .change(let signal): signal.raise()
             case .look(let session, let name):
                 session.registry.suspect([name])
                 sessions[ObjectIdentifier(session)] = session

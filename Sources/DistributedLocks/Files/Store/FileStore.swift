@@ -25,7 +25,8 @@ import Synchronization
 ///   each name that has one.
 /// - If the directory is removed and recreated, waiters queue again in the new one, and holders lose their leases.
 /// - The directory must be on a local file system, and only its owner may be able to write to it or to move it; other
-///   directories are refused. All its processes must run as the same user.
+///   directories are refused. All its processes must run as the same user, unless it is
+///   shared by a ``FileStoreConfiguration/group``.
 public final class FileStore: LockStore {
     enum State {
         case unused
@@ -91,7 +92,8 @@ public final class FileStore: LockStore {
             signalsLoss: true,
             releasesLater: true,
             keepsNotes: true,
-            changesModes: true
+            changesModes: true,
+            signalsChanges: true
         )
     }
 

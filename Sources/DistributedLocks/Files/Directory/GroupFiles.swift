@@ -1,0 +1,73 @@
+import SystemCLibrary
+
+/// Opens files in a directory where every member of a group can replace any entry at any time.
+///
+/// It opens only what each member could write anyway, and nothing that has a second name. It never changes the mode of
+/// an existing file.
+struct GroupFiles: Sendable {
+    let group: gid_t
+
+    static let mode: mode_t = 0o660
+    /// The error for an entry that is not one of the store's files.
+    static let refusal = PlatformErrno(code: EMLINK)
+    /// The ending of a file that does not have its final name yet.
+    static let draftSuffix = ".draft"
+
+    /// Opens an entry of this kind, such as `S_IFREG`; see ``Descriptor/open(_:in:_:makeRoom:)``.
+    func open(
+        _ name: String,
+        in directory: Descriptor,
+        _ flags: Int32,
+        kind: mode_t,
+        random: RandomSource,
+        makeRoom: (() -> Void)?
+    ) throws(PlatformErrno) -> Descriptor {
+        // Other processes create and remove the file meanwhile, but hardly often in a row.
+        for _ in 0..<100 {
+            guard let entry = try directory.attributes(of: name) else {
+                guard flags & O_CREAT != 0 else { throw PlatformErrno(code: ENOENT) }
+                try create(name, as: "\(OwnerID(from: random))\(Self.draftSuffix)", in: directory, makeRoom)
+                continue
+            }
+            guard isShared(entry, kind) else { throw Self.refusal }
+            guard entry.st_nlink <= 1 else {
+                try removeDraft(of: entry, in: directory)
+                continue
+            }
+            do throws(PlatformErrno) {
+                let file = try Descriptor.open(name, in: directory, flags & ~O_CREAT | O_NOCTTY, makeRoom: makeRoom)
+                let info = try file.attributes()
+                if FileIdentity(info) == FileIdentity(entry), isShared(info, kind), info.st_nlink <= 1 { return file }
+            } catch  where error.code == ENOENT {}
+        }
+        throw Self.refusal
+    }
+
+    private func isShared(_ info: stat, _ kind: mode_t) -> Bool {
+        info.st_mode == kind | Self.mode && info.st_gid == group
+    }
+
+    /// The file gets its name only when it has its mode, so that a umask locks no member out, even after a crash.
+    private func create(
+        _ name: String,
+        as draft: String,
+        in directory: Descriptor,
+        _ makeRoom: (() -> Void)?
+    ) throws(PlatformErrno) {
+        let file = try Descriptor.open(draft, in: directory, O_WRONLY | O_CREAT | O_EXCL, makeRoom: makeRoom)
+        defer { try? directory.remove(draft) }
+        try file.setMode(Self.mode)
+        do throws(PlatformErrno) {
+            _ = try PlatformErrno.check { directory.withNumber { linkat($0, draft, $0, name, 0) } }
+        } catch  where error.code == EEXIST || error.code == ENOENT {}
+    }
+
+    /// Completes the creation of a file, whose creator may have died.
+    private func removeDraft(of entry: stat, in directory: Descriptor) throws(PlatformErrno) {
+        for name in try directory.entries() where name.hasSuffix(Self.draftSuffix) {
+            if try directory.attributes(of: name).map(FileIdentity.init) == FileIdentity(entry) {
+                try directory.remove(name)
+            }
+        }
+    }
+}

@@ -1,0 +1,53 @@
+import SystemCLibrary
+
+/// All files of a store are opened here. They have the right mode, whatever the umask.
+extension LockDirectory {
+    private var mode: mode_t { group == nil ? 0o600 : GroupFiles.mode }
+
+    /// Opens a file that other processes use too; see ``Descriptor/open(_:in:_:makeRoom:)``.
+    func open(
+        _ name: String,
+        in parent: Descriptor,
+        _ flags: Int32,
+        kind: mode_t = S_IFREG,
+        makeRoom: (() -> Void)? = nil
+    ) throws(PlatformErrno) -> Descriptor {
+        let flags = flags | O_NONBLOCK
+        guard let group else { return try Descriptor.openUntimed(name, in: parent, flags, makeRoom: makeRoom) }
+        return try group.open(name, in: parent, flags, kind: kind, random: random, makeRoom: makeRoom)
+    }
+
+    /// Gives a file from ``open(_:in:_:kind:makeRoom:)`` the rights that the umask has removed.
+    func repairMode(of file: Descriptor, _ info: stat) throws(PlatformErrno) {
+        if group == nil, info.st_mode & 0o777 != mode { try file.setMode(mode) }
+    }
+
+    /// Creates a file that no other process looks for yet.
+    func create(_ name: String, in parent: Descriptor, makeRoom: (() -> Void)? = nil) throws(PlatformErrno)
+        -> Descriptor
+    {
+        let file = try Descriptor.open(name, in: parent, O_RDWR | O_CREAT | O_EXCL, makeRoom: makeRoom)
+        try file.setMode(mode)
+        return file
+    }
+
+    /// The same for the named pipe of a session.
+    func createPipe(_ name: String) throws(PlatformErrno) -> Descriptor {
+        _ = try PlatformErrno.check { sessions.withNumber { mkfifoat($0, name, 0o600) } }
+        // A member of the group may have replaced it.
+        let isNew = { (info: stat) in info.kind == S_IFIFO && info.st_uid == geteuid() && info.st_nlink <= 1 }
+        guard let entry = try sessions.attributes(of: name) else { throw PlatformErrno(code: ENOENT) }
+        guard isNew(entry) else { throw GroupFiles.refusal }
+        if entry.st_mode & 0o600 != 0o600, group == nil || geteuid() != 0 {
+            // The umask has removed even the owner's rights.
+            let flags = group == nil ? 0 : AT_SYMLINK_NOFOLLOW
+            _ = try PlatformErrno.check { sessions.withNumber { fchmodat($0, name, 0o600, flags) } }
+        }
+        let pipe = try Descriptor.openUntimed(name, in: sessions, O_RDWR | O_NONBLOCK | O_NOCTTY)
+        guard group != nil else { return pipe }
+        let info = try pipe.attributes()
+        guard isNew(info), FileIdentity(info) == FileIdentity(entry) else { throw GroupFiles.refusal }
+        try pipe.setMode(mode)
+        return pipe
+    }
+}
