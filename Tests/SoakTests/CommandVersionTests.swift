@@ -9,6 +9,36 @@ import Testing
     .enabled(if: EarlierVersion.program != nil, "scripts/versions names an earlier program")
 )
 struct CommandVersionTests {
+    @Test(.enabled(if: EarlierVersion.hasPostgres, "pools came with 0.2.0"), arguments: TestedStore.allCases)
+    func `Pool clients of both versions exclude each other, and are served in order`(_ store: TestedStore) async throws
+    {
+        let programs = ["'\(try #require(EarlierVersion.program))' run", "dlock run", "dlock run --count 2"]
+        try await store.with { tool in
+            let work =
+                "for r in $(echo $DLOCK_RESOURCE | tr , \" \"); do mkdir $r && sleep .05 && rmdir $r || exit; done"
+            let start = "cd \(tool.scratch.path(""));"
+            let drain = try await tool.hold("gpu")
+            var jobs: [RunningProcess] = []
+            // Each small job is between two large ones, so that the order of their starts is certain.
+            for (number, kind) in [0, 2, 1, 2, 0, 2, 0, 2].enumerated() {
+                jobs.append(
+                    try tool.startShell(
+                        "\(start) \(programs[kind]) --one-of 0,1 gpu -c 'printf \(number) >>order; \(work)'"
+                    )
+                )
+                try await tool.waitUntil("gpu", waiters: number + 1)
+            }
+            try await drain.release()
+            jobs += try (programs + programs).map {
+                try tool.startShell(
+                    "\(start) for i in $(seq 10); do \($0) -w 30 --one-of 0,1 gpu -c '\(work)' || exit; done"
+                )
+            }
+            for job in jobs { #expect(try await job.finished(within: .seconds(200)).exitCode == 0, "\(job.errors)") }
+            #expect(tool.scratch.text("order") == "01234567")
+        }
+    }
+
     @Test func `Whichever version begins a slot, the other one sees its run`() async throws {
         let programs = [try #require(EarlierVersion.program), CommandLineTool.path]
         let tool = CommandLineTool()

@@ -10,6 +10,7 @@ package struct BodyChecker: Sendable {
     private var forces: [String: (names: [String], time: ClosedRange<Int64>)] = [:]
     private var losses: [(name: String, time: ClosedRange<Int64>)] = []
     private var runs: [(slot: String, time: ClosedRange<Int64>)] = []
+    private var turns: [WorkloadEvent.PoolTurn] = []
     private var dataLosses: [ClosedRange<Int64>] = []
     /// The violations that the processes have seen themselves.
     package private(set) var reported: [String] = []
@@ -26,6 +27,7 @@ package struct BodyChecker: Sendable {
         case .forced(let id, let names, let time): forces[id] = (names, time)
         case .lost(let name, let time): losses.append((name, time))
         case .ran(let slot, let time): runs.append((slot, time))
+        case .served(let turn): turns.append(turn)
         case .dataLost(let time): dataLosses.append(time)
         case .ended(let kind, let outcome): outcomes[kind, default: []].insert(outcome)
         case .violation(let text): reported.append(text)
@@ -34,7 +36,8 @@ package struct BodyChecker: Sendable {
 
     package var violations: [String] {
         let unexplained = losses.filter { loss in !forces(of: loss.name).contains { $0.overlaps(loss.time) } }
-        return reported + overlaps + repeatedRuns + unexplained.map { "\($0.name) is lost without a cause" }
+        return reported + overlaps + overtakings + repeatedRuns
+            + unexplained.map { "\($0.name) is lost without a cause" }
     }
 
     private var overlaps: [String] {
@@ -49,6 +52,16 @@ package struct BodyChecker: Sendable {
             }
         }
         return found
+    }
+
+    /// A later request of a pool may take only what no earlier waiter can use.
+    private var overtakings: [String] {
+        let removals = forces(of: "gpu:pool")
+        return turns.flatMap { first -> [String] in
+            guard let queued = first.queued, !removals.contains(where: { $0.overlaps(first.time) }) else { return [] }
+            return turns.filter { queued < $0.time.lowerBound && $0.entry < first.entry }
+                .filter { $0.got.contains(where: first.list.contains) }.map { "\($0) has overtaken \(first)" }
+        }
     }
 
     private static func conflict(_ holds: [Hold]) -> Bool {

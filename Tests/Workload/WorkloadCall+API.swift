@@ -31,11 +31,14 @@ extension WorkloadCall {
         switch draw(5) {
         case 0: await service.drain()
         case 1: _ = try await service.status(of: name)
-        default: try await forcing(name == "gpu" ? kind.names : [name]) { _ = try await service.forceRelease(name) }
+        default:
+            try await forcing(name == "gpu" ? kind.names : name.hasPrefix("gpu:pool:") ? [name, "gpu"] : [name]) {
+                _ = try await service.forceRelease(name)
+            }
         }
     }
 
-    private func hold(_ lock: DistributedLock) async throws {
+    func hold(_ lock: DistributedLock) async throws {
         switch draw(5) {
         case 0: try await lock.withLockInCurrentTask(timeout: timeout) { try await body([$0], .checkHeld) }
         case 1: try await lock.withLockIfAvailable { try await self.body([$0]) }
@@ -70,7 +73,7 @@ extension WorkloadCall {
     }
 
     /// As `dlock run` does it: the leases are handed out after the launch.
-    private func command(_ held: LeaseGroup) async throws {
+    func command(_ held: LeaseGroup) async throws {
         starting(under: held.leases)
         _ = held.handOut()
         try await work(held.leases, .checkHeld)
@@ -86,19 +89,6 @@ extension WorkloadCall {
                 return try await group.withLock(timeout: timeout) { try await self.body($0.leases) }
             }
             try await group.locks[Int(draw(2))].withLock(timeout: timeout) { try await self.body([$0]) }
-        }
-    }
-
-    private func usePool() async throws {
-        let resources = draw(3) == 0 ? ["0"] : ["0", "1"]
-        let pool = try service.pool(name, of: resources)
-        switch draw(7) {
-        case 0, 1: try await hold(service.lock(name))
-        case 2: try await pool.withResourceInCurrentTask(timeout: timeout) { try await body([$1], .checkHeld) }
-        case 3, 4:
-            let locks = try PoolLocks(service, pool.name, resources: resources, options: LockOptions())
-            try await command(locks.acquire(service.waitLimit(timeout: timeout)).leases)
-        default: try await pool.withResource(timeout: timeout) { try await self.body([$1]) }
         }
     }
 

@@ -15,7 +15,7 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
             case .readWrite: ["table"]
             case .semaphore: ["slots"]
             case .group, .nested: ["job", "table"]
-            case .pool: ["gpu", "gpu:pool:0", "gpu:pool:1", "gpu:pool"]
+            case .pool: ["gpu", "gpu:pool:0", "gpu:pool:1", "gpu:pool:2", "gpu:pool"]
             case .election: ["leader"]
             case .once: ["daily"]
             case .detached: ["deploy", "stage"]

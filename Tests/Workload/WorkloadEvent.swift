@@ -22,6 +22,22 @@ package enum WorkloadEvent: Codable, Sendable {
         }
     }
 
+    /// A request of the pool that was served.
+    package struct PoolTurn: Codable, Sendable {
+        let list: [String]
+        let got: [String]
+        let time: ClosedRange<Int64>
+        /// When it was known to wait.
+        let queued: Int64?
+        /// The token of its entry: the order in which the store has served it.
+        let entry: UInt64
+
+        package init(list: [String], got: [String], time: ClosedRange<Int64>, queued: Int64?, entry: UInt64) {
+            (self.list, self.got, self.time, self.queued, self.entry) = (list, got, time, queued, entry)
+        }
+    }
+
+    case served(PoolTurn)
     /// Replaces an earlier report with the same id.
     case held(id: String, Hold)
     /// A release may hit the holders of these names, at some point of this time. Replaces an earlier report, too.

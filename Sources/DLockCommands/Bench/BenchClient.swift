@@ -22,12 +22,15 @@ struct BenchClient: Sendable {
     let number: Int
     let service: LockService
     let name: String
+    /// The size of the pool.
+    let resources: Int
     let referee: BenchReferee
     let end: LeaseClock.Instant
 
     func play(_ scenario: BenchScenario, among clients: Int) async throws -> Tally {
         switch scenario {
         case .handoff: try await contend()
+        case .pool: try await sharePool()
         case .leaders: try await campaign()
         case .pair: try await cyclePair()
         case .cycle, .parallel, .scoped, .fresh, .readers, .permits: try await cycle(scenario, among: clients)
@@ -96,6 +99,21 @@ struct BenchClient: Sendable {
             referee.asks(number)
         }
         return Tally(operations: terms.load(ordering: .relaxed))
+    }
+
+    private func sharePool() async throws -> Tally {
+        let list = (0..<resources).map(String.init)
+        let pool = try PoolLocks(service, LockName(name), resources: list, options: LockOptions())
+        var tally = Tally()
+        while service.clock.now < end {
+            referee.asks(number)
+            let held = try await pool.acquire(.unlimited, onQueued: { _ in referee.isQueued(number) })
+            referee.begins(number, token: held.leases[0].fencingToken)
+            tally.operations += 1
+            referee.ends(number)
+            tally.violations += await held.release().count { $0 != .released }
+        }
+        return tally
     }
 
     private func contend() async throws -> Tally {

@@ -21,6 +21,7 @@ struct BenchCommand: AsyncParsableCommand {
               permits   many tasks share one lock with permits
               pair      one task acquires and releases two locks
               leaders   many clients take turns as the leader
+              pool      many clients take turns in a full pool
 
             The exit code is 1 if a lock had two holders at once, or a fencing token did not increase.
             """
@@ -36,6 +37,8 @@ struct BenchCommand: AsyncParsableCommand {
         )
     )
     var clients: Int?
+    @Option(help: ArgumentHelp("The size of the pool in the scenario pool (default: 10).", valueName: "number"))
+    var resources: Int?
     @Option(
         help: ArgumentHelp("Measure each scenario for this long (default: 5s).", valueName: "duration"),
         transform: DurationArgument.read
@@ -48,6 +51,10 @@ struct BenchCommand: AsyncParsableCommand {
 
     func validate() throws {
         if let clients { try check(clients) }
+        guard resources == nil || scenario == .pool else { throw ValidationError("--resources needs --scenario pool") }
+        guard (1...PoolLocks.mostResources).contains(resources ?? 1) else {
+            throw ValidationError("--resources must be between 1 and \(PoolLocks.mostResources)")
+        }
         guard duration > .zero else { throw ValidationError("--duration must be longer than 0") }
     }
 
@@ -62,7 +69,8 @@ struct BenchCommand: AsyncParsableCommand {
                 scenario: scenario,
                 clients: clients.map(scenario.nearest(to:)) ?? scenario.standardClients,
                 duration: duration,
-                isBesideConnection: besideConnection
+                isBesideConnection: besideConnection,
+                resources: resources ?? 10
             ).run()
             violations += result.violations
             let report = BenchReport(result: result, style: Style(forTerminal: Console.outputIsTerminal))

@@ -22,6 +22,8 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     case scoped
     /// As ``parallel``, with a new name for each lock.
     case fresh
+    /// As ``handoff``, for the last resource of a pool whose other resources stay held.
+    case pool
 
     /// The scenarios that every store knows.
     static let standard: [BenchScenario] = [.cycle, .parallel, .handoff]
@@ -30,12 +32,12 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var sharesName: Bool { self != .parallel && self != .scoped && self != .fresh }
 
     /// Whether independent clients wait for each other.
-    var isContended: Bool { self == .handoff || self == .leaders }
+    var isContended: Bool { self == .handoff || self == .leaders || self == .pool }
 
     /// Whether there are many tasks that do not wait for each other.
     var isParallel: Bool {
         switch self {
-        case .cycle, .pair, .handoff, .leaders: false
+        case .cycle, .pair, .handoff, .leaders, .pool: false
         case .parallel, .scoped, .fresh, .readers, .permits: true
         }
     }
@@ -43,7 +45,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     /// The lock of one client.
     func lock(_ name: String, of service: LockService, clients: Int) throws -> DistributedLock {
         switch self {
-        case .cycle, .pair, .parallel, .scoped, .fresh, .handoff, .leaders: try service.lock(name)
+        case .cycle, .pair, .parallel, .scoped, .fresh, .handoff, .leaders, .pool: try service.lock(name)
         case .readers: try service.readWriteLock(name).read
         case .permits: try service.semaphore(name, permits: clients).permit
         }
@@ -54,7 +56,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
         switch self {
         case .cycle, .pair: 1
         case .parallel, .scoped, .fresh, .readers, .permits: 64
-        case .handoff, .leaders: 10
+        case .handoff, .leaders, .pool: 10
         }
     }
 
@@ -63,7 +65,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
         switch self {
         case .cycle, .pair: 1...1
         case .parallel, .scoped, .fresh, .readers, .permits: 1...10_000
-        case .handoff, .leaders: 2...10_000
+        case .handoff, .leaders, .pool: 2...10_000
         }
     }
 
@@ -77,7 +79,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
         switch self {
         case .cycle, .pair, .parallel, .fresh, .readers, .permits: "acquire + release"
         case .scoped: "withLock"
-        case .handoff: "start of a release to the start of the next body"
+        case .handoff, .pool: "start of a release to the start of the next body"
         case .leaders: "start of a resignation to the start of the next leader's body"
         }
     }

@@ -10,6 +10,8 @@ struct Benchmark: Sendable {
     let duration: Duration
     /// Whether the tasks run on the executors of the stores.
     let isBesideConnection: Bool
+    /// The size of the pool.
+    let resources: Int
 
     func run() async throws -> BenchResult {
         let stores = try openStores()
@@ -21,15 +23,23 @@ struct Benchmark: Sendable {
         let run = "dlock-bench-" + String(RandomSource.system.next(), radix: 36)
         let names = (0..<clients).map { scenario.sharesName ? run : "\(run)-\($0)" }
         try await warmUp(services, names)
+        let occupants = scenario == .pool ? try await occupy(run, services[0]) : nil
         let clock = services[0].clock
-        let referee = BenchReferee(clock: clock, seesQueue: scenario == .handoff)
+        let referee = BenchReferee(clock: clock, seesQueue: scenario != .leaders)
         let cpu = Self.cpuSeconds()
         let start = clock.now
         let end = start.advanced(by: duration)
         let tally = try await withThrowingTaskGroup(of: BenchClient.Tally.self) { group in
             for (number, name) in names.enumerated() {
                 let service = services[number % services.count]
-                let client = BenchClient(number: number, service: service, name: name, referee: referee, end: end)
+                let client = BenchClient(
+                    number: number,
+                    service: service,
+                    name: name,
+                    resources: resources,
+                    referee: referee,
+                    end: end
+                )
                 // Even a preference of `nil` makes each suspension of a task slower.
                 if isBesideConnection {
                     group.addTask(executorPreference: stores[number % stores.count].executor) {
@@ -43,6 +53,7 @@ struct Benchmark: Sendable {
         }
         let seconds = start.duration(to: clock.now).seconds
         let cpuUsed = Self.cpuSeconds() - cpu
+        await occupants?.release()
         for service in services { await service.close() }
         let verdict = referee.verdict
         return BenchResult(
@@ -57,6 +68,14 @@ struct Benchmark: Sendable {
             violations: tally.violations + verdict.violations,
             clientCPUSeconds: cpuUsed
         )
+    }
+
+    /// Holds all resources of the pool but one. The leases need no renewal during a short measurement.
+    private func occupy(_ name: String, _ service: LockService) async throws -> LeaseGroup? {
+        guard resources > 1 else { return nil }
+        let options = LockOptions(ttl: .seconds(600))
+        let pool = try PoolLocks(service, LockName(name), resources: (0..<resources).map(String.init), options: options)
+        return try await pool.acquire(count: resources - 1, .unlimited)
     }
 
     /// Independent clients where the store allows more than one; the memory store is one by nature.

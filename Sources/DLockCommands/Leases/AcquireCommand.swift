@@ -13,7 +13,7 @@ struct AcquireCommand: AsyncParsableCommand {
               dlock run --lease "$lease" -- ./step1
               dlock release --if-held "$lease"
 
-            Prints a lease for each lock, one per line. With it any machine can run steps under the lock, and renew, check and release \
+            Prints a lease for each lock or resource, one per line. With it any machine can run steps under the lock, and renew, check and release \
             it. The lock expires --ttl after its last renewal: choose a TTL longer than any pause between steps, at most 30d.
 
             Works with Redis, Valkey and PostgreSQL. With the other stores a lock ends with its process.
@@ -27,6 +27,18 @@ struct AcquireCommand: AsyncParsableCommand {
     )
     var ttl: Duration
     @Option(.also) var also: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "Reserve one resource of this pool. 'dlock run --lease' sets DLOCK_RESOURCE.",
+            valueName: "a,b,..."
+        ),
+        transform: PoolArguments.readList
+    )
+    var oneOf: [[String]] = []
+    @Option(help: ArgumentHelp(RunOption.count.help, valueName: "number"))
+    var count: Int?
+    @Option(help: ArgumentHelp(RunOption.pick.help, valueName: "rule"), transform: PoolArguments.readPick)
+    var pick: ResourcePick?
     @OptionGroup var waiting: WaitOptions
     @Flag(help: "Share the lock with other commands that use --shared.")
     var shared = false
@@ -38,9 +50,15 @@ struct AcquireCommand: AsyncParsableCommand {
     var json = false
     @OptionGroup var lock: NameArgument
 
+    private var pool: PoolArguments { PoolArguments(resources: oneOf.flatMap(\.self), count: count, pick: pick) }
+
     func validate() throws {
         guard !(shared && permits != nil) else { throw ValidationError("--shared and --permits contradict each other") }
-        try NameArgument.check(also)
+        try NameArgument.check([lock.name] + also)
+        guard oneOf.isEmpty || also.isEmpty && !shared && permits == nil else {
+            throw ValidationError("--one-of cannot be combined with --also, --shared or --permits")
+        }
+        try pool.check(lock.lockName)
     }
 
     func run() async throws {
@@ -73,12 +91,37 @@ struct AcquireCommand: AsyncParsableCommand {
         try service.check(ttl: ttl)
         // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
         let options = LockOptions(ttl: min(ttl, LockConfiguration().ttl))
-        let group = try service.group(names, permits: permits, isShared: shared, options: options)
+        if !waiting.quiet { pool.warn(names: names) }
         let heir = LockHeir()
         defer { heir.dismiss() }
+        if pool.isGiven { return try await reserve(names[0], options, service, heir).detach(ttl: ttl) }
+        let group = try service.group(names, permits: permits, isShared: shared, options: options)
         let held = try await wait(for: group, service, heir)
         let leases = try await held.detach(ttl: ttl)
         return LeaseArgument.unique(names.compactMap { name in leases.first { $0.name == name } })
+    }
+
+    private func appointing(_ heir: LockHeir) -> @Sendable (LeaseGroup) async -> Void {
+        { [store, ttl] held in
+            if let lockReturn = LockReturn(held, store: store.writtenStore, retryingFor: ttl) {
+                heir.appoint(lockReturn)
+            }
+        }
+    }
+
+    private func reserve(_ name: LockName, _ options: LockOptions, _ service: LockService, _ heir: LockHeir)
+        async throws -> LeaseGroup
+    {
+        let (locks, line) = (try pool.locks(name, service, options: options), WaitingLine(isEnabled: !waiting.quiet))
+        return try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
+            let limit = service.waitLimit(timeout: waiting.timeout)
+            return try await locks.acquire(
+                count: count ?? 1,
+                limit,
+                onQueued: { onQueued(name, $0) },
+                beforeWaiting: appointing(heir)
+            )
+        }
     }
 
     /// Queues again if an outage outlasts the ordinary lease of one lock while another is awaited.
@@ -89,11 +132,11 @@ struct AcquireCommand: AsyncParsableCommand {
             do {
                 let line = WaitingLine(isEnabled: !waiting.quiet)
                 return try await line.whileWaiting(status: { try await service.status(of: $0) }) { [timeout] onQueued in
-                    try await group.acquireForLater(timeout: timeout, onQueued: onQueued) { [store, ttl] held in
-                        if let lockReturn = LockReturn(held, store: store.writtenStore, retryingFor: ttl) {
-                            heir.appoint(lockReturn)
-                        }
-                    }
+                    try await group.acquireForLater(
+                        timeout: timeout,
+                        onQueued: onQueued,
+                        beforeWaiting: appointing(heir)
+                    )
                 }
             } catch LockError.timedOut(let name, _, let contention) {
                 throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
@@ -106,7 +149,11 @@ struct AcquireCommand: AsyncParsableCommand {
 
     /// Prints the leases. If that fails, releases the locks, since no user knows their leases.
     private func hand(out leases: [DetachedLease], _ service: LockService) async throws {
-        let lines = leases.map { (json ? JSONValue($0, remaining: $0.ttl).document : $0.description) + "\n" }
+        let shown = ShownLease.all(of: leases)
+        let lines = shown.map { (json ? JSONValue($0, remaining: ttl).document : $0.text) + "\n" }
+        if pool.isGiven, !waiting.quiet, !json {
+            Console.error("reserved \(printable(shown.compactMap(\.resource).joined(separator: ",")))")
+        }
         let error = Console.write(lines.joined(), to: 1)
         guard error != 0 else { return }
         await giveBack(leases, service)

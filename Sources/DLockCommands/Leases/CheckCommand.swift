@@ -25,18 +25,25 @@ struct CheckCommand: AsyncParsableCommand {
     func run() async throws {
         try SignalSource.obeyDefaults()
         let service = try store.openForLease(quiet: quiet)
-        let failures = await Batch.ask(store, about: given.leases, service.remainingTime(of:), then: report)
+        var times: [DetachedLease: Duration] = [:]
+        let failures = await Batch.ask(store, about: given.leases, service.remainingTime(of:)) { times[$0] = $1 }
+        for shown in ShownLease.all(of: given.leases) {
+            if let own = times[shown.lease], let other = times[shown.entry ?? shown.lease] {
+                report(shown, remaining: min(own, other))
+            }
+        }
         await service.close()
         try Batch.finish(failures.map(\.error))
     }
 
-    private func report(_ lease: DetachedLease, remaining: Duration) {
+    private func report(_ shown: ShownLease, remaining: Duration) {
         if json {
-            Console.line(JSONValue(lease, remaining: remaining).document)
+            Console.line(JSONValue(shown, remaining: remaining).document)
         } else if !quiet {
             let time = remaining < .seconds(7_200) ? remaining.shortText : remaining.ageText
+            let resource = shown.resource.map { "\(printable($0)) of " } ?? ""
             Console.line(
-                "\"\(printable(lease.name.text))\" is held for another \(time), fencing token \(lease.fencingToken)"
+                "\(resource)\"\(printable(shown.name.text))\" is held for another \(time), fencing token \(shown.lease.fencingToken)"
             )
         }
     }

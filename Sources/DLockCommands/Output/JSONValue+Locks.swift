@@ -41,11 +41,13 @@ extension JSONValue {
     }
 
     /// A lease from `dlock acquire`.
-    init(_ lease: DetachedLease, remaining: Duration) {
+    init(_ shown: ShownLease, remaining: Duration) {
+        let lease = shown.lease
         self = .object([
-            "name": .string(lease.name.text),
-            "name_bytes": JSONValue(bytesOf: lease.name),
-            "lease": .string(lease.description),
+            "name": .string(shown.name.text),
+            "name_bytes": JSONValue(bytesOf: shown.name),
+            "resource": shown.resource.map(JSONValue.string),
+            "lease": .string(shown.text),
             "token": .unsigned(lease.fencingToken.rawValue),
             "mode": .string(lease.mode.kind.rawValue),
             "ttl_seconds": Self.seconds(lease.ttl),

@@ -22,7 +22,12 @@ struct StatusText {
         }
         let waiters = status.waiters.enumerated().map { place, waiter in
             let age = age(waiter.holder.timeWaited(at: now))
-            return line("  \(style.dim("waiting:")) ", waiter, age, end: ", \(place == 0 ? "next" : "\(place) ahead")")
+            return line(
+                "  \(style.dim("waiting:")) ",
+                waiter,
+                age,
+                end: "\(wish(of: waiter)), \(place == 0 ? "next" : "\(place) ahead")"
+            )
         }
         return ["\(name): \(state)"] + holders + waiters
     }
@@ -57,9 +62,18 @@ struct StatusText {
         printable(holder.description) + age(holder.timeHeld(at: now))
     }
 
+    /// What the waiter of a pool needs: `, wants 2 of 0,1,2,3`.
+    private func wish(of waiter: LockStatus.Participant) -> String {
+        guard let count = waiter.wantedCount else { return "" }
+        guard let list = waiter.wantedResources else { return count == 1 ? "" : ", wants \(count) resources" }
+        let names = printable(list.joined(separator: ",")).fitting(columns: columns.map { max(8, $0 / 5) } ?? 48)
+        return list.count == 1 ? ", wants resource \(names)" : ", wants \(count) of \(names)"
+    }
+
     private func headline(_ status: LockStatus) -> String {
         let held =
             switch status.holders.first?.mode {
+            case nil where status.isPool: "0 resources taken"
             case nil: style.green("free")
             case .exclusive: "locked"
             case .shared where status.holders.allSatisfy({ $0.resource != nil }):

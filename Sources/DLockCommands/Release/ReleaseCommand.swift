@@ -16,7 +16,8 @@ struct ReleaseCommand: AsyncParsableCommand {
               dlock release --if-held "$lease"
               dlock release --force backup
 
-            With --force a command under 'dlock run' is terminated. Other programs may continue without the lock.
+            With --force a command under 'dlock run' is terminated. Other programs may continue without the lock. In a pool \
+            it can remove a paused waiter: the one that --owner names, or the first one if there is no holder.
 
             The exit code is 80 if a lease no longer held its lock. With --force it is 1 if the lock was not held, and 75 if its holder \
             is not the one that --token or --owner names.
@@ -104,8 +105,8 @@ struct ReleaseCommand: AsyncParsableCommand {
             try await Self.take(target.name, from: target.holder, service, limit)
         } then: { target, result in
             switch result {
-            case .success(let holders):
-                report(target.name, holders)
+            case .success(let (holders, isWaiter)):
+                report(target.name, holders, isWaiter: isWaiter)
                 if holders.isEmpty { refusals.append(Refusal.notHeld(target.name)) }
             case .failure(let refusal as Refusal): refusals.append(refusal)
             case .failure(let error): errors.append(naming(target.name, error, among: names.count))
@@ -120,12 +121,12 @@ struct ReleaseCommand: AsyncParsableCommand {
         from holder: HolderCondition,
         _ service: LockService,
         _ limit: WaitLimit
-    ) async throws -> [Holder] {
+    ) async throws -> (holders: [Holder], isWaiter: Bool) {
         try await service.outages.retrying(name, holder == .any ? .none : limit) { mayBeReleased in
             do {
-                let holders = try await service.forceRelease(name, from: holder)
-                if holders.isEmpty, mayBeReleased { throw Refusal.goneMeanwhile(name) }
-                return holders
+                let removed = try await service.remove(holder, from: name)
+                if removed.holders.isEmpty, mayBeReleased { throw Refusal.goneMeanwhile(name) }
+                return removed
             } catch LockError.busy(_, let contention) {
                 throw mayBeReleased ? Refusal.goneMeanwhile(name) : .heldByAnother(name, contention.holders)
             }
@@ -143,10 +144,13 @@ struct ReleaseCommand: AsyncParsableCommand {
         return owner.isEmpty ? .any : .owner(owner[index])
     }
 
-    private func report(_ name: LockName, _ holders: [Holder]) {
+    private func report(_ name: LockName, _ holders: [Holder], isWaiter: Bool) {
         let now = WallClock.system.now
         if json { return Console.line(JSONValue(released: holders, of: name, now: now).document) }
         for holder in holders {
+            guard !isWaiter else {
+                return Console.line("removed \(holder) from the queue of \"\(printable(name.text))\"")
+            }
             let age = holder.timeHeld(at: now).map { ", which had held it for \($0.ageText)" } ?? ""
             Console.line("took \"\(printable(name.text))\" from \(printable(holder.description))\(age)")
         }

@@ -6,15 +6,18 @@ extension CommandRunner {
         var environment = ChildEnvironment.inherited
         var fenced = leases[name]
         var others = request.also.compactMap { leases[$0] }
-        switch target {
-        case .locks: break
-        case .pool(let pool):
-            let held = pool.resource(in: leases)
-            fenced = held?.lease
-            environment["DLOCK_RESOURCE"] = held.map { ByteString($0.name) }
-        case .leases:
+        if case .leases = target {
             others = Array(leases.leases.dropFirst())
             environment["DLOCK_STEP"] = ByteString(step.description)
+        }
+        let resources = HeldResource.all(in: leases)
+        if let first = resources.first {
+            environment["DLOCK_RESOURCE"] = ByteString(resources.map(\.name).joined(separator: ","))
+            environment["DLOCK_TOKENS"] = ByteString(
+                resources.map(\.lease.fencingToken.description).joined(separator: ",")
+            )
+            if first.entry.name == name { fenced = first.lease }
+            others.removeAll { other in resources.contains { $0.lease === other || $0.entry === other } }
         }
         environment["DLOCK_NAME"] = ByteString(name.bytes)
         environment["DLOCK_TOKEN"] = fenced.map { ByteString($0.fencingToken.description) }

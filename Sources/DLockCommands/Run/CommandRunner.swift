@@ -46,6 +46,14 @@ struct CommandRunner {
             configuration.outerHolds = outerHolds
             if !request.quiet {
                 configuration.onDeadlock = { name, deadlock in
+                    guard !request.pool.isGiven || deadlock.name != name else {
+                        return Console.error(
+                            """
+                            a deadlock: this dlock waits for the pool \"\(name)\" inside a dlock that holds it, and cannot \
+                            be served before a holder gives up; request all resources at once, with --count
+                            """
+                        )
+                    }
                     Console.error(
                         """
                         a deadlock: this dlock waits for \"\(name)\", whose holder \(deadlock.holder) waits for \"\(deadlock.name)\", \
@@ -154,7 +162,12 @@ struct CommandRunner {
                 return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
             case .pool(let pool):
                 let limit = service.waitLimit(timeout: timeout)
-                return try await pool.acquire(limit, onQueued: { onQueued(name, $0) }, beforeWaiting: appoint).leases
+                return try await pool.acquire(
+                    count: request.pool.count ?? 1,
+                    limit,
+                    onQueued: { onQueued(name, $0) },
+                    beforeWaiting: appoint
+                )
             case .leases(let leases): return try await request.asking { try await service.borrow(leases) }
             }
         }
@@ -178,7 +191,10 @@ struct CommandRunner {
     /// Runs the command until it ends, or is ended because a lease is lost.
     func supervise(_ leases: LeaseGroup) async throws -> (exit: ChildExit, wasOrdered: Bool) {
         let watch = LossWatch(leases: leases, holdAtMost: request.holdAtMost, clock: service.clock)
-        if let signal = request.yieldSignal { watch.passOnContention(as: signal.number) }
+        if let signal = request.yieldSignal {
+            watch.passOnContention(as: signal.number)
+            HeldResource.all(in: leases).forEach(service.offer)
+        }
         let supervisor = ChildSupervisor(
             command: request.commandBytes,
             environment: try environment(leases),

@@ -7,8 +7,7 @@ struct Invocation: StoreNaming, Sendable {
     var name: LockName
     /// The names of `--also`.
     var also: [LockName] = []
-    /// The resources of `--one-of`.
-    var resources: [String] = []
+    var pool = PoolArguments()
     /// The leases of `--lease`. The first one gives the name.
     var leases: [DetachedLease] = []
     var wait: Duration?
@@ -73,7 +72,7 @@ struct Invocation: StoreNaming, Sendable {
     /// Warns of likely mistakes in the command line.
     func warn() throws {
         // Also with --quiet: each later run is skipped with exit code 0, and nothing else would show that.
-        if let slot, Self.hasPlaceholder(slot) {
+        if let slot, Placeholder.occurs(in: slot) {
             Console.error(
                 """
                 warning: the slot \(slot.debugDescription) has a placeholder that no shell has expanded, so it never \
@@ -91,21 +90,11 @@ struct Invocation: StoreNaming, Sendable {
         for name in [name] + also { NameArgument.warn(ofDecoded: name.text) }
         if let slot { NameArgument.warn(of: [slot]) }
         if runsOnce { try warnOfDefaultStore() }
-    }
-
-    /// Whether a text has what a shell, Kubernetes, `date` or a template would replace: `$X`, `${X}`, `$(x)`, a command
-    /// in backquotes, `{{ x }}`, `%F`.
-    static func hasPlaceholder(_ text: String) -> Bool {
-        text.indices.contains { index in
-            let rest = text[index...].dropFirst()
-            guard let next = rest.first else { return false }
-            return switch text[index] {
-            case "$": next.isLetter || "_({".contains(next)
-            case "`": rest.contains("`")
-            case "{": next == "{"
-            case "%": next.isLetter && rest.prefix(2).count(where: \.isHexDigit) < 2
-            default: false
-            }
+        if leases.isEmpty { pool.warn(names: [name] + also) }
+        if pool.isGiven, try choice.isDefault {
+            Console.error(
+                "no store is named, so this pool is per user; to share it, name a server or a folder with ?group= (see 'dlock stores')"
+            )
         }
     }
 
@@ -127,17 +116,12 @@ struct Invocation: StoreNaming, Sendable {
     private var runsOnce: Bool { oncePer != nil || onceEach != nil || slot != nil }
 
     private func checkPool() throws {
-        guard !resources.isEmpty else { return }
-        guard also.isEmpty, !shared, permits == nil, !runsOnce else {
+        guard !pool.isGiven || also.isEmpty && !shared && permits == nil && !runsOnce else {
             throw ValidationError(
                 "--one-of cannot be combined with --also, --shared, --permits or running once; use a second dlock run for those"
             )
         }
-        do {
-            try PoolLocks.check(resources, of: name)
-        } catch {
-            throw ValidationError("--one-of: \(error)")
-        }
+        try pool.check(name)
     }
 
     private func checkOnce() throws {

@@ -92,7 +92,9 @@ struct OptionReader {
         var request = try Invocation(name: LockName("lease"), words: command, verb: verb)
         try apply(to: &request)
         request.leases = LeaseArgument.unique(request.leases)
-        if let first = request.leases.first { request.name = first.name }
+        if let first = request.leases.first {
+            request.name = HeldResource.all(in: request.leases).first { $0.lease == first }?.entry.name ?? first.name
+        }
         return request
     }
 

@@ -28,6 +28,8 @@ struct RunCommand: ParsableCommand {
     @Option(.store) var store: String?
     @Option(.also) var also: [String] = []
     @Option(.oneOf) var oneOf: [String] = []
+    @Option(.count) var count: String?
+    @Option(.pick) var pick: String?
     @Option(.lease) var lease: [String] = []
     @Option(.wait) var wait: String?
     @Flag(.noWait) var noWait = false

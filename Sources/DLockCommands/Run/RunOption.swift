@@ -34,7 +34,8 @@ struct RunOption: Sendable {
 extension RunOption {
     /// The options of `dlock run`.
     static let ofRun = [
-        store, also, oneOf, lease, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost, yieldSignal,
+        store, also, oneOf, count, pick, lease, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost,
+        yieldSignal,
         conflictExitCode, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, rerun, ttl,
         killAfter, label, quiet, command,
     ]
@@ -54,14 +55,18 @@ extension RunOption {
     static let oneOf = RunOption(
         "one-of",
         value: "a,b,...",
-        help: "Hold one resource of this pool, the first that is free. The command finds it in DLOCK_RESOURCE."
-    ) { text, request in
-        guard let list = String(validating: ForeignText.decode(text), as: UTF8.self) else {
-            throw ValidationError("resources are UTF-8 text")
-        }
-        request.resources += list.unicodeScalars.split(separator: ",", omittingEmptySubsequences: false)
-            .map { String($0).withoutUnseenEnds }
-    }
+        help: "Hold one resource of this pool. The command finds it in DLOCK_RESOURCE."
+    ) { $1.pool.resources += try PoolArguments.readList($0) }
+    static let count = RunOption(
+        "count",
+        value: "number",
+        help: "With --one-of: hold this many resources, all or none (default: 1)."
+    ) { $1.pool.count = try number($0) }
+    static let pick = RunOption(
+        "pick",
+        value: "rule",
+        help: "With --one-of: take the first free resource of the list (first, the default), or any (random)."
+    ) { $1.pool.pick = try PoolArguments.readPick($0) }
     static let lease = RunOption(
         "lease",
         value: "lease",

@@ -4,7 +4,7 @@ import DistributedLocks
 enum RunTarget: Sendable {
     /// The named lock and those of `--also`.
     case locks(LockGroup)
-    /// A resource of `--one-of`.
+    /// Resources of `--one-of`.
     case pool(PoolLocks)
     /// The leases of `--lease`, which stay held.
     case leases([DetachedLease])
@@ -14,8 +14,8 @@ enum RunTarget: Sendable {
         let options = LockOptions(holdAtLeast: request.holdAtLeast)
         if !request.leases.isEmpty {
             self = .leases(request.leases.map { $0.lasting(request.ttl ?? $0.ttl) })
-        } else if !request.resources.isEmpty {
-            self = .pool(try PoolLocks(service, request.name, resources: request.resources, options: options))
+        } else if request.pool.isGiven {
+            self = .pool(try request.pool.locks(request.name, service, options: options))
         } else {
             let names = [request.name] + request.also
             self = .locks(

@@ -58,7 +58,7 @@ struct StatusCommand: AsyncParsableCommand {
             return Console.output(text)
         }
         let name = try lock.lockName
-        let status = try await service.status(of: name)
+        let status = try await heldHere ? service.claims(on: name) : service.status(of: name)
         let run = heldHere ? nil : await lastRun(service.lock(name))
         await service.close()
         if heldHere { throw status.isHeldHere ? ExitCode.success : ExitCode(DLockExit.notHeld) }
@@ -92,7 +92,7 @@ struct StatusCommand: AsyncParsableCommand {
         guard !outer.isEmpty else { throw ExitCode(DLockExit.notHeld) }
         let service = try store.openForLooking()
         let outages = service.outages
-        let status = try await outages.retrying(name, outages.requestLimit) { _ in try await service.status(of: name) }
+        let status = try await outages.retrying(name, outages.requestLimit) { _ in try await service.claims(on: name) }
         await service.close()
         guard status.isHeld(by: outer) else { throw ExitCode(DLockExit.notHeld) }
     }

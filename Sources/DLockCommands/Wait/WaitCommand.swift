@@ -41,7 +41,7 @@ struct WaitCommand: AsyncParsableCommand {
             while true {
                 let status = try await service.outages.retrying(name, limit) { _ in try await service.status(of: name) }
                 let contention = Contention(holders: status.holders.map(\.holder))
-                if status.holders.isEmpty { return }
+                if status.holders.isEmpty, !status.isPool { return }
                 if waiting.noWait { throw LockError.busy(name, contention) }
                 guard let next = looks.next(at: line.clock.now) else {
                     throw LockError.timedOut(name, after: waiting.wait ?? .zero, contention)

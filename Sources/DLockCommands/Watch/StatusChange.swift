@@ -46,8 +46,11 @@ struct StatusChange: Hashable {
                 StatusChange(kind: kind, name: new.name, participant: $0)
             }
         }
+        // A waiter of a pool has other owner ids as a holder.
+        let resources = new.holders.filter { $0.resource != nil }.compactMap(\.owner)
+        let served = old.waiters.filter { waiter in resources.contains { waiter.owner.map($0.isInside) ?? false } }
         return events(.released, old.holders, absentFrom: ids(new.holders))
-            + events(.left, old.waiters, absentFrom: ids(new.waiters + new.holders))
+            + events(.left, old.waiters, absentFrom: ids(new.waiters + new.holders + served))
             + events(.acquired, new.holders, absentFrom: ids(old.holders))
             + events(.waiting, new.waiters, absentFrom: ids(old.waiters))
     }

@@ -70,7 +70,7 @@ public struct Election: Sendable {
     ///
     /// - Throws: ``LockError``.
     public var leader: Leader? {
-        get async throws { try await lock.service.status(of: name).holders.first.map(Leader.init) }
+        get async throws { try await lock.service.claims(on: name).holders.first.map(Leader.init) }
     }
 
     /// The current leader, then each change.

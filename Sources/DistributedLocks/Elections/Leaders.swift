@@ -38,9 +38,9 @@ public struct Leaders: AsyncSequence, Sendable {
                     // Without an answer there will be no signal.
                     look = (service.clock.now, nil)
                     let leader = try await service.untilShutdown { [service, name] in
-                        try await service.status(of: name, raising: signal).holders.first.map(Leader.init)
+                        try await service.claims(on: name, raising: signal).holders.first.map(Leader.init)
                     }
-                    look?.signal = signal
+                    if signal?.isDeclined == false { look?.signal = signal }
                     guard last != .some(leader) else { continue }
                     last = .some(leader)
                     return .some(leader)

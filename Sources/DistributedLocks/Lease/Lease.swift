@@ -9,9 +9,12 @@ public final class Lease: Sendable {
     let keeper: LeaseKeeper
     /// The entry of a pool's resource. Without it the resource does not exclude a drain of the pool.
     private let entry: Lease?
+    /// Called when the holder of a pool's resource begins to listen for waiters.
+    private let onListening: (@Sendable () -> Void)?
 
-    init(record: LeaseRecord, keeper: LeaseKeeper, entry: Lease? = nil) {
+    init(record: LeaseRecord, keeper: LeaseKeeper, entry: Lease? = nil, onListening: (@Sendable () -> Void)? = nil) {
         self.entry = entry
+        self.onListening = onListening
         self.record = record
         self.keeper = keeper
     }
@@ -21,7 +24,9 @@ public final class Lease: Sendable {
     }
 
     /// The same lease, which also counts as lost when `entry` is.
-    func depending(on entry: Lease) -> Lease { Lease(record: record, keeper: keeper, entry: entry) }
+    func depending(on entry: Lease, onListening: @escaping @Sendable () -> Void) -> Lease {
+        Lease(record: record, keeper: keeper, entry: entry, onListening: onListening)
+    }
 
     /// The name that is held.
     public var name: LockName { record.name }
@@ -87,7 +92,8 @@ public final class Lease: Sendable {
     /// ``LockConfiguration/releaseTimeout``.
     @discardableResult
     public func release() async -> Lease.ReleaseResult {
-        await keeper.release(record)
+        entry?.beginRelease()
+        return await keeper.release(record)
     }
 
     /// Begins the release, without waiting for its result.
@@ -135,10 +141,12 @@ public final class Lease: Sendable {
     ///
     /// For work that can yield: finish the current step, release the lock, and acquire it again behind the others.
     /// Stores that do not know of waiters never call it (``StoreCapabilities/signalsContention``). With a server the
-    /// call may come up to a third of the time to live after the other client began to wait.
+    /// call may come up to a third of the time to live after the other client began to wait. In a pool, only as many
+    /// holders are called as the waiters need.
     ///
     /// - Parameter action: Called on any thread: return quickly.
     public func onContention(_ action: @escaping @Sendable () -> Void) {
+        onListening?()
         record.contentionSignal?.listen { [weak record, clock = keeper.clock] in
             guard let record, record.state(at: clock.now).isValid else { return }
             action()

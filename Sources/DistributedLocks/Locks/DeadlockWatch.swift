@@ -6,7 +6,8 @@ import Synchronization
 /// An owner id shows inside which other claim it was made (``OwnerID/isInside(_:)``), so the status of the locks shows
 /// which holder waits for which lock. A task that holds a lock and has waited for another one for a second looks at the
 /// status, and then more and more seldom. It finds the deadlock if one of the two tasks has asked for the second lock
-/// directly inside the first. Permits are ignored, since another holder may return one.
+/// directly inside the first. Permits are ignored, since another holder may return one. With a pool among the
+/// locks, ``WaitGraph`` decides.
 final class DeadlockWatch: Sendable {
     private struct Held: Sendable {
         let store: any LockStore
@@ -17,8 +18,8 @@ final class DeadlockWatch: Sendable {
     private struct State {
         var task: Task<Void, Never>?
         var found: Contention.Deadlock?
-        /// The request, if it can be made to give up.
-        var request: Task<Acquisition, any Error>?
+        /// Cancels the request, if it can be made to give up.
+        var cancel: (@Sendable () -> Void)?
         /// The holders of the lock, once the request has given up.
         var holders: [Holder]?
         var hasEnded = false
@@ -34,13 +35,16 @@ final class DeadlockWatch: Sendable {
     }
 
     private let lock: DistributedLock
+    private let owner: OwnerID
+    /// The list, if the request is for a pool.
+    private let list: [ResourceName]?
     private let held: [Held]
     private let state = Mutex(State())
 
     private static let pauses = Duration.seconds(1)...Duration.seconds(10)
 
     /// A watch for a task that is about to ask for `lock`; `nil` if it holds nothing.
-    init?(_ lock: DistributedLock, holding leases: HeldLeases) {
+    init?(_ lock: DistributedLock, as owner: OwnerID, list: [ResourceName]? = nil, holding leases: HeldLeases) {
         var held = leases.valid.filter { $0.mode.kind != .permit }.map {
             Held(store: $0.keeper.store, name: $0.name, owner: $0.owner)
         }
@@ -48,20 +52,17 @@ final class DeadlockWatch: Sendable {
             Held(store: lock.service.store, name: outer.name, owner: outer.owner)
         }
         guard !held.isEmpty, lock.mode.kind != .permit else { return nil }
-        (self.lock, self.held) = (lock, held)
+        (self.lock, self.owner, self.list, self.held) = (lock, owner, list, held)
     }
 
     /// The deadlock, if there is one now.
     var found: Contention.Deadlock? { state.withLock { $0.found } }
 
-    /// Sends the request; it ends with `CancellationError` if the watch makes it give up.
-    func acquire(_ request: LockRequest) async throws -> Acquisition {
-        let store = lock.service.store
-        guard lock.options.yieldsInDeadlock else { return try await store.acquire(request) }
-        let task = Task(executorPreference: lock.service.configuration.taskExecutor) {
-            try await store.acquire(request)
-        }
-        state.withLock { $0.request = task }
+    /// Runs the request; it ends with `CancellationError` if the watch makes it give up.
+    func running<Value: Sendable>(_ request: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        guard lock.options.yieldsInDeadlock else { return try await request() }
+        let task = Task(executorPreference: lock.service.configuration.taskExecutor) { try await request() }
+        state.withLock { $0.cancel = { task.cancel() } }
         return try await task.resultPassingCancellation.get()
     }
 
@@ -112,15 +113,16 @@ final class DeadlockWatch: Sendable {
     }
 
     private func giveUp(_ finding: Finding) {
-        let request = state.withLock { state in
-            if state.request != nil { state.holders = finding.holders }
-            return state.request.take()
+        let cancel = state.withLock { state in
+            if state.cancel != nil { state.holders = finding.holders }
+            return state.cancel.take()
         }
-        request?.cancel()
+        cancel?()
     }
 
     private func look() async throws -> Finding? {
         let status = try await lock.service.store.status(of: lock.name)
+        if list != nil || status.hasPoolEntries || held.contains(where: isResource) { return try await lookAtPools() }
         let holders = status.holders.compactMap(\.owner).filter { owner in
             // A task that waits for its own lock has got a warning already.
             !held.contains { $0.owner == owner }
@@ -141,11 +143,38 @@ final class DeadlockWatch: Sendable {
         return nil
     }
 
+    private func isResource(_ own: Held) -> Bool {
+        PoolLayout(ofPart: own.name).map { pool in held.contains { $0.name == pool.name } } ?? false
+    }
+
+    private func lookAtPools() async throws -> Finding? {
+        var places = [(store: lock.service.store, name: lock.name)]
+        for own in held where !isResource(own) {
+            let isKnown = places.contains { $0.name == own.name && $0.store.label == own.store.label }
+            if !isKnown { places.append((own.store, own.name)) }
+        }
+        var locks: [LockStatus] = []
+        for (store, name) in places { locks.append(try await store.statusIncludingPool(of: name)) }
+        let graph = WaitGraph(locks: locks, request: owner, list: list, holds: Set(held.map(\.owner)))
+        let stuck = graph.deadlocked
+        guard let mine = stuck.first(where: { $0.claim.owner == owner }) else { return nil }
+        let others = stuck.filter { waiter in waiter.claim.owner != owner && held.contains { $0.name == waiter.name } }
+        // A task that waits for its own plain lock has got a warning already.
+        guard let other = others.first(where: graph.isNested) ?? (list == nil ? nil : mine) else { return nil }
+        return Finding(
+            deadlock: Contention.Deadlock(name: other.name, holder: other.claim.holder),
+            isYounger: !stuck.contains { mine.claim.age < $0.claim.age && graph.isNested($0) },
+            holders: locks[0].holders.map(\.holder)
+        )
+    }
+
     private func report(_ deadlock: Contention.Deadlock) {
         let configuration = lock.service.configuration
         configuration.onDeadlock?(lock.name, deadlock)
         configuration.logger.warning(
-            "Two holders wait for each other: \(deadlock). Let all programs acquire these locks in one order, or together (LockGroup)",
+            list != nil && deadlock.name == lock.name
+                ? "A nested request for a pool is in a deadlock: \(deadlock). Request all resources at once (withResources)"
+                : "Two holders wait for each other: \(deadlock). Let all programs acquire these locks in one order, or together (LockGroup)",
             metadata: [LockMetadata.name: "\(lock.name)"]
         )
     }

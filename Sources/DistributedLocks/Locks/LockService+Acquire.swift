@@ -22,9 +22,10 @@ extension LockService {
         if turns.hasEnded(at: start) { await turns.pass(at: start, on: store.clock) }
         let held = HeldLeases.current
         let mayDeadlock = (!held.isEmpty || !configuration.outerHolds.isEmpty) && waitLimit != .none
-        let watch = mayDeadlock ? DeadlockWatch(lock, holding: held) : nil
+        let owner = newOwner(inside: held)
+        let watch = mayDeadlock ? DeadlockWatch(lock, as: owner, holding: held) : nil
         defer { watch?.end() }
-        var request = makeRequest(lock, waitLimit: waitLimit, inside: held, onQueued: queuedAction(watch, onQueued))
+        var request = makeRequest(lock, waitLimit: waitLimit, owner: owner, onQueued: queuedAction(watch, onQueued))
         request.beginsLater = !isHandedOut
         let span = spans?.startAcquire(lock.name, lock.mode)
         if !held.isEmpty, waitLimit != .none, held.blocks(lock), let hold = held.hold(of: lock) {
@@ -52,12 +53,13 @@ extension LockService {
     /// that metrics and traces show. The lease is not handed out.
     func acquirePart(
         _ lock: DistributedLock,
+        as owner: OwnerID,
         _ waitLimit: WaitLimit,
         _ onQueued: (@Sendable (Contention) -> Void)? = nil
     ) async throws -> Lease {
         try checkOpen()
         try Task.checkCancellation()
-        var request = makeRequest(lock, waitLimit: waitLimit, inside: .current, onQueued: queuedAction(nil, onQueued))
+        var request = makeRequest(lock, waitLimit: waitLimit, owner: owner, onQueued: queuedAction(nil, onQueued))
         request.beginsLater = true
         return try await obtain(request, lock: lock, start: clock.now, nil)
     }
@@ -84,16 +86,15 @@ extension LockService {
         let acquisition: Acquisition
         do {
             if let watch {
-                acquisition = try await watch.acquire(request)
+                acquisition = try await watch.running { [store] in try await store.acquire(request) }
             } else {
                 acquisition = try await store.acquire(request)
             }
             if Task.isCancelled { throw CancellationError() }
         } catch {
             await withdraw(request)
-            if error is CancellationError, !Task.isCancelled, var contention = watch?.reason {
-                contention.observedAt = configuration.wallClock.now
-                throw LockError.busy(lock.name, contention)
+            if error is CancellationError, !Task.isCancelled, let contention = watch?.reason {
+                throw LockError.busy(lock.name, contention.observed(at: configuration.wallClock.now))
             }
             if case LockError.timedOut(_, _, let contention) = error {
                 throw conflict(contention, lock, request.waitLimit, since: start, watch)
@@ -120,10 +121,9 @@ extension LockService {
         since start: LeaseClock.Instant,
         _ watch: DeadlockWatch?
     ) -> LockError {
-        var contention = contention
+        var contention = contention.observed(at: configuration.wallClock.now)
         contention.heldByCaller = HeldLeases.current.haveBlocked(lock)
         contention.deadlock = watch?.found
-        contention.observedAt = configuration.wallClock.now
         guard limit != .none else { return .busy(lock.name, contention) }
         return .timedOut(lock.name, after: start.duration(to: store.clock.now), contention)
     }
@@ -150,17 +150,20 @@ extension LockService {
         return LockError.invalid("\"\(name)\" cannot be locked: \(reason)")
     }
 
+    /// The owner for a request of a task that holds these leases.
+    func newOwner(inside held: HeldLeases) -> OwnerID {
+        OwnerID(from: configuration.random, inside: held.innermost?.owner ?? configuration.outerHolds.last?.owner)
+    }
+
     private func makeRequest(
         _ lock: DistributedLock,
         waitLimit: WaitLimit,
-        inside held: HeldLeases,
+        owner: OwnerID,
         onQueued: (@Sendable (Contention) -> Void)?
     ) -> LockRequest {
         var holder = configuration.holder
         holder.waitingSince = configuration.wallClock.now
         if let label = lock.options.label { holder.label = label }
-        let outer = held.innermost?.owner ?? configuration.outerHolds.last?.owner
-        let owner = OwnerID(from: configuration.random, inside: outer)
         return LockRequest(
             claim: LockClaim(name: lock.name, mode: lock.mode, owner: owner),
             holder: holder,
@@ -179,9 +182,16 @@ extension LockService {
         let wallClock = configuration.wallClock
         return { contention in
             watch?.begin()
-            var contention = contention
-            contention.observedAt = wallClock.now
-            onQueued?(contention)
+            onQueued?(contention.observed(at: wallClock.now))
         }
+    }
+}
+
+extension Contention {
+    /// A store's contention as users see it.
+    func observed(at time: UnixTime) -> Contention {
+        var contention = self
+        (contention.holders, contention.observedAt) = (holders.map(\.withOwnLabel), time)
+        return contention
     }
 }

@@ -10,14 +10,12 @@ extension LockService {
     ///
     /// - Throws: ``LockError``.
     public func status(of name: LockName) async throws -> LockStatus {
-        let status = try await store.status(of: name)
-        guard let queue = status.poolQueue else { return raised(status) }
-        return raised(status.asPool(queue: try await store.status(of: queue)))
+        raised(try await store.statusIncludingPool(of: name))
     }
 
-    /// The same status, with a signal for the next change if `signal` is not `nil`.
-    func status(of name: LockName, raising signal: ChangeSignal?) async throws -> LockStatus {
-        guard let signal else { return try await status(of: name) }
+    /// The claims on the name itself, with one request; with a signal for the next change if `signal` is not `nil`.
+    package func claims(on name: LockName, raising signal: ChangeSignal? = nil) async throws -> LockStatus {
+        guard let signal else { return raised(try await store.status(of: name)) }
         return raised(try await store.status(of: name, raising: signal))
     }
 
@@ -43,6 +41,9 @@ extension LockService {
 
     /// Forces the release of a name, and hands it to the next waiters.
     ///
+    /// In a pool it can also remove a waiter that is paused: the one that `condition` names by its owner, or the first
+    /// one if the pool has no holder. A waiter that still runs queues again.
+    ///
     /// - Parameters:
     ///   - name: The name.
     ///   - condition: The holders to remove; all of them by default.
@@ -50,43 +51,30 @@ extension LockService {
     /// - Throws: ``LockError/busy(_:_:)`` if no holder matches the condition; another ``LockError``, also if the store
     ///   does not support it.
     public func forceRelease(_ name: LockName, from condition: HolderCondition = .any) async throws -> [Holder] {
+        try await remove(condition, from: name).holders
+    }
+
+    /// The same, and whether it has removed a waiter.
+    package func remove(_ condition: HolderCondition, from name: LockName) async throws -> (
+        holders: [Holder], isWaiter: Bool
+    ) {
         guard store.capabilities.forcesRelease else {
             throw LockError.unsupported(store: store.label, feature: "forced release")
         }
         var condition = condition
         if case .token(let token) = condition { condition = .token(token.lowered(by: configuration.tokenOffset)) }
+        var refusal: LockError?
         do {
-            let holders = try await take(name, from: condition)
-            for entry in holders.compactMap(PoolLayout.Entry.init(of:)) {
-                do {
-                    _ = try await store.forceRelease(
-                        PoolLayout(name: name).lock(of: entry.resource),
-                        from: .token(entry.token)
-                    )
-                } catch LockError.busy {
-                    // The resource has its next holder already.
-                }
-            }
-            return holders.map(\.withoutPoolEntry)
-        } catch LockError.busy(let name, var contention) {
-            contention.holders = contention.holders.map(\.withoutPoolEntry)
-            contention.observedAt = configuration.wallClock.now
-            throw LockError.busy(name, contention)
+            let holders = try await store.forceReleaseIncludingPool(name, from: condition)
+            guard holders.isEmpty else { return (holders, false) }
+        } catch LockError.busy(let name, let contention) {
+            refusal = .busy(name, contention.observed(at: configuration.wallClock.now))
         }
-    }
-
-    /// Removes the claims on a name. The holder of a pool is known by the token of its resource, not that of its entry.
-    private func take(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
-        guard case .token(let token) = condition else { return try await store.forceRelease(name, from: condition) }
-        let holders = try await store.status(of: name).holders
-        let entries = holders.filter { $0.poolEntry != nil }
-        guard !entries.isEmpty else { return try await store.forceRelease(name, from: condition) }
-        let owners = entries.filter { $0.poolEntry?.token == token }.compactMap(\.owner)
-        guard owners.count <= 1 else {
-            throw LockError.invalid("several resources of \"\(name)\" have this token; name the holder by its owner id")
+        if refusal == nil || condition != .any, let waiter = try await store.removePoolWaiter(of: name, condition) {
+            return ([waiter], true)
         }
-        guard let owner = owners.first else { throw LockError.busy(name, Contention(holders: holders.map(\.holder))) }
-        return try await store.forceRelease(name, from: .owner(owner))
+        if let refusal { throw refusal }
+        return ([], false)
     }
 
     /// Forces the release of a name, and hands it to the next waiters.

@@ -1,42 +1,79 @@
 extension PoolLocks {
-    /// Waits for a resource. Until ``LeaseGroup/handOut()`` a release frees it at once, without regard to
+    /// Waits for resources. Until ``LeaseGroup/handOut()`` a release frees them at once, without regard to
     /// ``LockOptions/holdAtLeast``. A call that fails leaves no claim in the store.
     ///
     /// - Parameters:
+    ///   - count: How many; all or none.
     ///   - limit: How long to wait.
     ///   - onQueued: Called when the request has to wait, and again when it becomes the first waiter.
-    ///   - beforeWaiting: Called with the leases so far, each time before the request waits while it holds some.
-    /// - Returns: The resource; release its leases.
+    ///   - beforeWaiting: Called with the leases so far, before the request waits while it holds new ones.
+    /// - Returns: The leases of the resources in the order of the list, then those of their entries.
     /// - Throws: As ``DistributedLock/acquire(timeout:onQueued:)``, with the name of the pool.
     package func acquire(
+        count: Int = 1,
         _ limit: WaitLimit,
         onQueued: (@Sendable (Contention) -> Void)? = nil,
         beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
-    ) async throws -> Hold {
-        try service.check(locks[0])
+    ) async throws -> LeaseGroup {
+        try Self.check(count: count, of: list.count)
+        let lock = service.lock(name, options: options)
+        try service.check(lock)
         guard service.keeper.capabilities.modes.contains(.shared) else {
             throw LockError.unsupported(store: service.store.label, feature: "resource pools, which need shared locks")
         }
-        let request = PoolRequest(pool: self, limit: limit, onQueued: onQueued, beforeWaiting: beforeWaiting)
         let start = service.clock.now
         let span = service.spans?.startAcquire(name, .shared)
-        do {
-            let hold = try await request.run()
-            service.acquireEnded(.acquired, since: start, span)
-            return hold
-        } catch {
-            let error = await aboutPool(error, limit, since: start)
-            service.acquireEnded(AcquireOutcome(error), since: start, span, error: error)
-            throw error
+        while true {
+            let ticket = service.newOwner(inside: .current)
+            let watch = DeadlockWatch(lock, as: ticket, list: list, holding: .current)
+            defer { watch?.end() }
+            let request = PoolRequest(
+                pool: self,
+                count: count,
+                limit: limit,
+                ticket: ticket,
+                beforeWaiting: beforeWaiting
+            ) {
+                watch?.begin()
+                onQueued?($0.observed(at: service.configuration.wallClock.now))
+            }
+            do {
+                let leases =
+                    if let watch { try await watch.running { try await request.run() } } else {
+                        try await request.run()
+                    }
+                guard let leases else { continue }
+                service.acquireEnded(.acquired, since: start, span)
+                return leases
+            } catch {
+                let error = await aboutPool(error, limit, since: start, watch)
+                service.acquireEnded(AcquireOutcome(error), since: start, span, error: error)
+                throw error
+            }
         }
     }
 
     /// Turns a conflict about one of the locks into one about the pool, with all its holders.
-    private func aboutPool(_ error: any Error, _ limit: WaitLimit, since start: LeaseClock.Instant) async -> any Error {
+    private func aboutPool(
+        _ error: any Error,
+        _ limit: WaitLimit,
+        since start: LeaseClock.Instant,
+        _ watch: DeadlockWatch?
+    ) async -> any Error {
+        let wallClock = service.configuration.wallClock
+        if error is CancellationError, !Task.isCancelled, let reason = watch?.reason {
+            return LockError.busy(name, reason.observed(at: wallClock.now))
+        }
         guard (error as? LockError)?.isConflict == true else { return error }
-        let waited = start.duration(to: service.clock.now)
+        let (waited, deadlock) = (start.duration(to: service.clock.now), watch?.found)
         let holders = (try? await service.store.status(of: name))?.asPool(queue: nil).holders.map(\.holder) ?? []
-        let contention = Contention(holders: holders, observedAt: service.configuration.wallClock.now)
+        var contention = Contention(holders: holders, observedAt: wallClock.now)
+        contention.deadlock = deadlock
+        switch error {
+        case LockError.busy(name, let own): contention.ahead = own.ahead
+        case LockError.timedOut(queueName, _, let own): contention.ahead = own.ahead.map { $0 + 1 }
+        default: break
+        }
         return limit == .none ? LockError.busy(name, contention) : .timedOut(name, after: waited, contention)
     }
 }

@@ -1,150 +1,141 @@
-/// One request for a resource of a pool.
+/// One request for resources of a pool, with one place in its queue.
 ///
-/// Only the locks of the resources are needed for safety. The queue gives the order, and lets just one waiter search.
+/// Only the locks of the resources and the entries are needed for safety. The rest gives the order.
 struct PoolRequest: Sendable {
-    private typealias Found = (index: Int, lease: Lease)
+    typealias Resources = [ResourceName: Lease]
 
-    /// How many resources are tried before the status is read, which costs more in a large pool.
-    private static let probes = 8
+    /// Entries that are queued side by side are granted together. After this time a drain must be between them.
+    private static let entryGap = Duration.seconds(1)
 
     let pool: PoolLocks
+    let count: Int
     let limit: WaitLimit
-    let onQueued: (@Sendable (Contention) -> Void)?
+    let ticket: OwnerID
     let beforeWaiting: (@Sendable (LeaseGroup) async -> Void)?
+    let onQueued: @Sendable (Contention) -> Void
 
-    private var service: LockService { pool.service }
-    private var busy: LockError { .busy(pool.name, Contention()) }
+    var service: LockService { pool.service }
 
-    /// The limit for a request that begins now.
-    private var rest: WaitLimit { limit.deadline.map(service.waitLimit(until:)) ?? limit }
+    /// The limit for an acquire that begins now.
+    var rest: WaitLimit { limit.deadline.map(service.waitLimit(until:)) ?? limit }
 
-    /// Queues again whenever the resource is lost before the work can begin.
-    func run() async throws -> PoolLocks.Hold {
-        while true {
-            do {
-                let hold = try await attempt()
-                guard let loss = hold.leases.lossError else { return hold }
-                await hold.leases.release()
-                throw loss
-            } catch LockError.lost(_, let reason) where limit != .none && reason != .heldTooLong {
-                guard rest != .none else { throw busy }
-                // Waits for a drain first, or it would take back at once what an operator has released by force.
-                let reader = service.readWriteLock(pool.name, options: pool.queue.options).read
-                try await service.acquirePart(reader, rest, onQueued).release()
-            }
+    func newOwner() -> OwnerID { OwnerID(from: service.configuration.random, inside: ticket) }
+
+    func preferredOrder() -> [ResourceName] {
+        pool.pick == .first ? pool.list : service.configuration.random.shuffled(pool.list)
+    }
+
+    func lock(of resource: ResourceName) throws(LockError) -> DistributedLock {
+        service.lock(try pool.layout.lock(of: resource), options: pool.options)
+    }
+
+    /// The options of the claims that stand for the waiter.
+    var ticketOptions: LockOptions {
+        let ticket = PoolTicket(count: count, list: pool.list, label: pool.label)
+        return service.briefOptions(
+            ttl: pool.options.ttl,
+            label: ticket.text(limit: service.capabilities.maximumLabelLength)
+        )
+    }
+
+    /// - Returns: The leases; `nil` if the request has lost its place, and has to queue again.
+    func run() async throws -> LeaseGroup? {
+        do {
+            let leases = try await limit == .none ? tryOnce() : PoolWaiter.run(self)
+            guard let loss = leases.lossError else { return leases }
+            await leases.release()
+            throw loss
+        } catch LockError.lost(_, let reason) where limit != .none && reason != .heldTooLong {
+            guard rest != .none else { throw LockError.busy(pool.name, Contention()) }
+            return nil
         }
     }
 
-    private func attempt() async throws -> PoolLocks.Hold {
-        // A request that does not wait stays out of the queue: of several at a time, all but one would fail there.
-        guard limit != .none else {
-            guard try await hasSpareResource(), let found = try await findFree() else { throw busy }
-            return try await enter(found, holding: [])
-        }
-        let turn = try await service.acquirePart(pool.queue, limit) { contention in
-            onQueued?(Contention(ahead: (contention.ahead ?? 0) + 1))
-        }
+    /// A request that does not wait stays out of the queue: of several at a time, all but one would fail there.
+    private func tryOnce() async throws -> LeaseGroup {
+        try service.checkOpen()
+        let earlier = try await service.store.status(of: pool.queueName).participants.map(\.poolTicket)
+        let taken = Set(PoolEntry.latest(in: try await service.store.status(of: pool.name)).keys)
+        var held: Resources = [:]
         do {
-            let hold = try await enter(try await findOrWait(holding: turn), holding: [turn])
-            await turn.release()
-            return hold
+            let candidates = PoolSchedule(earlier: earlier, taken: taken).spare(count, of: preferredOrder())
+            _ = try await take(from: candidates, into: &held)
+            guard held.count == count else { throw LockError.busy(pool.name, Contention(ahead: earlier.count)) }
+            return try await enter(held, holding: [])
         } catch {
-            await turn.release()
+            await LeaseGroup(leases: inOrder(held).map(\.value)).release()
             throw error
         }
     }
 
-    /// Whether a resource may be left when all waiters have one.
-    private func hasSpareResource() async throws -> Bool {
-        let queue = try await service.store.status(of: pool.queue.name)
-        return queue.isIdle ? true : try await unlisted().count > queue.holders.count + queue.waiters.count
+    func inOrder<Value>(_ values: [ResourceName: Value]) -> [(key: ResourceName, value: Value)] {
+        values.sorted { pool.places[$0.key] ?? 0 < pool.places[$1.key] ?? 0 }
     }
 
-    private func findOrWait(holding turn: Lease) async throws -> Found {
-        do {
-            if let found = try await findFree() { return found }
-        } catch let error as LockError where service.outages.isOutage(error) {
-            // The wait retries.
-        }
-        await beforeWaiting?(LeaseGroup(leases: [turn]))
-        return try await waitForAny()
-    }
-
-    /// Takes a free resource: in a small pool the first one of the list.
-    private func findFree() async throws -> Found? {
-        let all = Array(pool.locks.indices)
-        guard all.count > Self.probes else { return try await takeFirstFree(of: all[...]) }
-        let random = service.configuration.random
-        if let found = try await takeFirstFree(of: random.shuffled(all).prefix(Self.probes)) { return found }
-        let candidates = random.shuffled(try await unlisted())
-        // A waiter finds the others when it queues for them.
-        return try await takeFirstFree(of: candidates.prefix(limit == .none ? candidates.count : Self.probes))
-    }
-
-    /// The resources that the status of the pool shows no holder for.
-    private func unlisted() async throws -> [Int] {
-        let entries = try await service.store.status(of: pool.name).holders.compactMap(\.poolEntry)
-        let held = Set(entries.map { Array($0.resource.utf8) })
-        return pool.resources.indices.filter { !held.contains(Array(pool.resources[$0].utf8)) }
-    }
-
-    private func takeFirstFree(of indices: ArraySlice<Int>) async throws -> Found? {
-        for index in indices {
+    /// Tries resources, until `held` has enough or the rest cannot be enough.
+    ///
+    /// - Returns: Those that it could not get.
+    func take(from candidates: [ResourceName], into held: inout Resources) async throws -> [ResourceName] {
+        var (untried, busy) = (candidates.filter { held[$0] == nil }[...], [ResourceName]())
+        while held.count < count, held.count + untried.count >= count, let resource = untried.popFirst() {
             do {
-                return (index, try await service.acquirePart(pool.locks[index], .none))
-            } catch LockError.busy {}
-        }
-        return nil
-    }
-
-    /// Queues for all resources, keeps the first grant, and withdraws from the others.
-    private func waitForAny() async throws -> Found {
-        let limit = rest
-        let results = await withTaskGroup(of: Result<Found, any Error>.self) { group in
-            for (index, lock) in pool.locks.enumerated() {
-                group.addTask {
-                    do {
-                        return .success(
-                            (index, try await service.acquirePart(lock, limit, index == 0 ? onQueued : nil))
-                        )
-                    } catch {
-                        return .failure(error)
-                    }
-                }
-            }
-            var results: [Result<Found, any Error>] = []
-            for await result in group {
-                // A request that has reached its limit does not end the others, one of which may be granted.
-                if case .failure(let error as LockError) = result, error.isConflict { continue }
-                if results.isEmpty { group.cancelAll() }
-                results.append(result)
-            }
-            return results
-        }
-        let granted = results.compactMap { try? $0.get() }
-        await LeaseGroup(leases: granted.dropFirst().map(\.lease)).release()
-        if let found = granted.first { return found }
-        guard let failure = results.first else { throw busy }
-        return try failure.get()
-    }
-
-    /// Adds the entry of a resource, or releases the resource. An exclusive claim on the pool's name makes this wait.
-    private func enter(_ found: Found, holding others: [Lease]) async throws -> PoolLocks.Hold {
-        let lock = pool.entry(for: found.index, found.lease)
-        do {
-            let entry: Lease
-            do {
-                entry = try await service.acquirePart(lock, .none)
+                held[resource] = try await service.acquirePart(lock(of: resource), as: newOwner(), .none)
+            } catch LockError.busy {
+                busy.append(resource)
             } catch  where rest != .none && service.outages.isWorthWaiting(after: error) {
-                await beforeWaiting?(LeaseGroup(leases: others + [found.lease]))
-                entry = try await LeaseGroup(leases: [found.lease]).whileHeld {
-                    try await service.acquirePart(lock, rest, onQueued)
-                }
+                return busy + [resource]
             }
-            return PoolLocks.Hold(index: found.index, lease: found.lease, entry: entry)
+        }
+        return busy
+    }
+
+    /// Adds the entries of resources. An exclusive claim on the pool's name, a drain, makes this wait.
+    func enter(_ held: Resources, holding others: [Lease]) async throws -> LeaseGroup {
+        let resources = inOrder(held).map(\.value)
+        let locks = inOrder(held).map { resource, lease in
+            var options = pool.options
+            options.label = PoolEntry(resource: resource, token: lease.storeToken, label: pool.label)
+                .text(limit: service.capabilities.maximumLabelLength)
+            return service.readWriteLock(pool.name, options: options).read
+        }
+        var entries: [Lease] = []
+        do {
+            for lock in locks { entries.append(try await service.acquirePart(lock, as: newOwner(), .none)) }
         } catch {
-            await found.lease.release()
+            await LeaseGroup(leases: exchange(&entries, with: [])).release()
+            guard rest != .none, service.outages.isWorthWaiting(after: error) else { throw error }
+            await beforeWaiting?(LeaseGroup(leases: others + resources))
+        }
+        while entries.isEmpty {
+            entries = try await LeaseGroup(leases: resources).whileHeld { try await wait(for: locks) }
+        }
+        return LeaseGroup(leases: resources + entries)
+    }
+
+    /// Waits for all entries, or returns none: a drain between two of them would wait for the first one forever.
+    private func wait(for locks: [DistributedLock]) async throws -> [Lease] {
+        var entries: [PendingLease] = []
+        do {
+            for lock in locks {
+                let entry = PendingLease(lock, as: newOwner(), rest)
+                entries.append(entry)
+                if let contention = try await entry.place(), entries.count == 1 { onQueued(contention) }
+            }
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for entry in entries { group.addTask { _ = try await entry.value() } }
+                try await group.next()
+                group.cancelAll()
+            }
+            let end = service.clock.now.advanced(by: Self.entryGap)
+            for entry in entries { await entry.wait(until: end, on: service.clock) }
+            let leases = try entries.compactMap { try $0.result?.get() }
+            if leases.count == locks.count { return leases }
+            try Task.checkCancellation()
+        } catch {
+            await PendingLease.withdraw(entries)
             throw error
         }
+        await PendingLease.withdraw(entries)
+        return []
     }
 }

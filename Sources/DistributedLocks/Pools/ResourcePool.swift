@@ -1,3 +1,5 @@
+import Synchronization
+
 /// Named resources, such as GPUs or test devices, of which each holder gets one for itself.
 ///
 /// ```swift
@@ -6,12 +8,12 @@
 /// }
 /// ```
 ///
-/// Waiters are served in order, each by the first resource of its list that becomes free. Clients may have different
+/// Waiters are served in order, and a later one may take what no earlier one can use. Clients may have different
 /// lists: no two holders ever have the same resource. See <doc:ResourcePools>.
 public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Sendable {
     /// The resources that this client can use. Clients identify them by their `description`.
     public let resources: [Resource]
-    private let locks: PoolLocks
+    private(set) var locks: PoolLocks
 
     fileprivate init(_ resources: [Resource], _ locks: PoolLocks) {
         (self.resources, self.locks) = (resources, locks)
@@ -19,6 +21,13 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
 
     /// The name of the pool.
     public var name: LockName { locks.name }
+
+    /// The same pool with another choice among free resources. The default is ``ResourcePick/first``.
+    public func picking(_ pick: ResourcePick) -> Self {
+        var pool = self
+        pool.locks.pick = pick
+        return pool
+    }
 
     /// Runs `body` while holding one resource; see ``DistributedLock/withLock(timeout:_:)``.
     ///
@@ -31,7 +40,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
         timeout: Duration? = nil,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Resource, Lease) async throws -> Result
     ) async throws -> Result {
-        try await hold(locks.service.waitLimit(timeout: timeout)).run { try await body($0, $1) }
+        try await hold(1, locks.service.waitLimit(timeout: timeout)).run { try await body($0[0], $1.leases[0]) }
     }
 
     /// Runs `body` while holding one resource, which it waits for until a deadline; see
@@ -51,13 +60,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     public func withResourceIfAvailable<Result: Sendable>(
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Resource, Lease) async throws -> Result
     ) async throws -> Result? {
-        let scope: ScopedHold<(Resource, Lease)>
-        do {
-            scope = try await hold(.none)
-        } catch LockError.busy {
-            return nil
-        }
-        return try await scope.run { try await body($0, $1) }
+        try await holdIfAvailable(1)?.run { try await body($0[0], $1.leases[0]) }
     }
 
     /// Runs `body` in the caller's own task while holding one resource; see
@@ -66,15 +69,36 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
         timeout: Duration? = nil,
         _ body: (Resource, Lease) async throws -> Result
     ) async throws -> Result {
-        try await hold(locks.service.waitLimit(timeout: timeout)).runInCurrentTask { try await body($0, $1) }
+        try await hold(1, locks.service.waitLimit(timeout: timeout)).runInCurrentTask {
+            try await body($0[0], $1.leases[0])
+        }
     }
 
-    private func hold(_ limit: WaitLimit) async throws -> ScopedHold<(Resource, Lease)> {
-        let hold = try await locks.acquire(limit)
+    func hold(_ count: Int, _ limit: WaitLimit) async throws -> ScopedHold<([Resource], LeaseGroup)> {
+        let all = try await locks.acquire(count: count, limit).handedOut()
+        let held = HeldResource.all(in: all)
+        let leases = held.map { [service = locks.service] resource in
+            let isOffered = Atomic(false)
+            return resource.lease.depending(on: resource.entry) {
+                if !isOffered.exchange(true, ordering: .relaxed) { service.offer(resource) }
+            }
+        }
         return ScopedHold(
-            leases: try await hold.leases.handedOut().leases,
-            argument: (resources[hold.index], hold.lease.depending(on: hold.entry))
+            leases: all.leases,
+            argument: (resources(named: held.map(\.name)), LeaseGroup(leases: leases))
         )
+    }
+
+    func holdIfAvailable(_ count: Int) async throws -> ScopedHold<([Resource], LeaseGroup)>? {
+        do {
+            return try await hold(count, .none)
+        } catch LockError.busy {
+            return nil
+        }
+    }
+
+    func resources(named names: [String]) -> [Resource] {
+        names.compactMap { locks.places[ResourceName($0.utf8)].map { resources[$0] } }
     }
 }
 

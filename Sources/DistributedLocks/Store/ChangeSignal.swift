@@ -6,6 +6,7 @@ import Synchronization
 /// has raised it. Raising it too often does no harm.
 public final class ChangeSignal: Sendable {
     private let latch = Latch<Void>()
+    private let declined = Atomic(false)
     private let onRaise: (@Sendable () -> Void)?
 
     /// Makes a signal that has not been raised.
@@ -20,6 +21,11 @@ public final class ChangeSignal: Sendable {
         latch.open(())
         onRaise?()
     }
+
+    /// Whether the reader has to poll. A wrapper may forward the capabilities of a store, but not the signal.
+    var isDeclined: Bool { declined.load(ordering: .relaxed) }
+
+    func decline() { declined.store(true, ordering: .relaxed) }
 
     /// Whether it has been raised.
     package var isRaised: Bool { latch.current != nil }

@@ -14,7 +14,8 @@ extension LockStore {
 
     /// For stores that do not report changes: the signal is never raised.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
-        try await status(of: name)
+        signal.decline()
+        return try await status(of: name)
     }
 
     /// For stores that cannot change the mode of a claim.

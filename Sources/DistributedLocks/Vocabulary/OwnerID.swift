@@ -29,7 +29,7 @@ public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether the claim was made inside the body of `outer`.
-    func isInside(_ outer: OwnerID) -> Bool { high == outer.low }
+    package func isInside(_ outer: OwnerID) -> Bool { high == outer.low }
 
     /// Reads the text of ``description``; `nil` for any other text.
     public init?(_ text: some StringProtocol) {

@@ -9,11 +9,11 @@ import Testing
         "%VERSION%",
     ])
     func `What a shell or a template would replace is a placeholder`(_ slot: String) {
-        #expect(Invocation.hasPlaceholder(slot))
+        #expect(Placeholder.occurs(in: slot))
     }
 
     @Test(arguments: ["v42", "2027-03-29", "2027-W13", "5$", "$5", "100%", "feature%2Fa", "%C3%A4", "{a}"])
     func `Other slots have none`(_ slot: String) {
-        #expect(!Invocation.hasPlaceholder(slot))
+        #expect(!Placeholder.occurs(in: slot))
     }
 }

@@ -42,6 +42,9 @@ actor ArrivalBook: LockStore {
         try await base.changeMode(of: claim, to: mode)
     }
     func status(of name: LockName) async throws -> LockStatus { try await base.status(of: name) }
+    func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
+        try await base.status(of: name, raising: signal)
+    }
     func list() async throws -> [LockStatus] { try await base.list() }
     func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         try await base.forceRelease(name, from: condition)

@@ -26,6 +26,16 @@ import Workload
         #expect(try violations(force, hold("1", 4...9), hold("2", 5...9), .lost(name: "a", 4...9)) == 2)
     }
 
+    @Test func `A later request of a pool may take only what an earlier waiter cannot use`() throws {
+        let first = WorkloadEvent.served(.init(list: ["0", "1"], got: ["0"], time: 0...9, queued: 1, entry: 2))
+        func later(_ got: String) -> WorkloadEvent {
+            .served(.init(list: [got], got: [got], time: 2...3, queued: nil, entry: 1))
+        }
+        #expect(try violations(first, later("1")) == 1)
+        #expect(try violations(first, later("2")) == 0)
+        #expect(try violations(first, later("1"), .forced(id: "f", names: ["gpu:pool"], 1...2)) == 0)
+    }
+
     @Test func `Only lost data excuses a second run`() throws {
         #expect(try violations(.ran(slot: "1", 2...3), .ran(slot: "1", 6...7), .dataLost(0...1)) == 1)
         #expect(try violations(.ran(slot: "1", 2...3), .ran(slot: "1", 6...7), .dataLost(4...5)) == 0)

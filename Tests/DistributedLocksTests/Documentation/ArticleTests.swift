@@ -46,6 +46,9 @@ import Testing
         try await gpus.withResource { gpu, lease in
             try await train(on: gpu, token: lease.fencingToken)
         }
+        try await gpus.picking(.random).withResources(count: 2) { pair, held in
+            for (gpu, lease) in zip(pair, held.leases) { try await train(on: gpu, token: lease.fencingToken) }
+        }
     }
 
     @Test func `A leader is elected, and others see it`() async throws {

@@ -6,11 +6,11 @@ import Testing
 
 /// Order and exclusion on every store are in the conformance suite.
 @Suite struct PoolTests {
-    private let clock = ManualClock()
-    private let store: MemoryStore
-    private let locks: LockService
+    let clock = ManualClock()
+    let store: MemoryStore
+    let locks: LockService
     /// The resources that holders have got, in order.
-    private let grants = Recorder<Int>()
+    let grants = Recorder<Int>()
 
     init() {
         store = MemoryStore(clock: clock.leaseClock, lifetime: .expiring(.seconds(1) ... .seconds(3_600)))
@@ -18,7 +18,7 @@ import Testing
     }
 
     /// Another client, behind a connection of its own.
-    private func client(_ seed: UInt64 = 2, offset: UInt64 = 0) -> (line: FaultyStore, locks: LockService) {
+    func client(_ seed: UInt64 = 2, offset: UInt64 = 0) -> (line: FaultyStore, locks: LockService) {
         let line = FaultyStore(store)
         let configuration = LockConfiguration.testing {
             ($0.random, $0.tokenOffset) = (RandomSource(SeededGenerator(seed: seed)), offset)
@@ -27,16 +27,17 @@ import Testing
     }
 
     /// Asks for a resource, and holds it until it is cancelled. Returns when it holds or waits.
-    private func request(
+    func request(
         _ list: [Int],
+        count: Int = 1,
         on service: LockService? = nil,
         timeout: Duration? = nil,
         options: LockOptions = LockOptions()
     ) async throws -> Task<Void, any Error> {
         let pool = try (service ?? locks).pool("gpu", of: list, options: options)
         let task = Task {
-            try await pool.withResource(timeout: timeout) { resource, _ in
-                grants.add(resource)
+            try await pool.withResources(count: count, timeout: timeout) { resources, _ in
+                resources.forEach(grants.add)
                 try await clock.sleep(for: .seconds(1_000_000))
             }
         }
@@ -44,7 +45,9 @@ import Testing
         return task
     }
 
-    private func end(_ tasks: Task<Void, any Error>...) async {
+    func end(_ tasks: Task<Void, any Error>...) async { await end(tasks) }
+
+    func end(_ tasks: [Task<Void, any Error>]) async {
         for task in tasks { task.cancel() }
         for task in tasks { _ = await task.result }
         await clock.advance(by: .zero)
@@ -83,8 +86,9 @@ import Testing
     {
         let (line, other) = client()
         let holder = try await request([0])
-        let crashed = try await request([0], on: other, options: LockOptions(ttl: .seconds(3_600)))
+        let crashed = try await request([0, 1], count: 2, on: other, options: LockOptions(ttl: .seconds(3_600)))
         let next = try await request([1])
+        #expect(grants.all == [0])
         line.cutOff()
         await clock.advance(by: .seconds(15))
         #expect(grants.all == [0, 1])
@@ -194,12 +198,11 @@ import Testing
     @Test func `A large pool finds its last free resource with few requests`() async throws {
         let (line, other) = client()
         let pool = try PoolLocks(locks, LockName("gpu"), resources: (0..<200).map(String.init), options: LockOptions())
-        var holds: [PoolLocks.Hold] = []
-        for _ in 0..<199 { holds.append(try await pool.acquire(.none)) }
+        let held = try await pool.acquire(count: 199, .none)
         let last = try await other.pool("gpu", of: 0..<200).withResource { resource, _ in resource }
-        #expect(Set(holds.map(\.index) + [last]).count == 200)
-        #expect(line.callCount(of: .acquire) <= 11)
-        for hold in holds { await hold.leases.release() }
+        #expect(last == 199)
+        #expect(line.callCount(of: .acquire) == 3)
+        await held.release()
     }
 
     @Test func `Metrics count a request once, and a long label is cut to fit`() async throws {

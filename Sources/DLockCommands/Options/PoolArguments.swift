@@ -1,0 +1,72 @@
+import ArgumentParser
+import DistributedLocks
+
+/// `--one-of`, `--count` and `--pick`, of `dlock run` and `dlock acquire`. Bad values throw `ValidationError`.
+struct PoolArguments: Sendable {
+    var resources: [String] = []
+    var count: Int?
+    var pick: ResourcePick?
+
+    var isGiven: Bool { !resources.isEmpty }
+
+    /// Splits a list, as ``ForeignText``, at commas and line ends. It may end in a comma.
+    static func readList(_ text: String) throws -> [String] {
+        guard let list = String(validating: ForeignText.decode(text), as: UTF8.self) else {
+            throw ValidationError("resources are UTF-8 text")
+        }
+        var parts = list.unicodeScalars.split(separator: ",", omittingEmptySubsequences: false).map { part in
+            part.split { $0 == "\n" || $0 == "\r" }.map { String($0).withoutUnseenEnds }.filter { !$0.isEmpty }
+        }
+        if parts.count > 1, parts.last == [] { parts.removeLast() }
+        return parts.flatMap { $0.isEmpty ? [""] : $0 }
+    }
+
+    static func readPick(_ text: String) throws -> ResourcePick {
+        guard let pick = ResourcePick(rawValue: text.withoutUnseenEnds) else {
+            throw ValidationError("it is first or random")
+        }
+        return pick
+    }
+
+    func check(_ name: LockName) throws {
+        guard isGiven else {
+            guard count == nil, pick == nil else { throw ValidationError("--count and --pick need --one-of") }
+            return
+        }
+        do {
+            try PoolLocks.check(resources, of: name)
+            try PoolLocks.check(count: count ?? 1, of: resources.count)
+        } catch {
+            throw ValidationError("--one-of: \(error)")
+        }
+    }
+
+    func locks(_ name: LockName, _ service: LockService, options: LockOptions) throws -> PoolLocks {
+        try PoolLocks(service, name, resources: resources, pick: pick ?? .first, options: options)
+    }
+
+    /// Warns of a list in another notation, and of resources that are locked by their own names.
+    func warn(names: [LockName]) {
+        if let resource = resources.first(where: looksLikeList) {
+            Console.error(
+                "warning: --one-of takes \(resource.debugDescription) as the name of one resource; write a list as 0,1,2,3"
+            )
+        }
+        for name in names where !isGiven {
+            guard let pool = PoolLocks.pool(of: name) else { continue }
+            Console.error(
+                printable(
+                    "warning: a drain of the pool \"\(pool.name)\" does not wait for \"\(name)\"; use --one-of \(pool.resource) \(pool.name)"
+                )
+            )
+        }
+    }
+
+    func looksLikeList(_ resource: String) -> Bool {
+        let range = resource.split { $0 == "-" }.map { Int($0) }
+        if range.count == 2, let first = range[0], let last = range[1], first < last { return true }
+        let hasTwoDots = zip(resource, resource.dropFirst()).contains { $0 == "." && $1 == "." }
+        return hasTwoDots || Placeholder.occurs(in: resource) || resource.first.map { "[{(\"'".contains($0) } == true
+            || resources.count == 1 && resource.contains { " ;|".contains($0) }
+    }
+}

@@ -1,0 +1,80 @@
+extension LockStatus {
+    var participants: [Participant] { holders + waiters }
+
+    /// Whether a store's status is that of a pool's name in use.
+    var hasPoolEntries: Bool { participants.contains { $0.poolEntry != nil } }
+
+    /// Whether a store's status is that of a pool's queue in use. A user's own lock may end in `:pool` too.
+    var hasPoolTickets: Bool { participants.contains { PoolTicket(of: $0.holder) != nil } }
+
+    /// Whether a status for users shows a pool.
+    package var isPool: Bool { participants.contains { $0.resource != nil || $0.wantedCount != nil } }
+
+    /// A store's status of a pool as users see it: holders with their resources, and the waiters of the queue.
+    ///
+    /// A client is a waiter until it has left the queue, whatever it holds already.
+    func asPool(queue: LockStatus?) -> LockStatus {
+        let (latest, queued) = (PoolEntry.latest(in: self), queue?.participants ?? [])
+        let tickets = Set(queued.compactMap(\.owner?.low))
+        var pool = self
+        pool.holders = holders.compactMap { participant in
+            guard !participant.isInside(tickets), PoolTicket(of: participant.holder) == nil else { return nil }
+            guard let entry = participant.poolEntry else { return participant }
+            guard latest[entry.resource]?.entry.token == entry.token else { return nil }
+            var participant = participant
+            (participant.resource, participant.token, participant.holder.label) = (
+                entry.resource.text, entry.token, entry.label
+            )
+            return participant
+        }
+        // A claim on the name itself that waits for the pool to drain comes first.
+        pool.waiters =
+            waiters.filter { !$0.hasPoolLabel }
+            + queued.map { participant in
+                let ticket = participant.poolTicket
+                var waiter = Participant(holder: participant.holder, mode: participant.mode, owner: participant.owner)
+                (waiter.holder.heldSince, waiter.holder.label) = (nil, ticket.label)
+                (waiter.wantedCount, waiter.wantedResources) = (ticket.count, ticket.list?.map(\.text))
+                return waiter
+            }
+        return pool
+    }
+
+    /// A store's list with each pool in use as one name. A resource that is locked by its own name stays in it.
+    static func mergingPools(_ list: [LockStatus]) -> [LockStatus] {
+        guard list.contains(where: { $0.participants.contains(where: \.hasPoolLabel) }) else { return list }
+        var byName = Dictionary(list.map { ($0.name, $0) }) { first, _ in first }
+        let pools =
+            list.compactMap { status in
+                status.hasPoolTickets ? PoolLayout(ofQueue: status.name)?.name : nil
+            } + list.filter { $0.hasPoolEntries && !$0.isPoolHelper }.map(\.name)
+        let tickets = Set(list.filter(\.hasPoolTickets).flatMap(\.participants).compactMap(\.owner?.low))
+        for name in Set(pools).sorted() {
+            let (layout, status) = (PoolLayout(name: name), byName[name] ?? LockStatus(name: name))
+            for entry in status.participants.compactMap(\.poolEntry) {
+                guard let lock = try? layout.lock(of: entry.resource) else { continue }
+                if byName[lock]?.holders.first?.token == entry.token { byName[lock] = nil }
+            }
+            byName[name] = status.asPool(queue: (try? layout.queue).flatMap { byName.removeValue(forKey: $0) })
+        }
+        return byName.values.compactMap { status in
+            var status = status
+            if !status.isPool {
+                status.holders.removeAll { $0.hasPoolLabel || $0.isInside(tickets) }
+                status.waiters.removeAll { $0.hasPoolLabel || $0.isInside(tickets) }
+            }
+            return status.isIdle ? nil : status
+        }.sorted { $0.name < $1.name }
+    }
+
+    private var isPoolHelper: Bool {
+        PoolLayout(ofPart: name)?.resource(of: name)?.bytes.first == UInt8(ascii: ",")
+    }
+}
+
+extension LockStatus.Participant {
+    fileprivate var hasPoolLabel: Bool { poolEntry != nil || PoolTicket(of: holder) != nil }
+
+    /// Whether the claim is inside one of the owners with these lower halves.
+    func isInside(_ owners: Set<UInt64>) -> Bool { owner.map { owners.contains($0.high) } ?? false }
+}

@@ -1,0 +1,72 @@
+/// The locks that a resource pool consists of. Their names and labels are a stored format; see docs/pool-protocol.md.
+///
+/// | lock | mode | purpose |
+/// |---|---|---|
+/// | `NAME:pool:RESOURCE` | exclusive | exclusion and the token |
+/// | `NAME` | shared | a ``PoolEntry`` for each held resource |
+/// | `NAME:pool` | exclusive | the queue: a ``PoolTicket`` for each waiter |
+/// | `NAME:pool:,DIGEST` | exclusive | a *lane*: the waiters with one list, of which only the holder watches the pool |
+/// | `NAME:pool:,yield` | shared | an *offer* for each resource whose holder yields to waiters |
+///
+/// All other claims of a request are inside its ticket (``OwnerID/isInside(_:)``).
+struct PoolLayout: Sendable {
+    private static let suffix = Array(":pool".utf8)
+    private static let infix = Array(":pool:".utf8)
+
+    let name: LockName
+
+    var queue: LockName {
+        get throws(LockError) { try LockName(bytes: name.bytes + Self.suffix) }
+    }
+
+    var offers: LockName {
+        get throws(LockError) { try helper("yield") }
+    }
+
+    func lock(of resource: ResourceName) throws(LockError) -> LockName {
+        try LockName(bytes: name.bytes + Self.infix + resource.bytes)
+    }
+
+    /// The resource that a lock stands for.
+    func resource(of lock: LockName) -> ResourceName? {
+        let (bytes, start) = (lock.bytes, name.bytes + Self.infix)
+        return bytes.starts(with: start) ? ResourceName(bytes.dropFirst(start.count)) : nil
+    }
+
+    /// The digest is FNV-1a of the name and the sorted list, joined by commas.
+    func lane(of list: [ResourceName]) throws(LockError) -> LockName {
+        func hash(_ bytes: [UInt8], after start: UInt64) -> UInt64 {
+            bytes.reduce(start) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+        }
+        let sorted = list.map(\.bytes).sorted { $0.lexicographicallyPrecedes($1) }
+        let digest = sorted.reduce(hash(name.bytes, after: 0xcbf2_9ce4_8422_2325)) {
+            hash([UInt8(ascii: ",")] + $1, after: $0)
+        }
+        return try helper(String(digest, radix: 16))
+    }
+
+    /// No resource has a comma.
+    private func helper(_ word: String) throws(LockError) -> LockName {
+        let end = Self.infix + ",\(word)".utf8
+        return try LockName(bytes: name.bytes.prefix(LockName.maximumLength - end.count) + end)
+    }
+}
+
+extension PoolLayout {
+    /// The pool whose queue would have this name.
+    init?(ofQueue queue: LockName) {
+        let bytes = queue.bytes
+        guard bytes.suffix(Self.suffix.count) == Self.suffix[...],
+            let name = try? LockName(bytes: bytes.dropLast(Self.suffix.count))
+        else { return nil }
+        self.init(name: name)
+    }
+
+    /// The pool of which a resource, a lane or the offers would have this name.
+    init?(ofPart part: LockName) {
+        let bytes = part.bytes
+        let end = bytes.indices.last { bytes[$0] == Self.infix[0] && bytes[$0...].starts(with: Self.infix) }
+        guard let end, let name = try? LockName(bytes: bytes[..<end]) else { return nil }
+        self.init(name: name)
+    }
+}

@@ -1,0 +1,70 @@
+/// One waiter's knowledge of the resources, and its decisions: which locks to try, and which to queue for.
+///
+/// As a rule it queues for none. The exceptions are a resource that is locked without an entry, and one whose holder
+/// has to be told of the waiter.
+struct PoolSearch: Sendable {
+    private let list: [ResourceName]
+    private let count: Int
+    private var entries: [ResourceName: (entry: PoolEntry, owner: OwnerID?)] = [:]
+    private var open: [ResourceName] = []
+    /// The resources that look free, and were locked.
+    private var hidden: Set<ResourceName> = []
+    /// The tokens of the holders that were asked to yield.
+    private var asked: [ResourceName: FencingToken] = [:]
+    /// The last token that this waiter had of a resource. Older entries are stale.
+    private var lastTokens: [ResourceName: FencingToken] = [:]
+
+    /// `list` is in the order of preference.
+    init(_ count: Int, of list: [ResourceName]) { (self.count, self.list) = (count, list) }
+
+    /// Takes the status of the pool's name, and the waiters ahead.
+    mutating func update(_ holders: LockStatus, earlier: [PoolTicket]) {
+        entries = PoolEntry.latest(in: holders).filter { resource, held in
+            lastTokens[resource].map { $0 < held.entry.token } ?? true
+        }
+        open = PoolSchedule(earlier: earlier, taken: []).open(of: list)
+        let open = Set(open)
+        hidden = hidden.filter { open.contains($0) && entries[$0] == nil }
+        asked = asked.filter { open.contains($0) && entries[$0]?.entry.token ?? $1 == $1 }
+    }
+
+    mutating func wasGranted(_ resource: ResourceName, _ token: FencingToken) {
+        hidden.remove(resource)
+        (lastTokens[resource], entries[resource], asked[resource]) = (token, nil, nil)
+    }
+
+    mutating func wasBusy(_ resource: ResourceName) { hidden.insert(resource) }
+
+    /// The resources to try.
+    var candidates: [ResourceName] { open.filter { entries[$0] == nil && !hidden.contains($0) && asked[$0] == nil } }
+
+    /// Whether the departure of earlier waiters alone could serve this one.
+    func isHeldUp(offers: [PoolEntry]) -> Bool {
+        let offered = valid(offers)
+        return open.count < list.count && list.count { entries[$0] == nil || offered.contains($0) } >= count
+    }
+
+    /// The resources to queue for, when the candidates are too few.
+    ///
+    /// - Parameter offers: `nil` if the store does not report waiters to holders.
+    /// - Returns: The resources, in the order of the list.
+    mutating func toQueueFor(offers: [PoolEntry]?) -> [ResourceName] {
+        guard open.count >= count else { return [] }
+        let offered = valid(offers ?? [])
+        let yielding = open.filter { offered.contains($0) && asked[$0] == nil }
+        let missing = count - candidates.count - asked.count
+        if missing > 0, yielding.count >= missing {
+            // A holder of several resources yields all of them. The largest come first, so that few yield.
+            let holders = yielding.groups { entries[$0]?.owner?.high ?? 0 }.sorted { $0.count > $1.count }
+            let chosen = holders.last { $0.count >= missing } ?? holders.flatMap(\.self)
+            for resource in chosen.prefix(missing) { asked[resource] = entries[resource]?.entry.token }
+        }
+        return open.filter {
+            hidden.contains($0) || asked[$0] != nil || offers != nil && entries[$0]?.entry.makesOffers == false
+        }
+    }
+
+    private func valid(_ offers: [PoolEntry]) -> Set<ResourceName> {
+        Set(offers.filter { entries[$0.resource]?.entry.token == $0.token }.map(\.resource))
+    }
+}

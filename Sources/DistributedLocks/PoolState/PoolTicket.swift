@@ -1,0 +1,56 @@
+/// The label of a waiter in the queue of a pool: `dlock-wait COUNT [RESOURCE[,RESOURCE…]],,[LABEL]`.
+struct PoolTicket: Hashable, Sendable {
+    var count = 1
+    /// `nil` if it is unknown: the waiter is of 0.2.0, or its list is too long for a label.
+    var list: [ResourceName]?
+    var label: String?
+}
+
+extension PoolTicket {
+    private static let word = "dlock-wait "
+    /// So many bytes of the waiter's own label take precedence over its list.
+    private static let reservedForLabel = 64
+
+    /// Reads the label of a waiter; `nil` if it is no ticket.
+    init?(of holder: Holder) {
+        guard let text = holder.label?.utf8, text.starts(with: Self.word.utf8) else { return nil }
+        let comma = UInt8(ascii: ",")
+        let words = Array(text.dropFirst(Self.word.utf8.count)).split(separator: UInt8(ascii: " "), maxSplits: 1)
+        guard words.count == 2, let count = UInt16(String(decoding: words[0], as: UTF8.self)), count > 0 else {
+            return nil
+        }
+        let rest = words[1]
+        guard let end = rest.indices.dropLast().first(where: { rest[$0] == comma && rest[$0 + 1] == comma }) else {
+            return nil
+        }
+        let (list, label) = (rest[..<end].split(separator: comma).map { ResourceName($0) }, rest[(end + 2)...])
+        self.init(
+            count: Int(count),
+            list: list.isEmpty ? nil : list,
+            label: label.isEmpty ? nil : String(decoding: label, as: UTF8.self)
+        )
+    }
+
+    /// The label, of at most `limit` bytes.
+    func text(limit: Int) -> String {
+        let (start, list) = ("\(Self.word)\(count) ", list ?? [])
+        let room = limit - start.utf8.count - min(label?.utf8.count ?? 0, Self.reservedForLabel)
+        let fits = list.reduce(1) { $0 + $1.bytes.count + 1 } <= room
+        return "\(start)\(fits ? list.map(\.text).joined(separator: ",") : ""),,\(label ?? "")".cut(to: limit)
+    }
+}
+
+extension LockStatus.Participant {
+    /// What a participant of a pool's queue waits for.
+    var poolTicket: PoolTicket { PoolTicket(of: holder) ?? PoolTicket(label: holder.label) }
+}
+
+extension Holder {
+    /// The holder with its own label, if it has that of an entry or a ticket.
+    var withOwnLabel: Holder {
+        var holder = self
+        if let entry = PoolEntry(of: self) { holder.label = entry.label }
+        if let ticket = PoolTicket(of: self) { holder.label = ticket.label }
+        return holder
+    }
+}

@@ -1,0 +1,210 @@
+/// Takes a ``PoolRequest`` through the queue: the shell of a ``PoolSearch``.
+///
+/// Only the first waiter and the holder of each lane watch the pool. The others cost as much as the waiters of a lock.
+/// A waiter holds no resource while it waits for another one.
+struct PoolWaiter {
+    /// No store announces that a waiter has left the middle of a queue. So one that is held up by others polls.
+    private static let pauses = Duration.milliseconds(10)...Duration.seconds(1)
+    /// How many reads in a row may fail, apart from an outage. A file stays locked while its writer is paused.
+    private static let mostFailures = 10
+
+    private let request: PoolRequest
+    private let turn: PendingLease
+    private var lane: PendingLease?
+    /// The resources that it queues for.
+    private var awaited: [ResourceName: PendingLease] = [:]
+    private var held: PoolRequest.Resources = [:]
+    private var search: PoolSearch
+    private var watch: StatusWatch
+    private var earlier: [LockStatus.Participant] = []
+    private var offers: [PoolEntry]?
+    private var contention = Contention()
+    private var pause = pauses.lowerBound
+    private var failures = 0
+    /// What the callbacks know.
+    private var reported: (isFirst: Bool?, leases: [OwnerID]) = (nil, [])
+
+    private var service: LockService { request.service }
+    private var pool: PoolLocks { request.pool }
+    private var leases: [Lease] { [turn.lease, lane?.lease].compactMap(\.self) }
+    /// A waiter that has lost its lane, or cannot have one, watches too.
+    private var isWatching: Bool { turn.result != nil || lane.map { $0.result != nil } ?? true }
+
+    private init(_ request: PoolRequest) {
+        self.request = request
+        (search, watch) = (PoolSearch(request.count, of: request.preferredOrder()), StatusWatch(request.service))
+        let queue = request.service.lock(request.pool.queueName, options: request.ticketOptions)
+        turn = PendingLease(queue, as: request.ticket, request.limit, onChange: watch.waker)
+    }
+
+    /// - Returns: The leases of the resources and their entries.
+    /// - Throws: ``LockError/lost(_:_:)`` if it has lost its place.
+    static func run(_ request: PoolRequest) async throws -> LeaseGroup {
+        try Task.checkCancellation()
+        var waiter = PoolWaiter(request)
+        do {
+            let leases = try await waiter.wait()
+            await waiter.leave()
+            return leases
+        } catch {
+            await waiter.leave()
+            throw error
+        }
+    }
+
+    private func leave() async {
+        let pending = request.inOrder(awaited).map(\.value) + [turn, lane].compactMap(\.self)
+        await PendingLease.withdraw(pending, and: request.inOrder(held).map(\.value))
+    }
+
+    private mutating func wait() async throws -> LeaseGroup {
+        if let queued = try await turn.place() {
+            contention.ahead = (queued.ahead ?? 0) + 1
+            let lock = service.lock(pool.laneName, options: request.ticketOptions)
+            lane = PendingLease(lock, as: request.newOwner(), request.limit, onChange: watch.waker)
+            try await lane?.place()
+        } else if turn.lease != nil, let holders = try? await service.store.status(of: pool.name) {
+            // The usual case needs no watch.
+            search.update(holders, earlier: [])
+            if let leases = try await take() { return leases }
+        }
+        while true {
+            if let loss = try turn.result?.get().lossError { throw loss }
+            let isLast = request.rest == .none
+            var polls = false
+            if isWatching {
+                let isCurrent = try await read(isLast: isLast)
+                if isCurrent, let leases = try await take() { return leases }
+                if !isLast { try await queue(for: search.toQueueFor(offers: offers)) }
+                polls = !isCurrent || search.isHeldUp(offers: offers ?? []) || search.candidates.count >= request.count
+            }
+            guard !isLast else {
+                // The store knows whether this is a timeout or an outage.
+                _ = try await turn.value()
+                throw LockError.busy(pool.name, Contention())
+            }
+            await report()
+            try await watch.sleep(until: request.limit.deadline, polls ? service.clock.now.advanced(by: pause) : nil)
+            pause = polls ? min(pause * 2, Self.pauses.upperBound) : Self.pauses.lowerBound
+        }
+    }
+
+    private mutating func report() async {
+        if leases.map(\.owner) != reported.leases, !leases.isEmpty {
+            await request.beforeWaiting?(LeaseGroup(leases: leases))
+        }
+        let isFirst = contention.ahead == 0
+        if reported.isFirst != isFirst { request.onQueued(contention) }
+        reported = (isFirst, leases.map(\.owner))
+    }
+}
+
+// MARK: - Reading
+
+extension PoolWaiter {
+    /// Updates the search.
+    ///
+    /// - Returns: `false` if the store has failed, and may recover.
+    private mutating func read(isLast: Bool) async throws -> Bool {
+        do {
+            // The queue first: a waiter has its entries before it leaves.
+            let queued = turn.lease == nil ? try await service.store.status(of: pool.queueName).participants : []
+            let ahead = Array(queued.prefix { $0.owner != request.ticket })
+            if isLast || ahead.map(\.owner) != earlier.map(\.owner) {
+                watch.forget()
+                pause = Self.pauses.lowerBound
+            }
+            earlier = ahead
+            let holders = try await watch.status(of: pool.name)
+            search.update(holders, earlier: earlier.map(\.poolTicket))
+            contention = Contention(holders: holders.holders.map(\.holder), ahead: earlier.count)
+            if service.signalsContention { offers = try await readOffers() }
+            if search.isHeldUp(offers: offers ?? []) { try await passLane() }
+            failures = 0
+            return true
+        } catch let error as LockError where error.isTemporary && !isLast {
+            if !service.outages.isOutage(error) { failures += 1 }
+            guard failures <= Self.mostFailures else { throw error }
+            watch.forget()
+            return false
+        }
+    }
+
+    private mutating func readOffers() async throws -> [PoolEntry] {
+        do {
+            return try await watch.status(of: pool.layout.offers).holders.compactMap(\.poolEntry)
+        } catch LockError.denied {
+            // An access list may name only the locks of 0.2.0.
+            return []
+        }
+    }
+
+    /// Two waiters that arrive together can enter the queue and the lane in different orders. Then the later one leaves
+    /// the lane, and watches without it.
+    private mutating func passLane() async throws {
+        guard let own = lane, let lease = own.lease else { return }
+        let list = PoolTicket(of: lease.holder)?.list.map(Set.init)
+        let similar = Set(
+            earlier.dropFirst().filter { $0.poolTicket.list.map(Set.init) == list }.compactMap(\.owner?.low)
+        )
+        guard !similar.isEmpty else { return }
+        guard try await service.store.status(of: pool.laneName).waiters.contains(where: { $0.isInside(similar) }) else {
+            return
+        }
+        lane = nil
+        await PendingLease.withdraw([own])
+    }
+}
+
+// MARK: - Taking
+
+extension PoolWaiter {
+    /// Takes all resources, or none.
+    private mutating func take() async throws -> LeaseGroup? {
+        for (resource, pending) in request.inOrder(awaited) {
+            guard let lease = try pending.result?.get() else { continue }
+            search.wasGranted(resource, lease.storeToken)
+            if held.count < request.count, search.candidates.contains(resource) {
+                (held[resource], awaited[resource]) = (lease, nil)
+            }
+        }
+        // It would be in its own way at a lock that it queues for.
+        for resource in search.candidates where awaited[resource] != nil { search.wasBusy(resource) }
+        for resource in try await request.take(from: search.candidates, into: &held) { search.wasBusy(resource) }
+        guard held.count == request.count else {
+            await releaseResources()
+            return nil
+        }
+        try await queue(for: [])
+        do {
+            let all = try await request.enter(held, holding: leases)
+            held = [:]
+            return all
+        } catch LockError.lost(_, let reason) where reason != .heldTooLong {
+            await releaseResources()
+            // Waits for the drain, or it would take back at once what an operator has released by force.
+            let reader = service.readWriteLock(pool.name, options: request.ticketOptions).read
+            try await LeaseGroup(leases: [turn.lease].compactMap(\.self)).whileHeld { [request] in
+                _ = try await request.service.acquirePart(reader, as: request.newOwner(), request.rest).release()
+            }
+            watch.waker()
+            return nil
+        }
+    }
+
+    private mutating func releaseResources() async {
+        await LeaseGroup(leases: request.inOrder(exchange(&held, with: [:])).map(\.value)).release()
+    }
+
+    /// Queues for these resources, and for no others.
+    private mutating func queue(for resources: [ResourceName]) async throws {
+        let wanted = Set(resources)
+        let ended = request.inOrder(awaited.filter { !wanted.contains($0.key) })
+        for (resource, _) in ended { awaited[resource] = nil }
+        await PendingLease.withdraw(ended.map(\.value))
+        for resource in resources where awaited[resource] == nil {
+            let lock = try request.lock(of: resource)
+            awaited[resource] = PendingLease(lock, as: request.newOwner(), request.limit, onChange: watch.waker)
+        }
+    }
+}

@@ -1,0 +1,95 @@
+import DistributedLocksTesting
+import Testing
+
+@testable import DistributedLocks
+
+extension PoolTests {
+    @Test(arguments: ["gpu", "gpu:pool:0"])
+    func `A drained or stuck pool shows all waiters with their own labels`(_ locked: String) async throws {
+        let lease = try await locks.lock(locked).acquire()
+        var waiters: [Task<Void, any Error>] = []
+        for label in ["a", ",b,,", "c"] { waiters.append(try await request([0], options: LockOptions(label: label))) }
+        let (status, list) = (try await locks.status(of: "gpu"), try await locks.list())
+        #expect(status.waiters.map(\.holder.label) == ["a", ",b,,", "c"])
+        #expect(status.waiters.allSatisfy { $0.wantedCount == 1 && $0.wantedResources == ["0"] })
+        #expect(
+            list.first == status && Set(list.map(\.name.text)) == ["gpu", locked] && list.flatMap(\.waiters).count == 3
+        )
+        #expect(
+            try await locks.prometheusText(of: ["gpu"]).split(separator: "\n").contains(#"dlock_waiters{name="gpu"} 3"#)
+        )
+        await end(waiters)
+        await lease.release()
+    }
+
+    @Test func `A lock whose name ends like a queue is no pool`() async throws {
+        let lease = try await locks.lock("db:pool").acquire()
+        #expect(try await locks.status(of: "db").isIdle)
+        #expect(try await locks.forceRelease("db").isEmpty)
+        #expect(try await locks.list().map(\.name.text) == ["db:pool"])
+        await lease.release()
+    }
+
+    @Test func `A drain sees the holders' own labels`() async throws {
+        let holder = try await request([0], options: LockOptions(label: "train"))
+        let error = await #expect(throws: LockError.self) { try await locks.lock("gpu").acquire(timeout: .zero) }
+        guard case .busy(_, let contention) = error else { throw try #require(error) }
+        #expect(contention.holders.map(\.label) == ["train"])
+        await end(holder)
+    }
+
+    @Test func `A forced release of a resource's own lock ends its reservation`() async throws {
+        _ = try await locks.pool("gpu", of: [0]).reserve(ttl: .seconds(100))
+        #expect(try await locks.forceRelease("gpu:pool:0").count == 1)
+        #expect(try await store.list().isEmpty)
+    }
+
+    @Test(arguments: 0..<2) func `A removed waiter that still runs queues again`(_ place: Int) async throws {
+        var tasks = [try await request([0])]
+        for label in ["a", "b", "c"] { tasks.append(try await request([0], options: LockOptions(label: label))) }
+        let waiter = try await locks.status(of: "gpu").waiters[place]
+        #expect(try await locks.forceRelease(LockName("gpu"), from: .owner(#require(waiter.owner))) == [waiter.holder])
+        await clock.advance(by: .zero)
+        #expect(try await locks.status(of: "gpu").waiters.compactMap(\.holder.label).joined() == ["bca", "acb"][place])
+        await end(tasks)
+    }
+
+    /// Requests one name inside the other. `lock` is a plain lock; all other names are pools.
+    private func nest(_ names: [String], size: Int) async throws {
+        guard let name = names.first else { return }
+        let options = LockOptions(yieldsInDeadlock: true)
+        let body: @Sendable () async throws -> Void = {
+            try await clock.sleep(for: .seconds(3))
+            try await nest(Array(names.dropFirst()), size: size)
+        }
+        guard name != "lock" else {
+            return try await locks.lock(name, options: options).withLock { _ in try await body() }
+        }
+        try await locks.pool(name, of: 0..<size, options: options).withResource { _, _ in try await body() }
+    }
+
+    @Test(arguments: [
+        ([["a", "a"]], 1, 1), ([["a", "a"], ["a", "a"]], 2, 1), ([["a", "a"], ["a", "a"]], 3, 0),
+        ([["a", "b"], ["b", "a"]], 1, 1), ([["a", "lock"], ["lock", "a"]], 1, 1),
+        ([["a", "lock"], ["lock", "a"], ["a", "b"]], 2, 0),
+    ])
+    func `Of nested requests in a deadlock one gives up, and none without one`(
+        _ jobs: [[String]],
+        _ size: Int,
+        _ failures: Int
+    ) async {
+        let tasks = jobs.map { names in
+            Task {
+                do {
+                    try await nest(names, size: size)
+                    grants.add(0)
+                } catch LockError.busy(_, let contention) where contention.deadlock != nil {
+                    grants.add(1)
+                }
+            }
+        }
+        await clock.advance(by: .seconds(20))
+        #expect(grants.count == jobs.count && grants.all.reduce(0, +) == failures)
+        await end(tasks)
+    }
+}
