@@ -81,7 +81,10 @@ public struct StoreRegistry: Sendable {
             return try kind.read(kind.passwordVariable == nil ? text : meant, environment)
         }
         if !text.isAbsolutePath { try refuseSpoiledURL(meant) }
-        guard Self.isFolder(text) else { throw notUnderstood }
+        guard Self.isFolder(text) else {
+            let hasGroup = text.isAbsolutePath && FileURL("file://" + text)?.group != nil
+            throw hasGroup ? .invalid("?group= needs a URL; write file:// before the path") : notUnderstood
+        }
         guard meant.utf8.first != UInt8(ascii: "~"), meant.utf8.first != UInt8(ascii: "$") else {
             throw .invalid(
                 "the store begins with ~ or $, which only a shell expands; write the absolute path of the folder"

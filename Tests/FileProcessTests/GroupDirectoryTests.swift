@@ -6,7 +6,7 @@ import Testing
 @testable import DistributedLocks
 @testable import FileTestSupport
 
-@Suite(.enabled(if: geteuid() == 0, "needs root")) struct GroupDirectoryTests {
+@Suite(.timeLimit(.minutes(10)), .enabled(if: geteuid() == 0, "needs root")) struct GroupDirectoryTests {
     private let room: StoreRoom
 
     init() throws {
@@ -41,9 +41,10 @@ import Testing
         #expect(try await failure()?.contains("install -d -o root -g 41000 -m 2770 \(room.path)") == true)
     }
 
-    @Test(arguments: ["parent", "private", "home"])
+    @Test(arguments: ["parent", "private", "home", "read-only"])
     func `A folder that must not be shared gets no command for itself`(_ kind: String) async throws {
         #expect(kind == "parent" ? chown(room.directory.path, 7, 7) == 0 : mkdir(room.path + "/locks", 0o700) == 0)
+        if kind == "read-only" { #expect(chmod(room.path, 0o750) == 0) }
         if kind == "home" { #expect(chown(room.path, 7, 7) == 0) }
         let text = try #require(try await failure())
         #expect(text.contains("use a new directory") && !text.contains("2770 \(room.path)"))
@@ -66,10 +67,20 @@ import Testing
         await store.close()
     }
 
+    @Test func `A team's own folder is refused, and a file that is put there later is left alone`() async throws {
+        let thesis = room.path + "/thesis.draft"
+        #expect(rename(try outside(), thesis) == 0)
+        #expect(try await failure()?.contains("has other files") == true)
+        #expect(rename(try outside(), room.path + "/swept") == 0)
+        #expect(try await failure() == nil)
+        #expect(isUntouched(thesis) && !isUntouched(room.path + "/swept"))
+    }
+
     @Test func `A file whose creator has died halfway is used`() async throws {
+        let draft = "\(room.path)/\(OwnerID(from: .system)).draft"
         #expect(
-            rename(try outside(), room.path + "/1.draft") == 0
-                && link(room.path + "/1.draft", room.path + "/x.lock") == 0
+            rename(try outside(), draft) == 0
+                && link(draft, room.path + "/x.lock") == 0
         )
         #expect(try await failure() == nil)
     }

@@ -78,7 +78,8 @@ import Testing
         ("redis+sentinel://a/main;db=1", "%3B"), ("unix:///run/r.sock&db=1", "%26"),
         // Wrong in themselves.
         ("memory:x", "nothing else"), ("file://host/x", "three slashes"), ("file:///", "file:///folder"),
-        ("file:x", "file:///folder"), ("file:///a?b", "without options"), ("file:///a#b", "file:///folder"),
+        ("/a?group=b", "file:// before"), ("file:x", "file:///folder"), ("file:///a?b", "without options"),
+        ("file:///a#b", "file:///folder"),
         ("redis://", "no name"), ("./a\0b", "zero byte"), ("redis://a?x=1", "\"x\""),
         ("redis://u@a", "DLOCK_REDIS_PASSWORD"),
         ("zookeeper://a/zookeeper", "another path"), ("zookeeper://u@a", "DLOCK_ZOOKEEPER_PASSWORD"),

@@ -31,7 +31,7 @@ struct CommandVersionTests {
             try await drain.release()
             jobs += try (programs + programs).map {
                 try tool.startShell(
-                    "\(start) for i in $(seq 10); do \($0) -w 30 --one-of 0,1 gpu -c '\(work)' || exit; done"
+                    "\(start) for i in $(seq 10); do \($0) --one-of 0,1 gpu -c '\(work)' || exit; done"
                 )
             }
             for job in jobs { #expect(try await job.finished(within: .seconds(200)).exitCode == 0, "\(job.errors)") }

@@ -52,9 +52,6 @@ extension NamedStore {
             return try FileStore(configuration)
         }
         store.checks = { [configuration] in await FolderDiagnosis(configuration, $0).run() }
-        if path.split(separator: "?" as Character).dropFirst().last?.hasPrefix("group=") == true {
-            store.warnings = ["?group= counts as a part of the folder's name; write file:// before the path"]
-        }
         return store
     }
 }

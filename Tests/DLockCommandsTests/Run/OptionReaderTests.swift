@@ -80,6 +80,7 @@ import Testing
     func `Every option has an effect`(_ option: RunOption) throws {
         let values = [
             "duration": "7m", "number": "7", "code": "7", "signal": "usr1", "policy": "always", "period": "day",
+            "rule": "random",
             "lease": "lease1:\(String(repeating: "a", count: 32)):7:1000:x:deploy",
         ]
         let plain = try Invocation(name: LockName("x"), words: ["true"])

@@ -62,6 +62,7 @@ import Testing
             // Again if it is stopped in the middle of reading a lock file.
             try await waitUntil("a pause", within: .seconds(120)) {
                 runs[2].signal(SIGSTOP)
+                guard processState(runs[2].processID) == "T" else { return false }
                 if try await tool.run("status", "gpu").exitCode == 0 { return true }
                 runs[2].signal(SIGCONT)
                 return false

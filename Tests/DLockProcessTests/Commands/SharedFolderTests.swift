@@ -54,6 +54,8 @@ import Testing
     @Test func `The doctor accepts a member; others are refused, and so is a URL without the group`() async throws {
         try await prepare()
         #expect(try await start("doctor", as: 41_001).finished().exitCode == 0)
+        #expect(chmod(scratch.create("it's shared/job.note"), 0o600) == 0)
+        #expect(try await tool.run("doctor", "--json").output.contains("job.note needs chgrp 41000 and chmod 660"))
         let other = try await start("run x true", as: 41_001, group: 41_009).finished()
         #expect(other.exitCode == 77 && other.errors.contains("usermod -aG 41000"))
         let plain = try await tool.run("run", "--store", scratch.path("it's shared"), "x", "true")

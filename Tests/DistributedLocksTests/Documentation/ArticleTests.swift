@@ -20,6 +20,9 @@ import Testing
     private func runNightlyJob() async throws {}
     private func sendReport() async throws {}
     private func train(on gpu: Int, token: FencingToken) async throws { #expect(gpu == 0) }
+    private func train(on gpus: [Int], tokens: [FencingToken]) async throws {
+        #expect(Set(gpus).count == 2 && tokens.count == 2)
+    }
     private func upload() async throws {}
     private func refresh(_ catalog: String, _ token: FencingToken) async throws {}
     private func publish(_ catalog: String) async throws {}
@@ -47,7 +50,7 @@ import Testing
             try await train(on: gpu, token: lease.fencingToken)
         }
         try await gpus.picking(.random).withResources(count: 2) { pair, held in
-            for (gpu, lease) in zip(pair, held.leases) { try await train(on: gpu, token: lease.fencingToken) }
+            try await train(on: pair, tokens: held.leases.map(\.fencingToken))
         }
     }
 

@@ -59,6 +59,18 @@ package struct FolderDiagnosis {
         } catch {
             return [Self.folder.unfit("\(error)", remedy: "Fix the folder, or name another one.")]
         }
+        let defects = ((try? directory.root.entries()) ?? []).sorted().compactMap { name in
+            directory.group?.defect(of: name, in: directory.root).map { "\(excerpt(name)) \($0)" }
+        }
+        guard defects.isEmpty else {
+            let text = "refused files in \(path): \(defects.count). " + defects.prefix(5).joined(separator: ". ")
+            return [
+                Self.folder.unfit(
+                    text,
+                    remedy: "Fix them. Removing a file of the store ends its lock, or forgets a job's runs."
+                )
+            ]
+        }
         return [
             Self.folder.ok("\(path) is shared by root and the group \(group), who can break each other's locks"),
             Self.fileSystem.ok("it is local"),

@@ -43,7 +43,7 @@ struct DirectoryOpener {
     private func check(_ info: stat, _ shown: String) throws(LockError) {
         guard info.st_uid != 0 || info.st_mode & 0o7777 != GroupDirectory.mode else {
             throw denied(
-                "\(excerpt(shown)) is writable by other users; to share it with its group, write file://\(excerpt(shown))?group=\(info.st_gid)"
+                "\(excerpt(shown)) is writable by other users; to share it with its group, write file://\(PercentCoding.encode(shown, also: "/"))?group=\(info.st_gid)"
             )
         }
         guard info.st_uid == geteuid() else {

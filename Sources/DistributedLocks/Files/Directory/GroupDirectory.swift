@@ -10,12 +10,13 @@ struct GroupDirectory {
     /// With the setgid bit, so that all files belong to the group.
     static let mode: mode_t = 0o2770
 
-    /// - Parameter privateEntry: An entry that only private directories have.
     /// - Returns: The directory, and the access to its files.
     /// - Throws: `LockError.denied(store:reason:)` with the command that prepares it.
-    func open(without privateEntry: String) throws(LockError) -> (root: Descriptor, files: GroupFiles) {
+    func open() throws(LockError) -> (root: Descriptor, files: GroupFiles) {
         guard let id = groupID else {
-            throw denied("there is no group \(excerpt(group)); as root, run: groupadd \(Self.quoted(group))")
+            throw denied(
+                "there is no group \(excerpt(group)); correct the name, or as root, run: groupadd \(Self.quoted(group))"
+            )
         }
         do throws(PathCheck.Weakness) {
             var check = PathCheck(user: 0)
@@ -33,22 +34,31 @@ struct GroupDirectory {
             throw explain(error, isVisible: info.kind == S_IFDIR)
         }
         try check(info, id)
-        guard (try? root.attributes(of: privateEntry)) == nil else {
-            throw unprepared("has the locks of one user, in \"\(privateEntry)\"", canStay: false)
+        // A team's own folder has the same mode. Once the store has swept this one, it is known to be its own.
+        guard
+            (try? root.attributes(of: "swept")) != nil && (try? root.attributes(of: "locks")) == nil || hasNoOtherFiles
+        else {
+            throw unprepared("has other files, or has been a private store", canStay: false)
         }
         return (root, GroupFiles(group: id))
     }
 
+    private var hasNoOtherFiles: Bool {
+        let entries = try? Descriptor.open(path, O_RDONLY | O_DIRECTORY).entries()
+        return entries?.allSatisfy { $0 == "lost+found" || GroupFiles.kind(of: $0) != nil } ?? false
+    }
+
     private func check(_ info: stat, _ id: gid_t) throws(LockError) {
+        guard info.kind != S_IFLNK else { throw denied("\(excerpt(path)) is a symbolic link; name its target") }
         guard info.kind == S_IFDIR else { throw unprepared("is not a directory", canStay: false) }
-        guard !PathCheck(user: 0).trusts(info.st_uid) || info.st_gid != id || info.st_mode & 0o7777 != Self.mode else {
-            return
-        }
-        // The command must not hand other files, such as a home, to the group.
-        let isEmpty = (try? Descriptor.open(path, O_RDONLY | O_DIRECTORY).entries().isEmpty) ?? false
+        let isPrepared = PathCheck(user: 0).trusts(info.st_uid) && info.st_mode & 0o7777 == Self.mode
+        guard !isPrepared || info.st_gid != id else { return }
         throw unprepared(
-            "must belong to root and the group \(excerpt(group)), with mode 2770",
-            canStay: isEmpty && info.st_mode & S_ISVTX == 0 || info.st_uid == 0 && info.st_gid == id && id != 0
+            isPrepared
+                ? "is prepared for the group \(info.st_gid), which the URL should name if it is in use"
+                : "must belong to root and the group \(excerpt(group)), with mode 2770",
+            // The command must not hand other files to the group, or a directory like /tmp.
+            canStay: hasNoOtherFiles && info.st_mode & 0o1002 != 0o1002
         )
     }
 
@@ -63,7 +73,10 @@ struct GroupDirectory {
                 usermod -aG \(Self.quoted(group)) \(user)
                 """
             )
-        case EACCES: return denied("this user cannot enter the directories above \(excerpt(path)); chmod o+x them")
+        case EACCES:
+            let parents = (1...path.pathParts.count).map { "/" + path.pathParts.prefix($0).joined(separator: "/") }
+            let closed = parents.first { access($0, X_OK) != 0 } ?? path
+            return denied("this user cannot enter \(excerpt(closed)); as root, run: chmod o+x \(Self.quoted(closed))")
         default: return LockError(error, trying: "use the directory \(excerpt(path))", store: label)
         }
     }

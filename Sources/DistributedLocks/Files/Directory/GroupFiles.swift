@@ -13,6 +13,33 @@ struct GroupFiles: Sendable {
     /// The ending of a file that does not have its final name yet.
     static let draftSuffix = ".draft"
 
+    /// The kind of file that the store keeps under a name; `nil` if it has no such name.
+    static func kind(of name: String) -> mode_t? {
+        let parts = name.split { $0 == "." }
+        switch parts.last {
+        case "tokens", "swept": return parts.count == 1 ? S_IFREG : nil
+        case "lock", "note": return S_IFREG
+        case "alive", "starting", "draft", "wake":
+            return parts.dropLast().last.flatMap { OwnerID($0) }.map { _ in parts.last == "wake" ? S_IFIFO : S_IFREG }
+        default: return nil
+        }
+    }
+
+    /// Why an entry is refused, and the remedy; `nil` if it is not, or may still be in the making.
+    func defect(of name: String, in directory: Descriptor) -> String? {
+        guard let kind = Self.kind(of: name), !name.hasSuffix(Self.draftSuffix), !name.hasSuffix(".starting"),
+            let entry = try? directory.attributes(of: name)
+        else { return nil }
+        guard entry.kind == kind else { return "is no file of the store; remove it" }
+        if entry.st_nlink > 1 {
+            try? removeDraft(of: entry, in: directory)
+            if (try? directory.attributes(of: name))?.st_nlink ?? 0 > 1 {
+                return "has a second hard link; remove one that is not the store's"
+            }
+        }
+        return kind == S_IFIFO || isShared(entry, kind) ? nil : "needs chgrp \(group) and chmod 660"
+    }
+
     /// Opens an entry of this kind, such as `S_IFREG`; see ``Descriptor/open(_:in:_:makeRoom:)``.
     func open(
         _ name: String,
@@ -44,7 +71,7 @@ struct GroupFiles: Sendable {
     }
 
     private func isShared(_ info: stat, _ kind: mode_t) -> Bool {
-        info.st_mode == kind | Self.mode && info.st_gid == group
+        info.kind == kind && info.st_mode & (S_ISUID | Self.mode) == Self.mode && info.st_gid == group
     }
 
     /// The file gets its name only when it has its mode, so that a umask locks no member out, even after a crash.

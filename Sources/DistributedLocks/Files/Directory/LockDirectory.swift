@@ -45,7 +45,7 @@ package final class LockDirectory: Sendable {
         let opener = DirectoryOpener(label: label)
         self.random = random
         if let groupName {
-            let opened = try GroupDirectory(path: path, group: groupName, label: label).open(without: Self.locksName)
+            let opened = try GroupDirectory(path: path, group: groupName, label: label).open()
             (root, group) = (opened.root, opened.files)
         } else {
             try Self.checkWay(to: path, label: label)

@@ -70,7 +70,7 @@ extension LockError {
         case EMLINK:
             self = .denied(
                 store: store,
-                reason: "cannot \(action): it is a link, or has the wrong type, group or mode; remove it"
+                reason: "cannot \(action): it is a link, or has the wrong type, group or mode; run 'dlock doctor'"
             )
             return
         case ENOENT:

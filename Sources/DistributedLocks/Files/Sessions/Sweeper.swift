@@ -83,6 +83,7 @@ struct Sweeper {
     }
 
     private func sweep(lock fileName: String) {
+        guard directory.group == nil || GroupFiles.kind(of: fileName) != nil else { return }
         if NoteFile.isDraft(fileName), let info = try? directory.locks.attributes(of: fileName),
             !isRecent(info, Self.minimumAge)
         {
