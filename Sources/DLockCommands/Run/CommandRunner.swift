@@ -50,7 +50,7 @@ struct CommandRunner {
                         return Console.error(
                             """
                             a deadlock: this dlock waits for the pool \"\(name)\" inside a dlock that holds it, and cannot \
-                            be served before a holder gives up; request all resources at once, with --count
+                            be served before a holder gives up; instead of nesting, request all resources at once, with --count
                             """
                         )
                     }
@@ -191,10 +191,7 @@ struct CommandRunner {
     /// Runs the command until it ends, or is ended because a lease is lost.
     func supervise(_ leases: LeaseGroup) async throws -> (exit: ChildExit, wasOrdered: Bool) {
         let watch = LossWatch(leases: leases, holdAtMost: request.holdAtMost, clock: service.clock)
-        if let signal = request.yieldSignal {
-            watch.passOnContention(as: signal.number)
-            HeldResource.all(in: leases).forEach(service.offer)
-        }
+        if let signal = request.yieldSignal { watch.passOnContention(as: signal.number) }
         let supervisor = ChildSupervisor(
             command: request.commandBytes,
             environment: try environment(leases),
@@ -206,18 +203,31 @@ struct CommandRunner {
         if let loss = leases.lossError { throw loss }
         let watching = Task { await watch.run() }
         defer { watching.cancel() }
+        var offering: Task<Void, any Error>?
+        defer { offering?.cancel() }
         let exit = try await supervisor.run(
             orders: watch.orders,
             onLaunch: { child in
                 // The guard of the command does that from now on.
                 heir.dismiss()
                 watch.inform(child)
+                if let signal = request.yieldSignal {
+                    offering = Task { try await offer(leases, of: child, signal.number) }
+                }
                 // The watch sees a loss.
                 _ = leases.handOut()
             },
             mayContinue: { leases.state.isValid }
         )
         return (exit, watch.hasOrdered)
+    }
+
+    /// Offers the resources to the waiters of their pool, once the command can be asked to yield.
+    private func offer(_ leases: LeaseGroup, of child: ChildProcess, _ signal: Int32) async throws {
+        let resources = HeldResource.all(in: leases)
+        guard !resources.isEmpty, service.signalsContention else { return }
+        while child.handles(signal) == false { try await clock.sleep(for: .milliseconds(250)) }
+        resources.forEach(service.offer)
     }
 
     private func ending(_ leases: LeaseGroup, _ watch: LossWatch) -> CommandEnding {

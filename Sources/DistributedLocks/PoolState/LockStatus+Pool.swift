@@ -2,7 +2,7 @@ extension LockStatus {
     var participants: [Participant] { holders + waiters }
 
     /// Whether a store's status is that of a pool's name in use.
-    var hasPoolEntries: Bool { participants.contains { $0.poolEntry != nil } }
+    var hasPoolEntries: Bool { participants.contains { $0.mode == .shared && $0.hasPoolLabel } }
 
     /// Whether a store's status is that of a pool's queue in use. A user's own lock may end in `:pool` too.
     var hasPoolTickets: Bool { participants.contains { PoolTicket(of: $0.holder) != nil } }

@@ -28,7 +28,9 @@ extension LockStore {
         for entry in holders.compactMap(PoolEntry.init(of:)) {
             try await remove(.token(entry.token), from: PoolLayout(name: name).lock(of: entry.resource))
         }
-        return holders.map(\.withOwnLabel)
+        // A waiter passes through the pool's name at the end of a drain, and is no holder for that.
+        let isPart = PoolLayout(ofQueue: name) != nil || PoolLayout(ofPart: name) != nil
+        return holders.filter { isPart || PoolTicket(of: $0) == nil }.map(\.withOwnLabel)
     }
 
     /// Removes a waiter of a pool, with all that it holds: the one with an owner, or the first one.

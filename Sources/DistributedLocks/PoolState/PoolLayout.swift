@@ -5,7 +5,7 @@
 /// | `NAME:pool:RESOURCE` | exclusive | exclusion and the token |
 /// | `NAME` | shared | a ``PoolEntry`` for each held resource |
 /// | `NAME:pool` | exclusive | the queue: a ``PoolTicket`` for each waiter |
-/// | `NAME:pool:,DIGEST` | exclusive | a *lane*: the waiters with one list, of which only the holder watches the pool |
+/// | `NAME:pool:,COUNT,DIGEST` | exclusive | a *lane*: equal requests, of which only the holder watches the pool |
 /// | `NAME:pool:,yield` | shared | an *offer* for each resource whose holder yields to waiters |
 ///
 /// All other claims of a request are inside its ticket (``OwnerID/isInside(_:)``).
@@ -34,7 +34,7 @@ struct PoolLayout: Sendable {
     }
 
     /// The digest is FNV-1a of the name and the sorted list, joined by commas.
-    func lane(of list: [ResourceName]) throws(LockError) -> LockName {
+    func lane(for count: Int, of list: [ResourceName]) throws(LockError) -> LockName {
         func hash(_ bytes: [UInt8], after start: UInt64) -> UInt64 {
             bytes.reduce(start) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
         }
@@ -42,7 +42,7 @@ struct PoolLayout: Sendable {
         let digest = sorted.reduce(hash(name.bytes, after: 0xcbf2_9ce4_8422_2325)) {
             hash([UInt8(ascii: ",")] + $1, after: $0)
         }
-        return try helper(String(digest, radix: 16))
+        return try helper("\(count),\(String(digest, radix: 16))")
     }
 
     /// No resource has a comma.

@@ -23,7 +23,8 @@ struct PoolSchedule: Sendable {
     /// they only pass through the queue, and must not make an idle pool look busy.
     func spare(_ count: Int, of list: [ResourceName]) -> [ResourceName] {
         let (needed, own) = (earlier.reduce(count) { $0 + $1.count }, free(of: list).count)
-        let short = earlier.filter { $0.list.map { free(of: $0).count } ?? own < needed }
+        // An unknown list is taken for this one, as in 0.2.0. That guess could starve a request for several.
+        let short = earlier.filter { $0.list.map { free(of: $0).count } ?? ($0.count == 1 ? own : 0) < needed }
         return PoolSchedule(earlier: short, taken: taken).available(of: list)
     }
 }

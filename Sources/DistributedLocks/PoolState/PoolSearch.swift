@@ -3,6 +3,9 @@
 /// As a rule it queues for none. The exceptions are a resource that is locked without an entry, and one whose holder
 /// has to be told of the waiter.
 struct PoolSearch: Sendable {
+    /// After this time a holder that was asked to yield no longer counts, and another one is asked.
+    private static let yieldTimeout = Duration.seconds(120)
+
     private let list: [ResourceName]
     private let count: Int
     private var entries: [ResourceName: (entry: PoolEntry, owner: OwnerID?)] = [:]
@@ -10,7 +13,7 @@ struct PoolSearch: Sendable {
     /// The resources that look free, and were locked.
     private var hidden: Set<ResourceName> = []
     /// The tokens of the holders that were asked to yield.
-    private var asked: [ResourceName: FencingToken] = [:]
+    private var asked: [ResourceName: (token: FencingToken, time: LeaseClock.Instant)] = [:]
     /// The last token that this waiter had of a resource. Older entries are stale.
     private var lastTokens: [ResourceName: FencingToken] = [:]
 
@@ -25,7 +28,7 @@ struct PoolSearch: Sendable {
         open = PoolSchedule(earlier: earlier, taken: []).open(of: list)
         let open = Set(open)
         hidden = hidden.filter { open.contains($0) && entries[$0] == nil }
-        asked = asked.filter { open.contains($0) && entries[$0]?.entry.token ?? $1 == $1 }
+        asked = asked.filter { open.contains($0) && entries[$0]?.entry.token ?? $1.token == $1.token }
     }
 
     mutating func wasGranted(_ resource: ResourceName, _ token: FencingToken) {
@@ -46,18 +49,17 @@ struct PoolSearch: Sendable {
 
     /// The resources to queue for, when the candidates are too few.
     ///
-    /// - Parameter offers: `nil` if the store does not report waiters to holders.
-    /// - Returns: The resources, in the order of the list.
-    mutating func toQueueFor(offers: [PoolEntry]?) -> [ResourceName] {
+    /// `offers` is `nil` if the store does not report waiters to holders.
+    mutating func toQueueFor(offers: [PoolEntry]?, at now: LeaseClock.Instant) -> [ResourceName] {
         guard open.count >= count else { return [] }
         let offered = valid(offers ?? [])
         let yielding = open.filter { offered.contains($0) && asked[$0] == nil }
-        let missing = count - candidates.count - asked.count
-        if missing > 0, yielding.count >= missing {
+        let missing = count - candidates.count - asked.values.count { $0.time.duration(to: now) < Self.yieldTimeout }
+        if missing > 0, candidates.count + asked.count + yielding.count >= count {
             // A holder of several resources yields all of them. The largest come first, so that few yield.
             let holders = yielding.groups { entries[$0]?.owner?.high ?? 0 }.sorted { $0.count > $1.count }
             let chosen = holders.last { $0.count >= missing } ?? holders.flatMap(\.self)
-            for resource in chosen.prefix(missing) { asked[resource] = entries[resource]?.entry.token }
+            for resource in chosen.prefix(missing) { asked[resource] = entries[resource].map { ($0.entry.token, now) } }
         }
         return open.filter {
             hidden.contains($0) || asked[$0] != nil || offers != nil && entries[$0]?.entry.makesOffers == false

@@ -9,7 +9,7 @@ struct WaitGraph {
     let locks: [LockStatus]
     /// The owner of the task's request.
     let request: OwnerID
-    /// Its list, which also stands for the unknown lists in its pool.
+    /// Its list. If that is too long to publish, it stands for all such lists in its pool.
     let list: [ResourceName]?
     /// The owners of all claims around the request.
     let holds: Set<OwnerID>
@@ -34,6 +34,7 @@ struct WaitGraph {
 
     private func stuck(holding: Bool) -> [Waiter] {
         var waiters = locks.map(\.waiters)
+        let list = waiters[0].contains { $0.owner == request && $0.wantedResources == nil } ? list : nil
         while true {
             let owners = waiters.joined().compactMap(\.owner)
             let (outers, keepsOwn) = (
@@ -69,7 +70,7 @@ struct WaitGraph {
                 return isBarred
             }
             let published = waiter.wantedResources?.map { ResourceName($0.utf8) }
-            guard !isBarred, let list = published ?? unknownList else { return isBarred }
+            guard !isBarred, let list = published ?? unknownList, count <= list.count else { return isBarred }
             guard PoolSchedule(earlier: earlier, taken: taken).available(of: list).count < count else { return false }
             if earlier.last.map({ $0.list != published }) ?? true {
                 earlier.append(PoolTicket(count: count, list: published))

@@ -10,7 +10,6 @@ package struct PoolLocks: Sendable {
     let places: [ResourceName: Int]
     let options: LockOptions
     let queueName: LockName
-    let laneName: LockName
     var pick: ResourcePick
 
     var name: LockName { layout.name }
@@ -33,7 +32,7 @@ package struct PoolLocks: Sendable {
         (self.service, self.pick, self.options, layout) = (service, pick, options, PoolLayout(name: name))
         list = resources.map { ResourceName($0.utf8) }
         places = Dictionary(zip(list, list.indices), uniquingKeysWith: min)
-        (queueName, laneName) = (try layout.queue, try layout.lane(of: list))
+        queueName = try layout.queue
     }
 
     /// The name of the pool, if a lock has the name of one of its resources.

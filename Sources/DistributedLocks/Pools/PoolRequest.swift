@@ -61,7 +61,7 @@ struct PoolRequest: Sendable {
             let candidates = PoolSchedule(earlier: earlier, taken: taken).spare(count, of: preferredOrder())
             _ = try await take(from: candidates, into: &held)
             guard held.count == count else { throw LockError.busy(pool.name, Contention(ahead: earlier.count)) }
-            return try await enter(held, holding: [])
+            return try await enter(held, holding: [], waitsForDrain: false)
         } catch {
             await LeaseGroup(leases: inOrder(held).map(\.value)).release()
             throw error
@@ -89,8 +89,8 @@ struct PoolRequest: Sendable {
         return busy
     }
 
-    /// Adds the entries of resources. An exclusive claim on the pool's name, a drain, makes this wait.
-    func enter(_ held: Resources, holding others: [Lease]) async throws -> LeaseGroup {
+    /// Adds the entries of resources. An exclusive claim on the pool's name, a drain, makes this wait or fail.
+    func enter(_ held: Resources, holding others: [Lease], waitsForDrain: Bool) async throws -> LeaseGroup {
         let resources = inOrder(held).map(\.value)
         let locks = inOrder(held).map { resource, lease in
             var options = pool.options
@@ -103,6 +103,7 @@ struct PoolRequest: Sendable {
             for lock in locks { entries.append(try await service.acquirePart(lock, as: newOwner(), .none)) }
         } catch {
             await LeaseGroup(leases: exchange(&entries, with: [])).release()
+            if !waitsForDrain, case LockError.busy = error { throw error }
             guard rest != .none, service.outages.isWorthWaiting(after: error) else { throw error }
             await beforeWaiting?(LeaseGroup(leases: others + resources))
         }

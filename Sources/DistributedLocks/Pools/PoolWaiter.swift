@@ -21,6 +21,7 @@ struct PoolWaiter {
     private var contention = Contention()
     private var pause = pauses.lowerBound
     private var failures = 0
+    private var hasWaitedForDrain = false
     /// What the callbacks know.
     private var reported: (isFirst: Bool?, leases: [OwnerID]) = (nil, [])
 
@@ -60,7 +61,10 @@ struct PoolWaiter {
     private mutating func wait() async throws -> LeaseGroup {
         if let queued = try await turn.place() {
             contention.ahead = (queued.ahead ?? 0) + 1
-            let lock = service.lock(pool.laneName, options: request.ticketOptions)
+            let lock = service.lock(
+                try pool.layout.lane(for: request.count, of: pool.list),
+                options: request.ticketOptions
+            )
             lane = PendingLease(lock, as: request.newOwner(), request.limit, onChange: watch.waker)
             try await lane?.place()
         } else if turn.lease != nil, let holders = try? await service.store.status(of: pool.name) {
@@ -75,7 +79,7 @@ struct PoolWaiter {
             if isWatching {
                 let isCurrent = try await read(isLast: isLast)
                 if isCurrent, let leases = try await take() { return leases }
-                if !isLast { try await queue(for: search.toQueueFor(offers: offers)) }
+                if !isLast { try await queue(for: search.toQueueFor(offers: offers, at: service.clock.now)) }
                 polls = !isCurrent || search.isHeldUp(offers: offers ?? []) || search.candidates.count >= request.count
             }
             guard !isLast else {
@@ -90,12 +94,16 @@ struct PoolWaiter {
     }
 
     private mutating func report() async {
-        if leases.map(\.owner) != reported.leases, !leases.isEmpty {
-            await request.beforeWaiting?(LeaseGroup(leases: leases))
-        }
+        await reportLeases()
         let isFirst = contention.ahead == 0
-        if reported.isFirst != isFirst { request.onQueued(contention) }
-        reported = (isFirst, leases.map(\.owner))
+        if exchange(&reported.isFirst, with: isFirst) != isFirst, !hasWaitedForDrain { request.onQueued(contention) }
+    }
+
+    private mutating func reportLeases() async {
+        let leases = leases
+        guard leases.map(\.owner) != reported.leases, !leases.isEmpty else { return }
+        reported.leases = leases.map(\.owner)
+        await request.beforeWaiting?(LeaseGroup(leases: leases))
     }
 }
 
@@ -148,7 +156,7 @@ extension PoolWaiter {
             earlier.dropFirst().filter { $0.poolTicket.list.map(Set.init) == list }.compactMap(\.owner?.low)
         )
         guard !similar.isEmpty else { return }
-        guard try await service.store.status(of: pool.laneName).waiters.contains(where: { $0.isInside(similar) }) else {
+        guard try await service.store.status(of: lease.name).waiters.contains(where: { $0.isInside(similar) }) else {
             return
         }
         lane = nil
@@ -177,19 +185,27 @@ extension PoolWaiter {
         }
         try await queue(for: [])
         do {
-            let all = try await request.enter(held, holding: leases)
+            // Behind one drain it holds nothing. Behind the next it keeps its resources, or drains could starve it.
+            let all = try await request.enter(held, holding: leases, waitsForDrain: hasWaitedForDrain)
             held = [:]
             return all
-        } catch LockError.lost(_, let reason) where reason != .heldTooLong {
-            await releaseResources()
-            // Waits for the drain, or it would take back at once what an operator has released by force.
-            let reader = service.readWriteLock(pool.name, options: request.ticketOptions).read
-            try await LeaseGroup(leases: [turn.lease].compactMap(\.self)).whileHeld { [request] in
-                _ = try await request.service.acquirePart(reader, as: request.newOwner(), request.rest).release()
-            }
-            watch.waker()
-            return nil
+        } catch LockError.busy {
+        } catch LockError.lost(_, let reason) where reason != .heldTooLong {}
+        await releaseResources()
+        try await waitForDrain()
+        return nil
+    }
+
+    private mutating func waitForDrain() async throws {
+        await reportLeases()
+        let reader = service.readWriteLock(pool.name, options: request.ticketOptions).read
+        try await LeaseGroup(leases: [turn.lease].compactMap(\.self)).whileHeld { [request] in
+            _ = try await request.service.acquirePart(reader, as: request.newOwner(), request.rest, request.onQueued)
+                .release()
         }
+        hasWaitedForDrain = true
+        watch.forget()
+        watch.waker()
     }
 
     private mutating func releaseResources() async {

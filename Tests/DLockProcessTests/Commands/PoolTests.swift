@@ -103,7 +103,15 @@ import Testing
         try await store.with { tool in
             let script = "trap exit USR1; echo up; while :; do sleep 0.2; done"
             let holders = try (0..<3).map {
-                try tool.start("run", "--yield-signal=USR1", "--one-of=\($0)", "gpu", "sh", "-c", script)
+                try tool.start(
+                    "run",
+                    "--yield-signal=USR1",
+                    "--one-of=\($0)",
+                    "gpu",
+                    "sh",
+                    "-c",
+                    $0 < 2 ? script : "echo up; read x"
+                )
             }
             for holder in holders { try await holder.waitForOutput("up") }
             #expect(try await tool.run("run", "--one-of=0,1,2", "gpu", "true").exitCode == 0)

@@ -54,6 +54,32 @@ extension PoolTests {
         await end(tasks)
     }
 
+    @Test func `A forced release removes a waiter that has hung since a drain`() async throws {
+        let (line, other) = client()
+        let drain = try await locks.lock("gpu").acquire()
+        let (hung, next) = (try await request([0], on: other), try await request([0]))
+        try line.keepInjecting(.stalledRequest, into: [.release])
+        await drain.release()
+        await clock.advance(by: .zero)
+        #expect(try await locks.remove(.any, from: LockName("gpu")).isWaiter)
+        await clock.advance(by: .zero)
+        #expect(grants.all == [0])
+        line.heal()
+        line.resume()
+        await end(hung, next)
+    }
+
+    @Test func `A waiter with an unknown list is not taken for a deadlock`() async throws {
+        let (other, options) = (try await request(Array(1..<400), count: 399), LockOptions(yieldsInDeadlock: true))
+        let large = try await request(Array(1..<400), count: 2)
+        try await locks.readWriteLock("gpu").read.withLock { _ in
+            let nested = try await request([1], options: options)
+            await clock.advance(by: .seconds(2))
+            #expect(try await locks.status(of: "gpu").waiters.count == 2)
+            await end(nested, large, other)
+        }
+    }
+
     /// Requests one name inside the other. `lock` is a plain lock; all other names are pools.
     private func nest(_ names: [String], size: Int) async throws {
         guard let name = names.first else { return }

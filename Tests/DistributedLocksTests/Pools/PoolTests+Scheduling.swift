@@ -52,23 +52,26 @@ extension PoolTests {
         let holder = try await request([0])
         let (large, small) = (try await request(Array(0..<400), count: 400), try await request([400]))
         #expect(grants.all == [0])
+        #expect(try await locks.pool("gpu", of: 1..<900).withResourceIfAvailable { gpu, _ in gpu } == nil)
         await end(large)
         #expect(grants.all == [0, 400])
         await end(holder, small)
     }
 
-    @Test func `Waiters that reach their lane in the wrong order are served in the right one`() async throws {
+    @Test(arguments: [1, 2]) func `Waiters that reach their lane in the wrong order are served in the right one`(
+        count: Int
+    ) async throws {
         let (line, slow) = client()
         let (holders, picky) = ([try await request([0]), try await request([1])], try await request([0]))
         try line.inject(nil, .stalledRequest, into: .acquire)
-        let first = try await request([1], on: slow, options: LockOptions(label: "first"))
-        let second = try await request([1])
+        let first = try await request([0, 1], on: slow, options: LockOptions(label: "first"))
+        let second = try await request([0, 1], count: count)
         line.resume()
         await end(holders[1])
         await clock.advance(by: .seconds(1))
         #expect(try await locks.status(of: "gpu").holders.last?.holder.label == "first")
         await end(first)
-        #expect(grants.all == [0, 1, 1, 1])
+        #expect(grants.all == (count == 1 ? [0, 1, 1, 1] : [0, 1, 1]))
         await end(holders[0], picky, second)
     }
 
@@ -124,10 +127,12 @@ extension PoolTests {
         async throws
     {
         let (line, other) = client()
-        let first = try await locks.lock("gpu").acquire()
-        // The queue, two resources, an attempt at an entry, and the first entry.
-        if isBetween { try line.inject(nil, nil, nil, nil, nil, .stalledRequest, into: .acquire) }
-        let waiter = try await request([0, 1], count: 2, on: other)
+        let (earliest, waiter) = (
+            try await locks.lock("gpu").acquire(), try await request([0, 1], count: 2, on: other)
+        )
+        // Two resources, an attempt at an entry, and the first entry.
+        if isBetween { try line.inject(nil, nil, nil, nil, .stalledRequest, into: .acquire) }
+        let first = try await nextDrain(after: earliest)
         let second = Task { try await locks.lock("gpu").withLock { _ in grants.add(-1) } }
         await clock.advance(by: .zero)
         line.resume()
@@ -170,6 +175,21 @@ extension PoolTests {
         #expect(asked.count == count && grants.all == [0] + asked.all.sorted())
         await end(holders + [stubborn, waiter])
         #expect(try await store.list().isEmpty)
+    }
+
+    @Test func `If a holder does not yield within two minutes, another one is asked`() async throws {
+        let (pool, asked) = (
+            try locks.pool("gpu", of: 0..<3, options: LockOptions(ttl: .seconds(3_600))), Recorder<Void>()
+        )
+        try await pool.withResources(count: 3) { _, held in
+            for lease in held.leases { lease.onContention { asked.add(()) } }
+            let waiter = try await request([0, 1, 2])
+            await clock.advance(by: .seconds(119))
+            #expect(asked.count == 1)
+            await clock.advance(by: .seconds(31))
+            #expect(asked.count == 2)
+            await end(waiter)
+        }
     }
 
     @Test func `A holder of the former version still learns of a waiter`() async throws {

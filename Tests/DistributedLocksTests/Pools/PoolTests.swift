@@ -53,6 +53,15 @@ import Testing
         await clock.advance(by: .zero)
     }
 
+    /// A second drain in a row, behind which a waiter holds its resources.
+    func nextDrain(after first: Lease) async throws -> Lease {
+        let second = Task { try await locks.lock("gpu").acquire() }
+        await clock.advance(by: .zero)
+        await first.release()
+        await clock.advance(by: .zero)
+        return try await second.value
+    }
+
     @Test func `While the list changes, old and new clients share the resources that both have`() async throws {
         let old = [try await request([0, 1]), try await request([0, 1])]
         let new = [try await request([1, 2]), try await request([1, 2])]
@@ -142,9 +151,10 @@ import Testing
         #expect(try await locks.status(of: "gpu").waiters.count == 2)
         await end(holder)
         #expect(grants.all == [0])
+        #expect(try await store.list().map(\.name.text) == ["gpu", "gpu:pool"])
         try await drain.value.release()
         await clock.advance(by: .zero)
-        #expect(grants.all == [0, 1])
+        #expect(grants.all == [0, 0])
         await end(waiter)
     }
 
@@ -234,8 +244,9 @@ import Testing
     }
 
     @Test func `A waiter that loses its resource behind a drain queues again`() async throws {
-        let (drain, waiter) = (try await locks.lock("gpu").acquire(), try await request([0]))
-        _ = try await locks.forceRelease("gpu:pool:0")
+        let (first, waiter) = (try await locks.lock("gpu").acquire(), try await request([0]))
+        let drain = try await nextDrain(after: first)
+        #expect(try await locks.forceRelease("gpu:pool:0").count == 1)
         await clock.advance(by: .zero)
         let repair = try await locks.lock("gpu:pool:0").acquire(timeout: .zero)
         await drain.release()
