@@ -19,19 +19,23 @@ extension ClientText {
         // Byte-wise: a label may begin with what joins the space before it to one character.
         let words = text.utf8.split(separator: UInt8(ascii: " "), maxSplits: 4, omittingEmptySubsequences: false)
             .map(Substring.init)
-        guard words.count == 5, let asked = Int64(words[0]), let client = OwnerID(words[1].prefix { $0 != "+" })
+        guard words.count == 5, let asked = Int64(words[0]),
+            let client = OwnerID(Substring(words[1].utf8.prefix { $0 != UInt8(ascii: "+") }))
         else { return nil }
         let hasDashLabel = words[0].utf8.count > 1 && words[0].utf8.first == UInt8(ascii: "0")
         self.client = client
         holder = Holder(
-            host: Self.unlessAbsent(words[3].prefix(Holder.maximumLabelLength)),
+            host: Self.unlessAbsent(words[3]),
             processID: Int32(words[2]),
-            label: Self.unlessAbsent(words[4].prefix(Holder.maximumLabelLength)) ?? (hasDashLabel ? "-" : nil),
+            label: Self.unlessAbsent(words[4]) ?? (hasDashLabel ? "-" : nil),
             waitingSince: asked > 0 ? UnixTime(microseconds: asked) : nil
         )
     }
 
     private static func unlessAbsent(_ word: Substring) -> String? {
-        word == "-" ? nil : String(word)
+        guard word.utf8.count <= Holder.maximumLabelLength else {
+            return String(word.prefix(Holder.maximumLabelLength))
+        }
+        return word == "-" ? nil : String(word)
     }
 }

@@ -60,7 +60,7 @@ struct StatusAnswer: Sendable {
         // The lease of one of several holders may have ended, without a claim that would have noticed.
         if kind == "several", milliseconds < 0 { return nil }
         let value = LockValue(text)
-        guard let holder = LockValue.holders(kind: kind, texts: [text]).first else { return nil }
+        guard let holder = value?.holder ?? LockValue.holders(kind: kind, texts: [text]).first else { return nil }
         return LockStatus.Participant(
             holder: holder,
             mode: mode,
