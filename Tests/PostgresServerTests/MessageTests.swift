@@ -25,7 +25,10 @@ import Testing
         try await PostgresScene.withPostgres { scene in
             let (holder, waiter) = (try await scene.lock.acquire(), try await scene.lock.queue())
             let nonce = try await scene.schema.sql("SELECT nonce FROM dlock.claims WHERE NOT held")[0]
-            for words in ["'granted', owner, 7, 1", "'granted', owner, 7, \(nonce)", "'revoked', owner", "'granted'"] {
+            for words in [
+                "'granted', owner, 7, 1", "'granted', owner, 7, \(nonce)", "'revoked', owner", "'ended', owner",
+                "'granted'",
+            ] {
                 scene.proxy.forget()
                 try await scene.schema.sql(
                     """
@@ -58,6 +61,15 @@ import Testing
             try await waitUntil("the return") { try await waiters() == 2 }
             await lease.release()
             try await scene.finish(third.value(after: early.turn(after: lease)))
+        }
+    }
+
+    @Test func `A release by another client reaches the holder without a renewal`() async throws {
+        try await TestSchema.new().withServices { first, second in
+            let detached = try await second.lock("a").acquire().detach(ttl: .seconds(86_400))
+            let lease = try await first.attach(detached)
+            try await second.release(detached)
+            try await waitUntil("the loss") { lease.state == .lost(.removed) }
         }
     }
 

@@ -71,6 +71,7 @@ enum Message: Hashable, Sendable {
     case granted(OwnerID, FencingToken, nonce: Int64)
     case first(OwnerID)
     case revoked(OwnerID)
+    case ended(OwnerID)
     case changed(LockName)
 
     init(_ line: Substring) throws(MalformedAnswer) {
@@ -78,6 +79,7 @@ enum Message: Hashable, Sendable {
         switch try words.next() {
         case "granted": self = try .granted(words.owner(), words.token(), nonce: words.number())
         case "first": self = .first(try words.owner())
+        case "ended": self = .ended(try words.owner())
         case "revoked": self = .revoked(try words.owner())
         case "changed": self = .changed(try words.name())
         default: throw MalformedAnswer()

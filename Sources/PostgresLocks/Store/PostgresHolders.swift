@@ -76,6 +76,11 @@ final class PostgresHolders: Sendable {
         if let claim { check(claim) }
     }
 
+    /// A message says that another client has released a claim.
+    func hasEnded(_ owner: OwnerID) {
+        if let entry = table.withLock({ $0[owner] }), entry.hold != nil { check(entry.claim) }
+    }
+
     func checkAll() {
         for entry in table.withLock({ $0.inOrder }) where entry.hold != nil { check(entry.claim) }
     }

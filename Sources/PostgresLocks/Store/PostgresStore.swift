@@ -122,6 +122,7 @@ public final class PostgresStore: LockStore {
             waiters.granted(owner, token) { $0.claimant.nonce(sent: $0.confirmed) == nonce ? .believed : .doubted }
         case .message(.first(let owner)): waiters.becameFirst(owner)
         case .message(.revoked(let owner)): holders.wasRevoked(owner)
+        case .message(.ended(let owner)): holders.hasEnded(owner)
         case .message(.changed(let name)): observers.raise(name)
         case .denied(let error): waiters.failWaiters(error) { _ in true }
         case .confirmed(let position): waits(at: position)

@@ -33,7 +33,7 @@ BEGIN
     SELECT k, concat('granted ', next) FROM free;
 END $$;
 
--- Releases holders that have no waiter, watcher or guard, and whose release need not be durable.
+-- Releases the caller's holders that have no waiter, watcher or guard, and whose release need not be durable.
 CREATE OR REPLACE FUNCTION dlock.release_alone(batch dlock.request[], t bigint) RETURNS SETOF int LANGUAGE plpgsql AS $$
 BEGIN
     RETURN QUERY
@@ -42,6 +42,7 @@ BEGIN
           FROM dlock.independent(batch, 'release') k,
                LATERAL (SELECT ctid FROM dlock.claims
                          WHERE owner = batch[k].owner AND (name = batch[k].name) IS TRUE AND batch[k].ms IS NULL
+                           AND client IS NOT DISTINCT FROM batch[k].client
                            AND alone AND expires - t BETWEEN 1 AND 60000000 FOR UPDATE SKIP LOCKED) c
     )
     DELETE FROM dlock.claims USING ended WHERE ctid = ended.row RETURNING k;

@@ -124,6 +124,18 @@ BEGIN
     RETURN dlock.save(r, q, answer);
 END $$;
 
+-- Ends a release, and first tells the holder's client if that is not the caller: a step may still run there.
+CREATE OR REPLACE FUNCTION dlock.hand_over_from(r dlock.request, client bigint, presence bigint, answer text,
+                                                durable boolean) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+DECLARE
+    o dlock.outcome := dlock.hand_over(r, answer, durable);
+BEGIN
+    IF client IS DISTINCT FROM r.client THEN
+        o.mail := dlock.tell(r, client, presence, concat('ended ', r.owner)) || o.mail;
+    END IF;
+    RETURN o;
+END $$;
+
 -- Releases a holder, at once or after r.ms, or withdraws a waiter.
 CREATE OR REPLACE FUNCTION dlock.release(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
 DECLARE
@@ -142,14 +154,15 @@ BEGIN
     DELETE FROM dlock.claims
      WHERE ctid = (SELECT ctid FROM dlock.claims
                     WHERE owner = r.owner AND (name = r.name) IS TRUE FOR UPDATE SKIP LOCKED)
-    RETURNING held, rank, mode, expires, alone INTO c;
+    RETURNING held, rank, mode, expires, alone, client, presence INTO c;
     IF NOT FOUND THEN
         -- If the claim is there, a guard has locked it. It ends now, and stays in the way until the guard ends.
         UPDATE dlock.claims SET expires = 0, since = r.now
-         WHERE owner = r.owner AND (name = r.name) IS TRUE AND expires > r.now;
-        IF FOUND THEN RETURN dlock.hand_over(r, 'released', true); END IF;
+         WHERE owner = r.owner AND (name = r.name) IS TRUE AND expires > r.now
+        RETURNING held, rank, mode, expires, alone, client, presence INTO c;
         o.answer := 'unknown';
-        RETURN o;
+        IF NOT FOUND THEN RETURN o; END IF;
+        RETURN dlock.hand_over_from(r, c.client, c.presence, 'released', true);
     END IF;
 
     IF NOT c.held THEN
@@ -160,6 +173,9 @@ BEGIN
     o.answer := CASE WHEN c.expires > r.now THEN 'released' ELSE 'unknown' END;
     -- A crash may undo a release that is not durable. It must not bring a long lease back.
     o.durable := c.expires - r.now > 60000000;
+    IF c.client IS DISTINCT FROM r.client THEN
+        RETURN dlock.hand_over_from(r, c.client, c.presence, o.answer, o.durable);
+    END IF;
     IF c.alone THEN RETURN o; END IF;
     IF c.mode = 0 THEN
         -- It was the only holder, so the name says all.
