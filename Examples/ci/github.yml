@@ -1,4 +1,5 @@
-# .github/workflows/deploy.yml: one deployment at a time, over all repositories that share the store.
+# .github/workflows/deploy.yml: one deployment at a time, and never an older one after a newer.
+# Each workflow counts its own runs, so give each a lock name of its own.
 name: deploy
 on:
   push:
@@ -13,6 +14,6 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       # exec: to cancel a job the runner signals only the shell, and dlock would wait on and deploy.
-      - run: exec dlock run --wait 30m --label "$GITHUB_WORKFLOW $GITHUB_RUN_ID" deploy -- ./deploy.sh
+      - run: exec dlock run --wait 30m --sequence "$GITHUB_RUN_NUMBER" --record --label "$GITHUB_WORKFLOW $GITHUB_RUN_ID" deploy -- ./deploy.sh
         env:
           DLOCK_STORE: ${{ secrets.DLOCK_STORE }}

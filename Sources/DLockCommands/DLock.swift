@@ -36,8 +36,8 @@ public struct DLock: AsyncParsableCommand {
         subcommands: [
             RunCommand.self, LeadCommand.self, WaitCommand.self, AcquireCommand.self, RenewCommand.self,
             CheckCommand.self, ReleaseCommand.self,
-            StatusCommand.self, ListCommand.self, WatchCommand.self, StoresCommand.self, DoctorCommand.self,
-            SchemaCommand.self, BenchCommand.self,
+            StatusCommand.self, ListCommand.self, WatchCommand.self, HistoryCommand.self, StoresCommand.self,
+            DoctorCommand.self, SchemaCommand.self, BenchCommand.self,
         ]
     )
 

@@ -10,6 +10,7 @@ package struct BodyChecker: Sendable {
     private var forces: [String: (names: [String], time: ClosedRange<Int64>)] = [:]
     private var losses: [(name: String, time: ClosedRange<Int64>)] = []
     private var runs: [(slot: String, time: ClosedRange<Int64>)] = []
+    private var starts: [(number: UInt64, isRerun: Bool, time: ClosedRange<Int64>)] = []
     private var turns: [WorkloadEvent.PoolTurn] = []
     private var dataLosses: [ClosedRange<Int64>] = []
     /// The violations that the processes have seen themselves.
@@ -27,6 +28,7 @@ package struct BodyChecker: Sendable {
         case .forced(let id, let names, let time): forces[id] = (names, time)
         case .lost(let name, let time): losses.append((name, time))
         case .ran(let slot, let time): runs.append((slot, time))
+        case .started(let number, let isRerun, let time): starts.append((number, isRerun, time))
         case .served(let turn): turns.append(turn)
         case .dataLost(let time): dataLosses.append(time)
         case .ended(let kind, let outcome): outcomes[kind, default: []].insert(outcome)
@@ -36,7 +38,7 @@ package struct BodyChecker: Sendable {
 
     package var violations: [String] {
         let unexplained = losses.filter { loss in !forces(of: loss.name).contains { $0.overlaps(loss.time) } }
-        return reported + overlaps + overtakings + repeatedRuns
+        return reported + overlaps + overtakings + repeatedRuns + rollbacks
             + unexplained.map { "\($0.name) is lost without a cause" }
     }
 
@@ -86,6 +88,19 @@ package struct BodyChecker: Sendable {
 
     private func forces(of name: String) -> [ClosedRange<Int64>] {
         forces.values.filter { $0.names.contains(name) }.map(\.time)
+    }
+
+    /// A forced release excuses only work that may have passed its check before the higher number was stored.
+    private var rollbacks: [String] {
+        let forces = forces(of: "release")
+        return starts.filter { !$0.isRerun }.compactMap { late in
+            starts.first { first in
+                guard first.number > late.number, first.time.upperBound < late.time.upperBound else { return false }
+                let time = min(first.time.lowerBound, late.time.lowerBound)...late.time.upperBound
+                let isForced = first.time.overlaps(late.time) && forces.contains { $0.overlaps(late.time) }
+                return !isForced && !dataLosses.contains { $0.overlaps(time) }
+            }.map { "\(late) has started after \($0)" }
+        }
     }
 
     /// A lock remembers only its last dozen slots.

@@ -18,6 +18,8 @@ extension WorkloadCall {
         case .pool where hasReaders: try await usePool()
         case .election: try await elect()
         case .once: try await runOnce()
+        case .sequence: try await deploy()
+        case .history: try await recordWork()
         case .detached where capabilities.detachesLeases: try await workInSteps()
         case .holdLimits:
             let term = workload.settings.lease

@@ -7,7 +7,7 @@ import Synchronization
 package final class WorkloadCall: Sendable, CustomStringConvertible {
     /// A part of the API. A new feature gets a case here.
     package enum Kind: String, CaseIterable, Codable, Sendable {
-        case lock, readWrite, semaphore, group, nested, pool, election, once, detached, holdLimits
+        case lock, readWrite, semaphore, group, nested, pool, election, once, detached, holdLimits, sequence, history
 
         var names: [String] {
             switch self {
@@ -20,6 +20,8 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
             case .once: ["daily"]
             case .detached: ["deploy", "stage"]
             case .holdLimits: ["kept"]
+            case .sequence: ["release", "release:dlock-sequence", "backend"]
+            case .history: ["audit", "audit:dlock-history"] + (0..<4).map { "audit:dlock-history-\($0)" }
             }
         }
     }
@@ -79,6 +81,7 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
         case is BodyFailure: return ("threw", true)
         case is CancellationError:
             return ("cancelled", Task.isCancelled || kind == .election && Task.isShuttingDownGracefully)
+        case let error as SupersededError: return ("superseded", error.supersededBy > error.sequence)
         case let error as OnceMarkError: return judge(error.reason, after: time)
         case LockError.busy: return ("busy", timeout == .zero)
         case LockError.timedOut: return ("timed out", timeout.map { .zero < $0 && $0 <= time } ?? false)

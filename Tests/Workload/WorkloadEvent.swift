@@ -46,6 +46,8 @@ package enum WorkloadEvent: Codable, Sendable {
     case lost(name: String, ClosedRange<Int64>)
     /// A job that runs at most once in a slot has started, at the end of this time.
     case ran(slot: String, ClosedRange<Int64>)
+    /// Work with a sequence number has started, at the end of this time.
+    case started(number: UInt64, isRerun: Bool, ClosedRange<Int64>)
     /// The servers may have lost locks and notes.
     case dataLost(ClosedRange<Int64>)
     case ended(WorkloadCall.Kind, outcome: String)

@@ -125,8 +125,10 @@ class Deployments(Case):
         for schema, file in [("github-workflows", "ci/github.yml"), ("gitlab-ci", "ci/gitlab.yml")]:
             self.succeed(TOOLS / "check-jsonschema", "--builtin-schema", f"vendor.{schema}", EXAMPLES / file)
         self.environment |= {"GITHUB_WORKFLOW": "deploy", "GITHUB_RUN_ID": "7", "CI_PIPELINE_URL": "pipelines/7"}
-        self.assertTrue(self.runs("sh", "-c", load("ci/github.yml")["jobs"]["deploy"]["steps"][-1]["run"]))
-        self.assertTrue(self.runs("sh", "-c", load("ci/gitlab.yml")["deploy"]["script"][0]))
+        for number, deploys in [("7", True), ("6", False)]:
+            self.environment |= {"GITHUB_RUN_NUMBER": number, "CI_PIPELINE_ID": number}
+            self.assertEqual(self.runs("sh", "-c", load("ci/github.yml")["jobs"]["deploy"]["steps"][-1]["run"]), deploys)
+            self.assertEqual(self.runs("sh", "-c", load("ci/gitlab.yml")["deploy"]["script"][0]), deploys)
 
     def start(self, *words: object) -> subprocess.Popen[bytes]:
         """Starts a command in a process group of its own, which ends with the test."""
@@ -175,6 +177,7 @@ class Deployments(Case):
     def test_a_workflow_that_is_cancelled_neither_deploys_nor_keeps_the_lock(self) -> None:
         self.script("deploy.sh", "touch began; exec sleep 600")
         began = self.folder / "began"
+        self.environment |= {"GITHUB_RUN_NUMBER": "7", "CI_PIPELINE_ID": "7"}
         steps = [
             (load("ci/github.yml")["jobs"]["deploy"]["steps"][-1]["run"], signal.SIGINT),
             (load("ci/gitlab.yml")["deploy"]["script"][-1], signal.SIGTERM),

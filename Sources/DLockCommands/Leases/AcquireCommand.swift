@@ -44,6 +44,19 @@ struct AcquireCommand: AsyncParsableCommand {
     var shared = false
     @Option(help: ArgumentHelp("Use a semaphore: allow at most this many holders.", valueName: "number"))
     var permits: Int?
+    @Option(help: ArgumentHelp(RunOption.sequence.help, valueName: "number"), transform: SequenceArguments.readNumber)
+    var sequence: UInt64?
+    @Flag(.newestOnly) var newestOnly = false
+    @Option(
+        help: ArgumentHelp(
+            "Exit with this code if a higher number supersedes this one. (default: 75)",
+            valueName: "code"
+        )
+    )
+    var supersededExitCode: Int32?
+    @Flag(.resetSequence) var resetSequence = false
+    @Flag(help: "With --sequence: acquire even if a higher number has started.")
+    var rerun = false
     @Option(help: ArgumentHelp("The holder label that other users see.", valueName: "text"))
     var label: String?
     @Flag(help: "Print JSON, a document for each lock.")
@@ -51,6 +64,9 @@ struct AcquireCommand: AsyncParsableCommand {
     @OptionGroup var lock: NameArgument
 
     private var pool: PoolArguments { PoolArguments(resources: oneOf.flatMap(\.self), count: count, pick: pick) }
+    private var order: SequenceArguments {
+        SequenceArguments(number: sequence, newestOnly: newestOnly, reset: resetSequence, exitCode: supersededExitCode)
+    }
 
     func validate() throws {
         guard !(shared && permits != nil) else { throw ValidationError("--shared and --permits contradict each other") }
@@ -59,6 +75,8 @@ struct AcquireCommand: AsyncParsableCommand {
             throw ValidationError("--one-of cannot be combined with --also, --shared or --permits")
         }
         try pool.check(lock.lockName)
+        try order.check(isPlain: !shared && permits == nil && oneOf.isEmpty, rerun: rerun)
+        guard !rerun || sequence != nil else { throw ValidationError("--rerun needs --sequence") }
     }
 
     func run() async throws {
@@ -81,6 +99,10 @@ struct AcquireCommand: AsyncParsableCommand {
             try await hand(out: leases.get(), service)
         } catch let error as LockError where error.isConflict {
             waiting.giveUp(error)
+        } catch let error as SupersededError {
+            if !waiting.quiet { Console.error(error.description) }
+            await service.close()
+            throw ExitCode(supersededExitCode ?? DLockExit.conflict)
         }
         await service.close()
     }
@@ -127,16 +149,21 @@ struct AcquireCommand: AsyncParsableCommand {
     /// Queues again if an outage outlasts the ordinary lease of one lock while another is awaited.
     private func wait(for group: LockGroup, _ service: LockService, _ heir: LockHeir) async throws -> LeaseGroup {
         let start = service.clock.now
+        let (sequenced, appoint) = (try order.request(group, lock.lockName, rerun: rerun), appointing(heir))
         var timeout = waiting.timeout
         while true {
             do {
                 let line = WaitingLine(isEnabled: !waiting.quiet)
                 return try await line.whileWaiting(status: { try await service.status(of: $0) }) { [timeout] onQueued in
-                    try await group.acquireForLater(
-                        timeout: timeout,
-                        onQueued: onQueued,
-                        beforeWaiting: appointing(heir)
-                    )
+                    if let sequenced {
+                        try await sequenced.acquireForLater(
+                            timeout: timeout,
+                            onQueued: onQueued,
+                            beforeWaiting: appoint
+                        )
+                    } else {
+                        try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
+                    }
                 }
             } catch LockError.timedOut(let name, _, let contention) {
                 throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)

@@ -2,8 +2,8 @@ import DistributedLocks
 
 /// What the commands print with `--json`. Unknown members are left out; ages are counted from `now`.
 extension JSONValue {
-    /// One name, with the last run of work that runs once in a slot, where it was looked for.
-    init(_ status: LockStatus, now: UnixTime, lastRun: OnceRun? = nil) {
+    /// One name, with its last run and its sequence number, where they were read.
+    init(_ status: LockStatus, now: UnixTime, lastRun: OnceRun? = nil, sequence: UInt64? = nil) {
         self = .object([
             "name": .string(status.name.text),
             "name_bytes": JSONValue(bytesOf: status.name),
@@ -12,6 +12,7 @@ extension JSONValue {
             "waiters": .array(status.waiters.map { JSONValue($0, now: now) }),
             "server": status.server.map(JSONValue.string),
             "last_run": lastRun.map { JSONValue($0) },
+            "sequence": sequence.map(JSONValue.unsigned),
         ])
     }
 
@@ -55,6 +56,28 @@ extension JSONValue {
         ])
     }
 
+    /// An entry of a history.
+    init(_ record: HoldRecord) {
+        let (state, code): (String, Int32?) =
+            switch record.outcome {
+            case .running: ("running", nil)
+            case .ended(let code): ("ended", code)
+            case .lost: ("lost", nil)
+            case .heldTooLong: ("held_too_long", nil)
+            case .interrupted: ("interrupted", nil)
+            }
+        let members = Self.members([
+            "resource": record.resource.map(JSONValue.string),
+            "token": .unsigned(record.token.rawValue),
+            "waiting_seconds": record.waited.map(Self.seconds),
+            "began": .string(record.began.description),
+            "duration_seconds": record.duration.map(Self.seconds),
+            "state": .string(state),
+            "exit_code": code.map { .integer(Int64($0)) },
+        ])
+        self = .object(Self.process(of: record.holder) + members)
+    }
+
     /// The bytes of a name in hexadecimal digits, if its text is not the whole name.
     init?(bytesOf name: LockName) {
         guard !name.isText else { return nil }
@@ -93,6 +116,7 @@ extension JSONValue {
             "pid": holder.processID.map { .integer(Int64($0)) },
             "user": holder.user.map(JSONValue.string),
             "label": holder.label.map(JSONValue.string),
+            "sequence": holder.sequence.map(JSONValue.unsigned),
             "guarded_by": holder.guardedBy.map { .integer(Int64($0)) },
         ])
     }

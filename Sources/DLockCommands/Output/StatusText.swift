@@ -38,6 +38,8 @@ struct StatusText {
         "  \(run.isUnderWay ? style.yellow("running") : style.dim("last run")) \(printable(Self.run(run)))"
     }
 
+    func line(sequence: UInt64) -> String { "  \(style.dim("highest sequence started:")) \(sequence)" }
+
     /// A run in a slot, to follow a verb: `for v42, by web-3 (pid 8123) at 2026-12-22 14:05; exit code 3 after 75 s`.
     static func run(_ run: OnceRun) -> String {
         let slot =

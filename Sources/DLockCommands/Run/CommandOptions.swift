@@ -2,6 +2,7 @@ import ArgumentParser
 
 /// The options that `dlock run` and `dlock lead` have in common.
 struct CommandOptions: ParsableArguments {
+    @Flag(.record) var record = false
     @Option(.ttl) var ttl: String?
     @Option(.killAfter) var killAfter: String?
     @Option(.label) var label: String?

@@ -4,12 +4,13 @@ import DistributedLocks
 extension CommandRunner {
     /// Warns of a `dlock` that waits for a lock that is held around it: it waits for its own parent.
     func warnOfNesting() async {
-        guard case .locks(let group) = target, !request.shared, request.permits == nil, !request.noWait, !request.quiet
+        guard request.leases.isEmpty, !request.pool.isGiven, !request.shared, request.permits == nil, !request.noWait,
+            !request.quiet
         else { return }
         let outer = surroundings.locks(in: storeURL)
-        for lock in group.locks where outer.contains(where: { $0.name == lock.name }) {
-            guard await statusAtHand(of: lock.name)?.isHeld(by: outer) == true else { continue }
-            Console.error("an enclosing dlock holds \"\(lock.name)\"; waiting for it to end")
+        for name in Set(outer.map(\.name)).intersection([name] + request.also).sorted() {
+            guard await statusAtHand(of: name)?.isHeld(by: outer) == true else { continue }
+            Console.error("an enclosing dlock holds \"\(name)\"; waiting for it to end")
         }
     }
 

@@ -4,7 +4,7 @@ extension CommandRunner {
     /// The result of the wait for the locks.
     enum Preparation: Sendable {
         /// They are held, and the command is to run; with the run of a slot if it runs only once.
-        case ready(LeaseGroup, OnceMarker.DueRun?)
+        case ready(LeaseGroup, OnceMarker.DueRun?, HoldRecorder?)
         /// The slot has this run already; with the locks, if they were needed to find that out.
         case done(OnceRun, LeaseGroup?)
     }
@@ -16,18 +16,30 @@ extension CommandRunner {
         if let run = try await marker?.earlierRun(), !(run.isUnderWay && request.waitForEnd) {
             return .done(run, nil)
         }
-        let leases = try await acquire()
-        guard let marker, let lease = leases[name] else { return .ready(leases, nil) }
+        let asked = clock.now
+        let leases: LeaseGroup
+        if let marker, !request.waitForEnd {
+            switch try await marker.wait(for: { try await acquire() }) {
+            case .granted(let held): leases = held
+            case .obsolete(let run): return .done(run, nil)
+            }
+        } else {
+            leases = try await acquire()
+        }
+        guard let marker, let lease = leases[name] else { return .ready(leases, nil, await beginRecord(leases, asked)) }
         switch try await marker.look(under: lease) {
         case .done(let run): return .done(run, leases)
         case .due(let due):
+            // First, since a crash after the mark costs the slot its run.
+            let recorder = await beginRecord(leases, asked)
             do {
                 try await marker.begin(due, lease)
             } catch {
                 await takeBack(due, leases)
+                warn(ofRecord: await recorder?.discard())
                 throw error
             }
-            return .ready(leases, due)
+            return .ready(leases, due, recorder)
         }
     }
 
@@ -48,10 +60,13 @@ extension CommandRunner {
     }
 
     /// Runs the command, and notes how it has ended if it runs once in a slot.
-    func work(_ leases: LeaseGroup, _ due: OnceMarker.DueRun?) async throws -> (exit: ChildExit, wasOrdered: Bool) {
+    func work(_ leases: LeaseGroup, _ due: OnceMarker.DueRun?, _ recorder: HoldRecorder?) async throws -> (
+        exit: ChildExit, wasOrdered: Bool
+    ) {
         let end: (exit: ChildExit, wasOrdered: Bool)
         do {
             end = try await supervise(leases)
+            recorder?.stop()
         } catch {
             await takeBackThroughOutage(due, leases)
             throw error

@@ -93,6 +93,9 @@ struct CommandRunner {
         } catch let error as LockError {
             if !request.quiet || !error.isConflict { Console.error(error.description + (await leaseEnd(after: error))) }
             end = .exited(DLockExit.code(for: error, conflict: request.conflictExitCode))
+        } catch let error as SupersededError {
+            if !request.quiet { Console.error(error.description) }
+            end = .exited(request.sequence.exitCode ?? 0)
         } catch {
             Console.error("\(error)")
             end = .exited((error as? any ExitingError)?.exitCode ?? 1)
@@ -107,9 +110,10 @@ struct CommandRunner {
         let (prepared, signal) = await signals.interrupting { try await prepare() }
         if let signal {
             // No command has been started; the locks are given back when the service closes.
-            if case .ready(let leases, let due)? = try? prepared.get() {
+            if case .ready(let leases, let due, let recorder)? = try? prepared.get() {
                 signals.deliver(signal)
                 await takeBackThroughOutage(due, leases)
+                warn(ofRecord: await recorder?.discard())
             }
             return (.signalled(signal), .interrupted)
         }
@@ -117,35 +121,8 @@ struct CommandRunner {
         case .done(let run, let leases):
             if let leases { await release(leases) }
             return (.exited(report(run)), .command)
-        case .ready(let leases, let due): return try await run(under: leases, due)
+        case .ready(let leases, let due, let recorder): return try await run(under: leases, due, recorder)
         }
-    }
-
-    /// Runs the command, and releases the locks.
-    private func run(under leases: LeaseGroup, _ due: OnceMarker.DueRun?) async throws -> (end: ChildExit, cause: Cause)
-    {
-        let (exit, wasOrdered): (ChildExit, Bool)
-        do {
-            (exit, wasOrdered) = try await work(leases, due)
-        } catch {
-            await release(leases)
-            throw error
-        }
-        let states = leases.leases.map(\.state)
-        let releases = await release(leases)
-        if releases.contains(.deferred) { _ = await signals.interrupting { await service.drain() } }
-        for (index, lease) in leases.leases.enumerated() {
-            if case .lost(let reason) = states[index] { return (lost(lease, reason), .loss) }
-            if case .alreadyLost(let reason) = releases[index] { return (lost(lease, reason), .loss) }
-        }
-        // The command was ended in time: the leases still count, for a moment.
-        if wasOrdered {
-            let expiring = states.firstIndex { $0 != .held }.map { leases.leases[$0] }
-            let isTooLong = expiring == nil && request.holdAtMost != nil
-            return (lost(expiring ?? leases[name] ?? leases.leases[0], isTooLong ? .heldTooLong : .expired), .loss)
-        }
-        if case .leases(let detached) = target, let loss = await renew(detached) { return (loss, .loss) }
-        return (exit, exit.wasEndedAtTerminal ? .interrupted : .command)
     }
 
     /// Waits for the locks. They are handed out when the command has been started: `--hold-at-least` is for work.
@@ -160,6 +137,8 @@ struct CommandRunner {
             switch target {
             case .locks(let group):
                 return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
+            case .sequenced(let group):
+                return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
             case .pool(let pool):
                 let limit = service.waitLimit(timeout: timeout)
                 return try await pool.acquire(
@@ -170,21 +149,6 @@ struct CommandRunner {
                 )
             case .leases(let leases): return try await request.asking { try await service.borrow(leases) }
             }
-        }
-    }
-
-    /// Restarts the time to live of the leases of `--lease`.
-    ///
-    /// - Returns: The end of `dlock` if one of them was lost.
-    private func renew(_ leases: [DetachedLease]) async -> ChildExit? {
-        do {
-            for failure in try await service.renewAfterWork(leases) {
-                Console.error("a lease counts from its last renewal; the one after the command has failed: \(failure)")
-            }
-            return nil
-        } catch {
-            Console.error(error.description)
-            return .exited(DLockExit.lost)
         }
     }
 
@@ -253,16 +217,5 @@ struct CommandRunner {
         if case .leases = target { return nil }
         let lifetime = service.outages.lifetime(ttl: request.ttl ?? LockConfiguration().ttl)
         return LockReturn(leases, store: request.writtenStore, retryingFor: lifetime)
-    }
-
-    private func lost(_ lease: Lease, _ reason: LossReason) -> ChildExit {
-        let name = lease.name
-        if reason == .heldTooLong, let limit = request.holdAtMost {
-            Console.error("ended the command: it held \"\(name)\" for --hold-at-most (\(limit.shortText))")
-        } else {
-            let failure = reason == .expired ? lease.renewalFailure : nil
-            Console.error(LockError.lost(name, reason).description + (failure.map { ": \($0)" } ?? ""))
-        }
-        return .exited(DLockExit.lost)
     }
 }

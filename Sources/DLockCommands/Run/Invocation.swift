@@ -26,7 +26,9 @@ struct Invocation: StoreNaming, Sendable {
     var atLeastOnce = false
     var alreadyDoneExitCode: Int32 = 0
     var waitForEnd = false
+    var sequence = SequenceArguments()
     var rerun = false
+    var record = false
     var ttl: Duration?
     /// `nil` for never.
     var killAfter: Duration? = .seconds(10)
@@ -62,6 +64,7 @@ struct Invocation: StoreNaming, Sendable {
         guard (0...255).contains(conflictExitCode), (0...255).contains(alreadyDoneExitCode) else {
             throw ValidationError("--conflict-exit-code and --already-done-exit-code must be between 0 and 255")
         }
+        try sequence.check(isPlain: !shared && permits == nil && !pool.isGiven && !runsOnce, rerun: rerun)
         try checkOnce()
         try checkPool()
         guard label.map({ $0.utf8.count <= Holder.maximumLabelLength }) ?? true else {
@@ -89,7 +92,7 @@ struct Invocation: StoreNaming, Sendable {
         if verb == .lead { try? warnOfDefaultStore() }
         for name in [name] + also { NameArgument.warn(ofDecoded: name.text) }
         if let slot { NameArgument.warn(of: [slot]) }
-        if runsOnce { try warnOfDefaultStore() }
+        if runsOnce || sequence.number != nil { try warnOfDefaultStore() }
         if leases.isEmpty { pool.warn(names: [name] + also) }
         if pool.isGiven, try choice.isDefault {
             Console.error(
@@ -131,9 +134,12 @@ struct Invocation: StoreNaming, Sendable {
         guard zone == nil || onceEach != nil else { throw ValidationError("--zone needs --once-each") }
         do {
             if try onceSchedule == nil {
-                let flags = [(atLeastOnce, RunOption.atLeastOnce), (waitForEnd, .waitForEnd), (rerun, .rerun)]
+                let flags = [(atLeastOnce, RunOption.atLeastOnce), (waitForEnd, .waitForEnd)]
                 for (isGiven, flag) in flags where isGiven {
                     throw ValidationError("--\(flag.name) needs --once-each, --once-per or --slot")
+                }
+                guard !rerun || sequence.number != nil else {
+                    throw ValidationError("--rerun needs --once-each, --once-per or --slot, or else --sequence")
                 }
             }
         } catch let error as LockError {

@@ -47,6 +47,10 @@ struct RunCommand: ParsableCommand {
     @Flag(.atLeastOnce) var atLeastOnce = false
     @Option(.alreadyDoneExitCode) var alreadyDoneExitCode: String?
     @Flag(.waitForEnd) var waitForEnd = false
+    @Option(.sequence) var sequence: String?
+    @Flag(.newestOnly) var newestOnly = false
+    @Option(.supersededExitCode) var supersededExitCode: String?
+    @Flag(.resetSequence) var resetSequence = false
     @Flag(.rerun) var rerun = false
     @OptionGroup var common: CommandOptions
 }

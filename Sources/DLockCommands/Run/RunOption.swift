@@ -36,13 +36,13 @@ extension RunOption {
     static let ofRun = [
         store, also, oneOf, count, pick, lease, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost,
         yieldSignal,
-        conflictExitCode, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, rerun, ttl,
-        killAfter, label, quiet, command,
+        conflictExitCode, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, sequence,
+        newestOnly, supersededExitCode, resetSequence, rerun, record, ttl, killAfter, label, quiet, command,
     ]
     /// The options of `dlock run --lease`.
-    static let ofStep = [store, lease, holdAtMost, yieldSignal, ttl, killAfter, quiet, command]
+    static let ofStep = [store, lease, holdAtMost, yieldSignal, record, ttl, killAfter, quiet, command]
     /// The options of `dlock lead`.
-    static let ofLead = [store, restart, ttl, killAfter, label, quiet, command]
+    static let ofLead = [store, restart, record, ttl, killAfter, label, quiet, command]
 
     static let store = RunOption("store", value: "url", help: StoreOptions.help) { $1.store = $0 }
     static let also = RunOption(
@@ -154,8 +154,27 @@ extension RunOption {
     ) { $1.waitForEnd = true }
     static let rerun = RunOption(
         "rerun",
-        help: "Run the command even if it has already run."
+        help: "Run the command even if it has already run, or a higher --sequence has."
     ) { $1.rerun = true }
+    static let sequence = RunOption(
+        "sequence",
+        value: "number",
+        help: "Never start after a higher number has started. Use the number of the pipeline."
+    ) { $1.sequence.number = try SequenceArguments.readNumber($0) }
+    static let newestOnly = RunOption(
+        "newest-only",
+        help: "With --sequence: also step aside if a higher number waits."
+    ) { $1.sequence.newestOnly = true }
+    static let supersededExitCode = RunOption(
+        "superseded-exit-code",
+        value: "code",
+        help: "Exit with this code if a higher number supersedes this one. (default: 0)"
+    ) { $1.sequence.exitCode = try number($0) }
+    static let resetSequence = RunOption(
+        "reset-sequence",
+        help: "With --sequence: replace the stored number, even by a lower one."
+    ) { $1.sequence.reset = true }
+    static let record = RunOption("record", help: "Record this run for 'dlock history'.") { $1.record = true }
     static let restart = RunOption(
         "restart",
         value: "policy",

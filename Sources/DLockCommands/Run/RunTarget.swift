@@ -4,6 +4,8 @@ import DistributedLocks
 enum RunTarget: Sendable {
     /// The named lock and those of `--also`.
     case locks(LockGroup)
+    /// The same with `--sequence`.
+    case sequenced(SequencedRequest)
     /// Resources of `--one-of`.
     case pool(PoolLocks)
     /// The leases of `--lease`, which stay held.
@@ -18,9 +20,9 @@ enum RunTarget: Sendable {
             self = .pool(try request.pool.locks(request.name, service, options: options))
         } else {
             let names = [request.name] + request.also
-            self = .locks(
-                try service.group(names, permits: request.permits, isShared: request.shared, options: options)
-            )
+            let group = try service.group(names, permits: request.permits, isShared: request.shared, options: options)
+            let sequenced = try request.sequence.request(group, request.name, rerun: request.rerun)
+            self = sequenced.map(Self.sequenced) ?? .locks(group)
         }
     }
 }

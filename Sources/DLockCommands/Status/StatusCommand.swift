@@ -60,14 +60,16 @@ struct StatusCommand: AsyncParsableCommand {
         let name = try lock.lockName
         let status = try await heldHere ? service.claims(on: name) : service.status(of: name)
         let run = heldHere ? nil : await lastRun(service.lock(name))
+        let sequence = heldHere ? nil : await highestSequence(service.lock(name))
         await service.close()
         if heldHere { throw status.isHeldHere ? ExitCode.success : ExitCode(DLockExit.notHeld) }
         let now = WallClock.system.now
         if output.format == .json {
-            Console.line(JSONValue(status, now: now, lastRun: run).document)
+            Console.line(JSONValue(status, now: now, lastRun: run, sequence: sequence).document)
         } else {
             let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)
             (text.lines(status) + (run.map { [text.line($0)] } ?? [])).forEach(Console.line)
+            if let sequence { Console.line(text.line(sequence: sequence)) }
         }
     }
 
@@ -79,6 +81,18 @@ struct StatusCommand: AsyncParsableCommand {
             return nil
         } catch {
             Console.error("cannot read the last run: \(error)")
+            return nil
+        }
+    }
+
+    private func highestSequence(_ lock: DistributedLock) async -> UInt64? {
+        do {
+            return try await lock.highestSequence()
+        } catch LockError.unsupported, LockError.invalid, LockError.denied {
+            // It has a longer name, which the user of a plain lock need not be able to use.
+            return nil
+        } catch {
+            Console.error("cannot read the sequence number: \(error)")
             return nil
         }
     }

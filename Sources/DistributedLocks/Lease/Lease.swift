@@ -8,12 +8,20 @@ public final class Lease: Sendable {
     let record: LeaseRecord
     let keeper: LeaseKeeper
     /// The entry of a pool's resource. Without it the resource does not exclude a drain of the pool.
-    private let entry: Lease?
+    let entry: Lease?
+    /// When the request for a pool's resource began.
+    let asked: LeaseClock.Instant?
     /// Called when the holder of a pool's resource begins to listen for waiters.
     private let onListening: (@Sendable () -> Void)?
 
-    init(record: LeaseRecord, keeper: LeaseKeeper, entry: Lease? = nil, onListening: (@Sendable () -> Void)? = nil) {
-        self.entry = entry
+    init(
+        record: LeaseRecord,
+        keeper: LeaseKeeper,
+        entry: Lease? = nil,
+        asked: LeaseClock.Instant? = nil,
+        onListening: (@Sendable () -> Void)? = nil
+    ) {
+        (self.entry, self.asked) = (entry, asked)
         self.onListening = onListening
         self.record = record
         self.keeper = keeper
@@ -24,8 +32,8 @@ public final class Lease: Sendable {
     }
 
     /// The same lease, which also counts as lost when `entry` is.
-    func depending(on entry: Lease, onListening: @escaping @Sendable () -> Void) -> Lease {
-        Lease(record: record, keeper: keeper, entry: entry, onListening: onListening)
+    func depending(on entry: Lease, asked: LeaseClock.Instant, onListening: @escaping @Sendable () -> Void) -> Lease {
+        Lease(record: record, keeper: keeper, entry: entry, asked: asked, onListening: onListening)
     }
 
     /// The name that is held.
@@ -45,7 +53,7 @@ public final class Lease: Sendable {
     package var storeToken: FencingToken { record.token.lowered(by: keeper.configuration.tokenOffset) }
 
     /// The holder, as other clients see it.
-    public var holder: Holder { record.holder }
+    public var holder: Holder { record.holder.withSequence }
 
     /// Whether the lease may be relied on at this moment, by the clock.
     public var state: LeaseState {

@@ -10,13 +10,13 @@ extension LockService {
     ///
     /// - Throws: ``LockError``.
     public func status(of name: LockName) async throws -> LockStatus {
-        raised(try await store.statusIncludingPool(of: name))
+        forUsers(try await store.statusIncludingPool(of: name))
     }
 
     /// The claims on the name itself, with one request; with a signal for the next change if `signal` is not `nil`.
     package func claims(on name: LockName, raising signal: ChangeSignal? = nil) async throws -> LockStatus {
-        guard let signal else { return raised(try await store.status(of: name)) }
-        return raised(try await store.status(of: name, raising: signal))
+        guard let signal else { return forUsers(try await store.status(of: name)) }
+        return forUsers(try await store.status(of: name, raising: signal))
     }
 
     /// All names that are held or waited for.
@@ -26,16 +26,19 @@ extension LockService {
         guard store.capabilities.listsNames else {
             throw LockError.unsupported(store: store.label, feature: "listing names")
         }
-        return LockStatus.mergingPools(try await store.list()).map(raised)
+        return LockStatus.mergingPools(try await store.list().filter { !$0.isNoteLock }).map(forUsers)
     }
 
-    /// The status with the offset added to its tokens.
-    private func raised(_ status: LockStatus) -> LockStatus {
-        guard configuration.tokenOffset > 0 else { return status }
-        var status = status
-        for index in status.holders.indices {
-            status.holders[index].token = status.holders[index].token?.raised(by: configuration.tokenOffset)
+    /// The status with its sequence numbers, and with the offset added to its tokens.
+    private func forUsers(_ status: LockStatus) -> LockStatus {
+        func show(_ participant: LockStatus.Participant) -> LockStatus.Participant {
+            var shown = participant
+            shown.holder = participant.holder.withSequence
+            shown.token = participant.token?.raised(by: configuration.tokenOffset)
+            return shown
         }
+        var status = status
+        (status.holders, status.waiters) = (status.holders.map(show), status.waiters.map(show))
         return status
     }
 

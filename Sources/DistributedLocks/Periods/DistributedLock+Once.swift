@@ -112,7 +112,13 @@ extension DistributedLock {
         do {
             // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
             let limit = service.waitLimit(timeout: timeout)
-            lease = try await service.acquire(self, waitLimit: limit, isHandedOut: false)
+            let outcome = try await marker.wait {
+                LeaseGroup(leases: [try await service.acquire(self, waitLimit: limit, isHandedOut: false)])
+            }
+            switch outcome {
+            case .granted(let held): lease = held.leases[0]
+            case .obsolete(let run): return .alreadyDone(run)
+            }
         } catch LockError.busy(_, let contention) {
             return .busy(contention)
         } catch LockError.timedOut(_, _, let contention) {

@@ -53,8 +53,8 @@ extension LockStore {
     /// - Throws: The errors of the store.
     func noteOfRuns(_ name: LockName, needsTime: Bool = true) async throws -> (note: LockNote, isUnderWay: Bool) {
         func read() async throws -> LockNote {
-            guard !needsTime, let store = self as? any NoteReading else { return try await self.note(of: name) }
-            return LockNote(bytes: try await store.noteBytes(of: name), storeTime: UnixTime(microseconds: 0))
+            guard !needsTime else { return try await self.note(of: name) }
+            return LockNote(bytes: try await peekNote(of: name), storeTime: UnixTime(microseconds: 0))
         }
         let note = try await read()
         guard let owner = OnceNote(note.bytes)?.owner else { return (note, false) }

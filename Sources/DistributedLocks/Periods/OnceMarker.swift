@@ -99,6 +99,14 @@ package struct OnceMarker: Sendable {
         return nil
     }
 
+    /// Waits for the locks. Work that runs at most once leaves the queue when another client has begun its slot.
+    package func wait(
+        for acquire: @escaping @Sendable () async throws -> LeaseGroup
+    ) async throws -> CheckedWait<OnceRun> {
+        guard guarantee == .atMostOnce, !repeats else { return .granted(try await acquire()) }
+        return try await lock.service.wait(for: acquire) { try await earlierRun() }
+    }
+
     /// Marks the slot before its work begins, if the work runs at most once.
     ///
     /// - Throws: ``LockError/lost(_:_:)`` if the lock is no longer held; the errors of the store. The work must not

@@ -145,10 +145,6 @@ extension OnceSlot {
         }
     }
 
-    /// The lower 48 bits of the 64-bit FNV-1a hash of the line that names the slot
-    /// (http://www.isthe.com/chongo/tech/comp/fnv).
-    fileprivate var digest: UInt64 {
-        let hash = line.utf8.reduce(0xCBF2_9CE4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
-        return hash & 0xFFFF_FFFF_FFFF
-    }
+    /// The lower 48 bits of the digest of that line.
+    fileprivate var digest: UInt64 { line.utf8.digest & 0xFFFF_FFFF_FFFF }
 }

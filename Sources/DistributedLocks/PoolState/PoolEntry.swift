@@ -42,12 +42,3 @@ extension PoolEntry {
 extension LockStatus.Participant {
     var poolEntry: PoolEntry? { mode == .shared ? PoolEntry(of: holder) : nil }
 }
-
-extension String {
-    /// The longest prefix of at most `limit` bytes.
-    func cut(to limit: Int) -> String {
-        var text = self
-        while text.utf8.count > limit { text.unicodeScalars.removeLast() }
-        return text
-    }
-}

@@ -35,13 +35,8 @@ struct PoolLayout: Sendable {
 
     /// The digest is FNV-1a of the name and the sorted list, joined by commas.
     func lane(for count: Int, of list: [ResourceName]) throws(LockError) -> LockName {
-        func hash(_ bytes: [UInt8], after start: UInt64) -> UInt64 {
-            bytes.reduce(start) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
-        }
         let sorted = list.map(\.bytes).sorted { $0.lexicographicallyPrecedes($1) }
-        let digest = sorted.reduce(hash(name.bytes, after: 0xcbf2_9ce4_8422_2325)) {
-            hash([UInt8(ascii: ",")] + $1, after: $0)
-        }
+        let digest = ([name.bytes] + sorted).joined(separator: ",".utf8).digest
         return try helper("\(count),\(String(digest, radix: 16))")
     }
 

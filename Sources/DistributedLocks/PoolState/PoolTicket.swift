@@ -46,9 +46,9 @@ extension LockStatus.Participant {
 }
 
 extension Holder {
-    /// The holder with its own label, if it has that of an entry or a ticket.
+    /// The holder with its own label, if it has that of an entry, a ticket or a sequence.
     var withOwnLabel: Holder {
-        var holder = self
+        var holder = withSequence
         if let entry = PoolEntry(of: self) { holder.label = entry.label }
         if let ticket = PoolTicket(of: self) { holder.label = ticket.label }
         return holder

@@ -75,11 +75,12 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     }
 
     func hold(_ count: Int, _ limit: WaitLimit) async throws -> ScopedHold<([Resource], LeaseGroup)> {
+        let asked = locks.service.clock.now
         let all = try await locks.acquire(count: count, limit).handedOut()
         let held = HeldResource.all(in: all)
         let leases = held.map { [service = locks.service] resource in
             let isOffered = Atomic(false)
-            return resource.lease.depending(on: resource.entry) {
+            return resource.lease.depending(on: resource.entry, asked: asked) {
                 if !isOffered.exchange(true, ordering: .relaxed) { service.offer(resource) }
             }
         }

@@ -33,12 +33,15 @@ extension LockService {
                     group.addTask {
                         let status = try await status(item)
                         let run = self.keeper.capabilities.keepsNotes ? try await self.lock(status.name).lastRun() : nil
-                        return PrometheusText.Subject(status: status, lastRun: run)
+                        // It has another name, to which the user of a plain lock may have no access.
+                        let sequence = try? await self.lock(status.name).highestSequence()
+                        return PrometheusText.Subject(status: status, lastRun: run, sequence: sequence)
                     }
                 }
                 for try await subject in group { subjects.append(subject) }
             }
         }
+        try Task.checkCancellation()
         subjects.sort { $0.status.name < $1.status.name }
         return PrometheusText(subjects: subjects, now: configuration.wallClock.now).text
     }

@@ -4,6 +4,7 @@ struct PrometheusText {
     struct Subject: Sendable {
         let status: LockStatus
         let lastRun: OnceRun?
+        var sequence: UInt64?
     }
 
     private struct Gauge: Sendable {
@@ -30,7 +31,8 @@ struct PrometheusText {
         Gauge(name: "dlock_holders", help: "Number of holders.") { subject, _ in "\(subject.status.holders.count)" },
         Gauge(name: "dlock_waiters", help: "Number of waiters.") { subject, _ in "\(subject.status.waiters.count)" },
         Gauge(name: "dlock_oldest_holder_age_seconds", help: "How long the oldest holder has held the lock.") {
-            age(of: $0.status.holders.compactMap(\.holder.heldSince), at: $1)
+            // ZooKeeper knows only when a holder began to wait.
+            age(of: $0.status.holders.compactMap { $0.holder.heldSince ?? $0.holder.waitingSince }, at: $1)
         },
         Gauge(name: "dlock_oldest_waiter_age_seconds", help: "How long the oldest waiter has waited.") {
             age(of: $0.status.waiters.compactMap(\.holder.waitingSince), at: $1)
@@ -47,6 +49,9 @@ struct PrometheusText {
             subject,
             _ in
             subject.lastRun?.end.flatMap { $0.code == 0 ? seconds($0.time) : nil }
+        },
+        Gauge(name: "dlock_sequence", help: "The highest sequence number that has started.") { subject, _ in
+            subject.sequence?.description
         },
     ]
 

@@ -26,3 +26,10 @@ public struct LockNote: Hashable, Sendable {
         }
     }
 }
+
+extension LockStatus {
+    /// The label of a claim that exists only to write a note.
+    static let noteLabel = "dlock-note-writer"
+
+    var isNoteLock: Bool { holders.first?.holder.label == Self.noteLabel }
+}

@@ -29,8 +29,8 @@ extension LockStatus: Codable {
 }
 
 /// The keys are `host`, `processID`, `label`, `waitingSince` and `heldSince` (microseconds since 1970), `mode`,
-/// `permits`, `owner`, `token`, `remainingNanoseconds`, `resource`, `wantedCount`, `wantedResources`, `user` and
-/// `guardedBy`. Unknown values are left out.
+/// `permits`, `owner`, `token`, `remainingNanoseconds`, `resource`, `wantedCount`, `wantedResources`, `user`,
+/// `sequence` and `guardedBy`. Unknown values are left out.
 extension LockStatus.Participant: Codable {
     private struct Fields: Codable {
         let host: String?
@@ -47,6 +47,7 @@ extension LockStatus.Participant: Codable {
         let wantedCount: Int?
         let wantedResources: [String]?
         let user: String?
+        let sequence: UInt64?
         let guardedBy: Int32?
     }
 
@@ -70,7 +71,7 @@ extension LockStatus.Participant: Codable {
             waitingSince: fields.waitingSince.map(UnixTime.init(microseconds:)),
             heldSince: fields.heldSince.map(UnixTime.init(microseconds:))
         )
-        (holder.user, holder.guardedBy) = (fields.user, fields.guardedBy)
+        (holder.user, holder.sequence, holder.guardedBy) = (fields.user, fields.sequence, fields.guardedBy)
         (wantedCount, wantedResources) = (fields.wantedCount, fields.wantedResources)
         (token, resource) = (fields.token, fields.resource)
         remaining = fields.remainingNanoseconds.map { .nanoseconds($0) }
@@ -94,6 +95,7 @@ extension LockStatus.Participant: Codable {
             wantedCount: wantedCount,
             wantedResources: wantedResources,
             user: holder.user,
+            sequence: holder.sequence,
             guardedBy: holder.guardedBy
         ).encode(to: encoder)
     }

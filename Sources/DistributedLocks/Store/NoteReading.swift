@@ -6,3 +6,11 @@ package protocol NoteReading: LockStore {
     /// - Throws: As ``LockStore/note(of:)``.
     func noteBytes(of name: LockName) async throws -> [UInt8]
 }
+
+extension LockStore {
+    /// Reads a note without a write. It may lag behind for a moment.
+    func peekNote(of name: LockName) async throws -> [UInt8] {
+        guard let store = self as? any NoteReading else { return try await note(of: name).bytes }
+        return try await store.noteBytes(of: name)
+    }
+}

@@ -6,12 +6,14 @@ public struct Holder: Hashable, Sendable {
     public var host: String?
     /// The process id on that machine.
     public var processID: Int32?
-    /// The Unix user of that process. Only a status of a folder that a group shares has it.
+    /// The Unix user of that process. Only a history, and a status of a folder that a group shares, have it.
     public var user: String?
     /// On PostgreSQL, if the lease has ended: the server process whose guarded transaction still keeps the lock.
     public var guardedBy: Int32?
     /// The program's own label, up to ``StoreCapabilities/maximumLabelLength`` bytes.
     public var label: String?
+    /// The number of its request; see ``DistributedLock/withLock(sequence:policy:timeout:_:)``.
+    public var sequence: UInt64?
     /// When it began to wait for the name, or got it without waiting, by its own wall clock.
     public var waitingSince: UnixTime?
     /// When it got the name, by the clock of the process or server that granted it; `nil` for a waiter.
@@ -43,9 +45,10 @@ extension Holder: CustomStringConvertible {
     }
 
     private var text: String {
-        let details = [user.map { "user \($0)" }, processID.map { "pid \($0)" }, label].compactMap(\.self).joined(
-            separator: ", "
-        )
+        let parts = [
+            user.map { "user \($0)" }, processID.map { "pid \($0)" }, sequence.map { "sequence \($0)" }, label,
+        ]
+        let details = parts.compactMap(\.self).joined(separator: ", ")
         return switch (host, details.isEmpty) {
         case (let host?, true): host
         case (let host?, false): "\(host) (\(details))"

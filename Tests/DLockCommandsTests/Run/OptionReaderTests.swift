@@ -89,6 +89,19 @@ import Testing
         #expect("\(changed)" != "\(plain)")
     }
 
+    @Test(arguments: [
+        "--sequence=", "--sequence=-1", "--sequence=-0", "--sequence=$ID", "--sequence=1.5",
+        "--sequence=18446744073709551616",
+        "--sequence=1 -s", "--sequence=1 --permits=2", "--sequence=1 --one-of=0", "--sequence=1 --slot=a",
+        "--newest-only",
+        "--sequence=1 --rerun --reset-sequence", "--sequence=1 --superseded-exit-code=256",
+    ])
+    func `A sequence needs a number, and a plain lock`(_ line: String) throws {
+        let words = (line + " x true").split(separator: " ").map { ByteString(String($0)) }
+        #expect(throws: ValidationError.self) { try OptionReader.read(words) }
+        #expect(try command("--sequence", "010\r\n", "x", "true").sequence.number == 10)
+    }
+
     /// A combining sign makes one character with the sign before it.
     @Test func `A value keeps its first sign`() throws {
         #expect(try command("--also=\u{301}a", "x", "true").also.map(\.bytes) == [Array("\u{301}a".utf8)])

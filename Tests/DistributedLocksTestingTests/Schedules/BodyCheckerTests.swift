@@ -26,6 +26,14 @@ import Workload
         #expect(try violations(force, hold("1", 4...9), hold("2", 5...9), .lost(name: "a", 4...9)) == 2)
     }
 
+    @Test func `Only a rerun or lost data lets a lower number follow`() throws {
+        let five = WorkloadEvent.started(number: 5, isRerun: false, 0...3)
+        let four = WorkloadEvent.started(number: 4, isRerun: false, 4...9)
+        #expect(try violations(five, four, .forced(id: "f", names: ["release"], 0...9)) == 1)
+        #expect(try violations(five, four, .dataLost(3...4)) == 0)
+        #expect(try violations(five, .started(number: 4, isRerun: true, 4...9)) == 0)
+    }
+
     @Test func `A later request of a pool may take only what an earlier waiter cannot use`() throws {
         let first = WorkloadEvent.served(.init(list: ["0", "1"], got: ["0"], time: 0...9, queued: 1, entry: 2))
         func later(_ got: String) -> WorkloadEvent {

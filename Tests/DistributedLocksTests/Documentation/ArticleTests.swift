@@ -119,6 +119,18 @@ import Testing
         }
     }
 
+    @Test func `A deployment is recorded`() async throws {
+        do {
+            try await locks.lock("deploy").withLock(sequence: 412, policy: .newestOnly) { lease in
+                try await locks.record(lease) { try await upload() }
+            }
+        } catch let skipped as SupersededError {
+            print("pipeline \(skipped.supersededBy) deploys instead")
+        }
+        let outcomes = try await locks.history(of: "deploy").map(\.outcome)
+        #expect(outcomes == [.ended(code: 0)])
+    }
+
     @Test func `Tokens go on above those of another store`() async throws {
         let (store, highestFence) = (MemoryStore(), UInt64(1_790_000_000_000_000))
         var configuration = LockConfiguration()
@@ -130,7 +142,7 @@ import Testing
 
     @Test(arguments: [
         "SeveralLocks", "Elections", "OncePerPeriod", "WorkInSteps", "ReadersAndWriters", "FencingTokens",
-        "ResourcePools",
+        "ResourcePools", "Deployments",
     ])
     func `An article has the code of these tests`(_ name: String) throws {
         let folder = "Sources/DistributedLocks/DistributedLocks.docc/Articles"

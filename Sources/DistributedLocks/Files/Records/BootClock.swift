@@ -62,6 +62,6 @@ package struct BootClock: Sendable {
     static func number(ofBoot text: some Collection<UInt8>) -> UInt64 {
         let length = 36
         guard text.count >= length else { return 0 }
-        return text.prefix(length).reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } | 1
+        return text.prefix(length).digest | 1
     }
 }

@@ -1,0 +1,36 @@
+/// One entry in the history of a lock; see <doc:Deployments>. Long texts are shortened, and end in `…`.
+public struct HoldRecord: Hashable, Sendable {
+    /// How the work has ended.
+    public enum Outcome: Hashable, Sendable {
+        /// No end is recorded, and its lease is still held.
+        case running
+        /// The exit code of a command; for a body, 0 if it has returned and 1 if it has thrown.
+        case ended(code: Int32)
+        /// The lock was lost during the work.
+        case lost
+        /// The work was stopped at ``LockOptions/holdAtMost``.
+        case heldTooLong
+        /// The lease has ended, and no end is recorded: the holder has died, or could not reach the store.
+        case interrupted
+    }
+
+    /// Its host, user, process id, label and sequence number.
+    public internal(set) var holder: Holder
+    /// In a pool: the resources, joined by commas.
+    public internal(set) var resource: String?
+    /// The fencing token; that of the first resource if there are several.
+    public internal(set) var token: FencingToken
+    /// How long it waited for the lock; `nil` under a detached lease.
+    public internal(set) var waited: Duration?
+    /// When the work began, by the clock of the store.
+    public internal(set) var began: UnixTime
+    /// How long the work took; `nil` if no end is recorded.
+    public internal(set) var duration: Duration?
+    /// How the work has ended.
+    public internal(set) var outcome = Outcome.running
+
+    /// Makes a write idempotent.
+    let id: UInt64
+    /// The lower half of the claim's owner.
+    let owner: UInt64
+}

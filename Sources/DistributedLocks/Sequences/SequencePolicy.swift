@@ -1,0 +1,11 @@
+/// When a request with a sequence number runs; see <doc:Deployments>.
+public enum SequencePolicy: Hashable, Sendable {
+    /// Unless a higher number has started. An equal number runs again.
+    case inOrder
+    /// Like ``inOrder``, but it also steps aside if a higher number waits when its turn comes.
+    case newestOnly
+    /// Always, for a deliberate rollback. The stored number is not lowered.
+    case rerun
+    /// Always, and its number replaces the stored one: after a wrong number, or when the numbering starts again.
+    case reset
+}

@@ -1,0 +1,116 @@
+/// A request for locks that must not start after one with a higher number.
+///
+/// Only the stored number is needed for safety: it is compared and raised in one step, while all locks are held.
+package struct SequencedRequest: Sendable {
+    private typealias Waiter = (number: UInt64, owner: OwnerID?)
+
+    private let group: LockGroup
+    /// The lock that the number belongs to.
+    private let main: DistributedLock
+    private let number: UInt64
+    private let policy: SequencePolicy
+    private let note: SideNote
+
+    private var service: LockService { main.service }
+
+    package init(_ group: LockGroup, _ name: LockName, number: UInt64, policy: SequencePolicy) throws(LockError) {
+        let named = group.locks.filter { $0.name == name }
+        guard named.count == 1, let main = named.first, main.mode == .exclusive else {
+            throw .invalid("a sequence number needs exactly one exclusive lock named \"\(name)\"")
+        }
+        for lock in group.locks { try lock.service.check(lock) }
+        (self.main, self.number, self.policy, note) = (main, number, policy, try main.sequenceNote)
+        // The request may wait at any of its locks, so each one shows the number.
+        self.group = LockGroup(
+            inOrder: group.locks.map { lock in
+                var options = lock.options
+                options.label = SequenceLabel(
+                    number: number,
+                    digest: Self.digest(of: name, on: lock),
+                    label: options.label ?? lock.service.configuration.holder.label
+                ).text(limit: lock.service.capabilities.maximumLabelLength)
+                return DistributedLock(service: lock.service, name: lock.name, mode: lock.mode, options: options)
+            }
+        )
+    }
+
+    private static func digest(of name: LockName, on lock: DistributedLock) -> UInt64? {
+        lock.name == name ? nil : name.bytes.digest
+    }
+
+    /// As ``LockGroup/acquireForLater(timeout:onQueued:beforeWaiting:)``; also throws ``SupersededError``.
+    package func acquireForLater(
+        timeout: Duration?,
+        onQueued: (@Sendable (LockName, Contention) -> Void)? = nil,
+        beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
+    ) async throws -> LeaseGroup {
+        let start = service.clock.now
+        var (rest, passed) = (timeout, [Waiter]())
+        while true {
+            let leases: LeaseGroup
+            do {
+                leases = try await wait { [rest] in
+                    try await group.acquireForLater(timeout: rest, onQueued: onQueued, beforeWaiting: beforeWaiting)
+                }
+            } catch let error as LockError where error.isConflict {
+                throw passed.last.map { superseded(by: $0.number) } ?? error
+            }
+            do {
+                let higher = try await leases.whileHeld { [passed] in try await begin(ignoring: passed) }
+                if let loss = leases.lossError { throw loss }
+                guard let higher else { return leases }
+                passed.append(higher)
+            } catch {
+                await leases.release()
+                throw error
+            }
+            // It queues behind the higher number, and leaves when that starts. A dead waiter must not replace it.
+            await leases.release()
+            rest = timeout.map { $0 - start.duration(to: service.clock.now) }
+        }
+    }
+
+    private var canBeSuperseded: Bool { policy == .inOrder || policy == .newestOnly }
+
+    private func wait(for acquire: @escaping @Sendable () async throws -> LeaseGroup) async throws -> LeaseGroup {
+        guard canBeSuperseded else { return try await acquire() }
+        let outcome = try await service.wait(for: acquire) {
+            try await main.highestSequence().flatMap { $0 > number ? $0 : nil }
+        }
+        switch outcome {
+        case .granted(let leases): return leases
+        case .obsolete(let higher): throw superseded(by: higher)
+        }
+    }
+
+    /// Stores the number, or returns the waiter to step aside for.
+    private func begin(ignoring passed: [Waiter]) async throws -> Waiter? {
+        var higher: Waiter?
+        try await note.update { note in
+            let stored = policy == .reset ? 0 : try SequenceNote(note.bytes).number(of: main) ?? 0
+            if stored > number, canBeSuperseded { throw superseded(by: stored) }
+            if policy == .newestOnly {
+                higher = try await waiters().filter { waiter in
+                    waiter.number > number && !passed.contains { $0 == waiter }
+                }.max { $0.number < $1.number }
+            }
+            return higher == nil ? SequenceNote.bytes(of: max(stored, number)) : nil
+        }
+        return higher
+    }
+
+    private func waiters() async throws -> [Waiter] {
+        var found: [Waiter] = []
+        for lock in group.locks {
+            let digest = Self.digest(of: main.name, on: lock)
+            found += try await lock.service.store.status(of: lock.name).waiters.compactMap { waiter in
+                SequenceLabel(of: waiter.holder).flatMap { $0.digest == digest ? ($0.number, waiter.owner) : nil }
+            }
+        }
+        return found
+    }
+
+    private func superseded(by higher: UInt64) -> any Error {
+        SupersededError(name: main.name, sequence: number, supersededBy: higher)
+    }
+}

@@ -1,0 +1,106 @@
+import DistributedLocksTesting
+import Testing
+
+@testable import DistributedLocks
+
+@Suite struct HoldHistoryTests {
+    private struct JobError: Error {}
+
+    private let scene = OnceScene()
+    private let clients: [OnceScene.Client]
+
+    init() { clients = scene.clients(2) }
+
+    private var locks: LockService { clients[0].service }
+
+    private func history() async throws -> [HoldRecord] { try await clients[1].service.history(of: "nightly") }
+
+    private func work(_ seconds: Int, _ options: LockOptions = LockOptions()) async -> Task<Void, any Error> {
+        let task = Task {
+            try await locks.lock("nightly", options: options).withLock { lease in
+                try await locks.record(lease) { try await scene.clock.sleep(for: .seconds(seconds)) }
+            }
+        }
+        await scene.clock.advance(by: .zero)
+        return task
+    }
+
+    @Test func `A record has its wait, start, duration and outcome`() async throws {
+        let tasks = await [work(3), work(60, LockOptions(holdAtMost: .seconds(4))), work(60), work(60), work(60)]
+        await scene.clock.advance(by: .seconds(9))
+        _ = try await locks.forceRelease("nightly")
+        await scene.clock.advance(by: .seconds(1))
+        tasks[3].cancel()
+        await scene.clock.advance(by: .seconds(1))
+        let records = try await history()
+        #expect(records.map(\.outcome) == [.ended(code: 0), .heldTooLong, .lost, .ended(code: 1), .running])
+        #expect(records.map(\.waited) == [0, 3, 7, 9, 10].map { Duration.seconds($0) })
+        #expect(records.map { ($0.began.microseconds - OnceScene.start) / 1_000_000 } == [0, 3, 7, 9, 10])
+        #expect(records.compactMap(\.duration) == [3, 4, 2, 1].map { Duration.seconds($0) })
+        #expect(records.allSatisfy { $0.holder.host == "web-1" && $0.holder.user != nil })
+        clients[0].line.cutOff()
+        await scene.clock.advance(by: .seconds(40))
+        #expect(try await history().last?.outcome == .interrupted)
+    }
+
+    @Test func `The last ten are kept, with long texts and lost replies`() async throws {
+        let lock = try locks.lock("nightly", options: LockOptions(label: "a\tb\n" + String(repeating: "é", count: 500)))
+        var tokens: [FencingToken] = []
+        for round in 0..<25 {
+            try clients[0].line.inject(
+                round % 2 == 0 ? nil : .lostReply,
+                round % 2 == 0 ? .lostReply : nil,
+                into: .writeNote
+            )
+            tokens.append(try await lock.withLock { lease in try await locks.record(lease) { lease.fencingToken } })
+            #expect(try await history().map(\.token) == tokens.suffix(10))
+        }
+        for record in try await history() {
+            let label = try #require(record.holder.label)
+            #expect(label.hasPrefix("a b éé") && label.hasSuffix("é…") && record.outcome == .ended(code: 0))
+        }
+    }
+
+    @Test func `A pool has the records of all holders, and each resource its own`() async throws {
+        let pool = try locks.pool("nightly", of: 0..<12)
+        for _ in 0..<7 {
+            Task {
+                try await pool.withResources(count: 2) { got, leases in
+                    try await locks.record(leases) { try await scene.clock.sleep(for: .seconds(5 + got[0])) }
+                }
+            }
+        }
+        await scene.clock.advance(by: .seconds(1))
+        #expect(try await history().map(\.outcome) == Array(repeating: .running, count: 6))
+        await scene.clock.advance(by: .seconds(20))
+        #expect(try await history().map(\.outcome) == Array(repeating: .ended(code: 0), count: 7))
+        #expect(try await history().last?.resource == "0,1")
+        #expect(try await locks.history(of: "nightly", resource: "1").map(\.waited) == [.zero, .seconds(5)])
+    }
+
+    @Test(arguments: [Fault.stalledRequest, .lostRequest, .refusal(.denied(store: "s", reason: "r"))])
+    func `A record that cannot be written fails no work, and its end is still recorded`(_ fault: Fault) async throws {
+        try clients[0].line.keepInjecting(fault, into: [.writeNote])
+        let tasks = await [work(1, LockOptions(holdAtMost: .seconds(4))), work(20)]
+        await scene.clock.advance(by: .seconds(15))
+        try await tasks[0].value
+        clients[0].line.heal()
+        await scene.clock.advance(by: .seconds(20))
+        try await tasks[1].value
+        #expect(try await history().map(\.duration) == [.seconds(20)])
+    }
+
+    @Test func `The stored format is read, and a newer one is left alone`() async throws {
+        let note = try SideNote("history", of: LockName("nightly"), locks)
+        let stored = Array("dlock-history 1\n0\na\tb\t7\t9\t1500\t250\t3\t42\t5\tweb\tci\t0,1\tjob".utf8)
+        try await note.update { _ in stored + "\tfuture\ndamaged".utf8 }
+        let records = try await history()
+        #expect(records.map(\.holder.description) == ["web (user ci, pid 42, sequence 5, job)"])
+        #expect(HistoryPage(records: records).bytes == stored)
+        try await note.update { _ in Array("dlock-history 2".utf8) }
+        await #expect(throws: JobError.self) {
+            try await clients[0].lock.withLock { try await locks.record($0) { throw JobError() } }
+        }
+        await #expect(throws: LockError.self) { try await history() }
+    }
+}

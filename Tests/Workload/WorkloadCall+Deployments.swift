@@ -1,0 +1,30 @@
+import DistributedLocks
+
+extension WorkloadCall {
+    func deploy() async throws {
+        // The numbers rise with time, and arrive out of order.
+        let number = UInt64(max(0, asked) / Int64(workload.settings.lease / .nanoseconds(4))) + draw(12)
+        let policy = [SequencePolicy.inOrder, .inOrder, .newestOnly, .newestOnly, .rerun][Int(draw(5))]
+        let group = try service.lock(all: draw(3) == 0 ? ["backend", "release"] : ["release"])
+        try await group.withLock(sequence: number, of: "release", policy: policy, timeout: timeout) { [self] held in
+            let time = asked...workload.now()
+            if held.leases.allSatisfy({ $0.state(at: service.clock.now).isValid }) {
+                workload.record(.started(number: number, isRerun: policy == .rerun, time))
+            }
+            try await body(held.leases)
+        }
+    }
+
+    func recordWork() async throws {
+        let locks = try service.readWriteLock("audit")
+        try await (draw(2) == 0 ? locks.write : locks.read).withLock(timeout: timeout) { [self] lease in
+            try await service.record(lease) { try await body([lease]) }
+            let records = try await service.history(of: "audit")
+            let own = records.filter { $0.token == lease.fencingToken }.map(\.outcome)
+            guard lease.state.isValid else { return }
+            let isComplete = own == [.ended(code: 0)] || own.isEmpty && lease.mode == .shared && records.count == 10
+            let isPossible = isComplete || !workload.settings.isHealthy && own.count <= 1
+            if !isPossible, !workload.isClosing { violate("its own records are \(own) in \(records)") }
+        }
+    }
+}
