@@ -17,7 +17,8 @@ extension WorkloadCall {
 
     func recordWork() async throws {
         let locks = try service.readWriteLock("audit")
-        try await (draw(2) == 0 ? locks.write : locks.read).withLock(timeout: timeout) { [self] lease in
+        let isShared = workload.capabilities.modes.contains(.shared) && draw(2) == 0
+        try await (isShared ? locks.read : locks.write).withLock(timeout: timeout) { [self] lease in
             try await service.record(lease) { try await body([lease]) }
             let records = try await service.history(of: "audit")
             let own = records.filter { $0.token == lease.fencingToken }.map(\.outcome)

@@ -27,7 +27,12 @@ struct HistoryCommand: AsyncParsableCommand {
         try SignalSource.obeyDefaults()
         let (service, name) = (try store.openForLooking(), try lock.lockName)
         let resource = resource.map { String(decoding: ForeignText.decode($0), as: UTF8.self).withoutUnseenEnds }
-        let records = try await service.history(of: name, resource: resource)
+        var records = try await service.history(of: name, resource: resource)
+        if records.contains(where: { $0.outcome == .interrupted }) {
+            // A command records its end just after its release.
+            try await service.clock.sleep(for: .milliseconds(300))
+            records = try await service.history(of: name, resource: resource)
+        }
         await service.close()
         if json {
             Console.line(JSONValue.array(records.map { JSONValue($0) }).document)

@@ -21,14 +21,13 @@ extension CommandRunner {
             }
             throw error
         }
-        let (states, ended) = (leases.leases.map(\.state), HoldRecord.Outcome.ended(code: exit.exitCode))
-        // Before the release, or the run would look interrupted for a moment. A failure is retried after it.
-        if let recorder, !wasOrdered, states.allSatisfy({ $0 == .held }) { _ = await recorder.end(ended) }
+        let states = leases.leases.map(\.state)
         let releases = await release(leases)
-        if releases.contains(.deferred) { _ = await signals.interrupting { await service.drain() } }
         var loss = reportLoss(of: leases, states, releases, wasOrdered: wasOrdered)
         if loss == nil, case .leases(let detached) = target { loss = await renew(detached) }
-        warn(ofRecord: await recorder?.end(loss.map(HoldRecord.Outcome.init) ?? ended))
+        // After the release, so that a loss during a slow write cannot fail the job.
+        warn(ofRecord: await recorder?.end(loss.map(HoldRecord.Outcome.init) ?? .ended(code: exit.exitCode)))
+        if releases.contains(.deferred) { _ = await signals.interrupting { await service.drain() } }
         guard loss == nil else { return (.exited(DLockExit.lost), .loss) }
         return (exit, exit.wasEndedAtTerminal ? .interrupted : .command)
     }

@@ -103,7 +103,7 @@ extension RunOption {
         "yield-signal",
         value: "signal",
         help:
-            "Send the command this signal, for example USR1, when others begin to wait for the lock (Redis, PostgreSQL). The command must handle it."
+            "Send this signal, such as USR1, when others wait (not in files or ZooKeeper). The command must handle it."
     ) { $1.yieldSignal = try SignalArgument.read($0) }
     static let conflictExitCode = RunOption(
         "conflict-exit-code",
@@ -154,25 +154,25 @@ extension RunOption {
     ) { $1.waitForEnd = true }
     static let rerun = RunOption(
         "rerun",
-        help: "Run the command even if it has already run, or a higher --sequence has."
+        help: "Run even if it has already run, or is superseded."
     ) { $1.rerun = true }
     static let sequence = RunOption(
         "sequence",
         value: "number",
-        help: "Never start after a higher number has started. Use the number of the pipeline."
+        help: "Never start after a higher number has started."
     ) { $1.sequence.number = try SequenceArguments.readNumber($0) }
     static let newestOnly = RunOption(
         "newest-only",
-        help: "With --sequence: also step aside if a higher number waits."
+        help: "Also step aside if a higher --sequence waits."
     ) { $1.sequence.newestOnly = true }
     static let supersededExitCode = RunOption(
         "superseded-exit-code",
         value: "code",
-        help: "Exit with this code if a higher number supersedes this one. (default: 0)"
+        help: "The exit code of a superseded run. (default: 0)"
     ) { $1.sequence.exitCode = try number($0) }
     static let resetSequence = RunOption(
         "reset-sequence",
-        help: "With --sequence: replace the stored number, even by a lower one."
+        help: "Store this --sequence, even if it is lower."
     ) { $1.sequence.reset = true }
     static let record = RunOption("record", help: "Record this run for 'dlock history'.") { $1.record = true }
     static let restart = RunOption(
@@ -189,7 +189,7 @@ extension RunOption {
     static let ttl = RunOption(
         "ttl",
         value: "duration",
-        help: "The lease TTL: the lock expires this long after its last renewal (Redis, PostgreSQL; default: 30s)."
+        help: "The lock expires this long after its last renewal (not in files or ZooKeeper; default: 30s)."
     ) { $1.ttl = try DurationArgument.read($0) }
     static let killAfter = RunOption(
         "kill-after",

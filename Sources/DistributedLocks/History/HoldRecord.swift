@@ -10,7 +10,8 @@ public struct HoldRecord: Hashable, Sendable {
         case lost
         /// The work was stopped at ``LockOptions/holdAtMost``.
         case heldTooLong
-        /// The lease has ended, and no end is recorded: the holder has died, or could not reach the store.
+        /// The lease has ended, and no end is recorded: the holder has died, or could not reach the store. A
+        /// command also looks so for a moment after its release.
         case interrupted
     }
 

@@ -8,8 +8,8 @@ package final class HoldRecorder: Sendable {
     private struct State {
         var start: LeaseClock.Instant
         var duration: Duration?
-        /// What the store has confirmed.
-        var written: [LockName: HoldRecord.Outcome] = [:]
+        /// The histories that are known to have the record.
+        var written: Set<LockName> = []
     }
 
     /// For each call.
@@ -67,7 +67,7 @@ package final class HoldRecorder: Sendable {
     /// Ends the duration of the work. Only the first call counts.
     package func stop() { state.withLock { $0.duration = $0.duration ?? $0.start.duration(to: service.clock.now) } }
 
-    /// Call it after the work; again to retry, or to correct the outcome.
+    /// Call it after the work.
     package func end(_ outcome: HoldRecord.Outcome) async -> (any Error)? {
         stop()
         return await write(outcome)
@@ -80,15 +80,15 @@ package final class HoldRecorder: Sendable {
 
     private func write(_ outcome: HoldRecord.Outcome) async -> (any Error)? {
         let before = state.withLock { $0 }
-        return await forEach(entries.filter { before.written[$0.name] != outcome }) { [self] notes, entry in
+        return await forEach(entries) { [self] notes, entry in
             var record = entry.record
             (record.outcome, record.duration) = (outcome, before.duration)
-            if before.written[entry.name] == nil {
+            if !before.written.contains(entry.name) {
                 try await notes.add(record, start: before.start)
             } else {
                 try await notes.replace(record.id, with: record)
             }
-            state.withLock { $0.written[entry.name] = outcome }
+            state.withLock { _ = $0.written.insert(entry.name) }
         }
     }
 

@@ -4,7 +4,8 @@ extension LockService {
     /// Runs `body`, and records it in the history of the lease's lock; see <doc:Deployments>.
     ///
     /// A record that cannot be written is logged as a warning. The start and the end each wait for the store for at
-    /// most 5 s, also in a cancelled task.
+    /// most 5 s, also in a cancelled task. Inside `withLock` that time is part of its body, so a loss then is still
+    /// thrown.
     ///
     /// - Parameters:
     ///   - lease: A lease of this service: of a lock, a leader, or a pool's resource.

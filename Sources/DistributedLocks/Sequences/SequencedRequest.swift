@@ -47,13 +47,8 @@ package struct SequencedRequest: Sendable {
         let start = service.clock.now
         var (rest, passed) = (timeout, [Waiter]())
         while true {
-            let leases: LeaseGroup
-            do {
-                leases = try await wait { [rest] in
-                    try await group.acquireForLater(timeout: rest, onQueued: onQueued, beforeWaiting: beforeWaiting)
-                }
-            } catch let error as LockError where error.isConflict {
-                throw passed.last.map { superseded(by: $0.number) } ?? error
+            let leases = try await wait { [rest] in
+                try await group.acquireForLater(timeout: rest, onQueued: onQueued, beforeWaiting: beforeWaiting)
             }
             do {
                 let higher = try await leases.whileHeld { [passed] in try await begin(ignoring: passed) }

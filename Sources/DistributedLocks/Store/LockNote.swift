@@ -31,5 +31,8 @@ extension LockStatus {
     /// The label of a claim that exists only to write a note.
     static let noteLabel = "dlock-note-writer"
 
-    var isNoteLock: Bool { holders.first?.holder.label == Self.noteLabel }
+    var isNoteLock: Bool {
+        holders.first?.holder.label == Self.noteLabel
+            && name.text.split(separator: ":").last?.hasPrefix("dlock-") == true
+    }
 }

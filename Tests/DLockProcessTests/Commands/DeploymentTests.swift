@@ -28,7 +28,7 @@ import Testing
                 let metrics = try await tool.run("status", "--format", "prometheus", name).output
                 #expect(metrics.contains("dlock_sequence{name=\"\(name)\"} 1\n"))
                 #expect(!metrics.contains("holder_age_seconds{name=\"\(name)\"} 0.0\n"))
-                first.send()
+                try await first.release()
                 for (number, run) in zip(numbers, runs) {
                     let end = try await run.finished()
                     let isSkipped = end.errors.hasSuffix("skipped sequence \(number) of \"\(name)\": superseded by 5\n")

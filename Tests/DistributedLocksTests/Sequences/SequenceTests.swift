@@ -73,6 +73,14 @@ import Testing
         await #expect(throws: LockError.denied(store: "s", reason: "r")) { try await tasks[2].value }
     }
 
+    @Test func `A run that has stepped aside in vain times out, and is not superseded`() async throws {
+        let tasks = [try await deploy(1), try await deploy(2, .newestOnly, timeout: .seconds(150))]
+        _ = [try await deploy(1), try await deploy(3, timeout: .seconds(120))]
+        await pass(200)
+        let error = await #expect(throws: LockError.self) { try await tasks[1].value }
+        #expect(error?.isConflict == true && started.all == [1, 1])
+    }
+
     @Test func `The number of another name does not count`() async throws {
         _ = [try await deploy(1), try await deploy(2, .newestOnly), try await deploy(9, names: ["web", "nightly"])]
         await pass(300)
