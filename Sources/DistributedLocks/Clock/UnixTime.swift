@@ -18,6 +18,14 @@ public struct UnixTime: Hashable, Comparable, Sendable {
 }
 
 extension UnixTime {
+    /// The time of a year, month, day, hour, minute and second in UTC; `nil` if one is out of range.
+    package init?(civil parts: [Int64]) {
+        let ranges: [ClosedRange<Int64>] = [0...9_999, 1...12, 1...31, 0...23, 0...59, 0...60]
+        guard parts.elementsEqual(ranges, by: { $1.contains($0) }) else { return nil }
+        let days = CivilDate(year: parts[0], month: parts[1], day: parts[2]).days
+        self.init(microseconds: (((days * 24 + parts[3]) * 60 + parts[4]) * 60 + parts[5]) * 1_000_000)
+    }
+
     /// How long ago `earlier` was at this time; `nil` if it is later, since wall clocks of two machines differ.
     package func age(of earlier: UnixTime) -> Duration? {
         guard earlier <= self else { return nil }

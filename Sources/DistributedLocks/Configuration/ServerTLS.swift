@@ -27,6 +27,8 @@ public struct ServerTLS: Hashable, Sendable {
     public var fingerprints: [String] = []
     /// Whether a verified certificate also has to be for this server. PostgreSQL's `verify-ca` does without.
     package var checksName = true
+    /// Contents that are used in place of the files with these names.
+    package var contents: [String: [UInt8]] = [:]
 
     /// Full verification, with the system's CAs.
     public init() {}

@@ -25,7 +25,7 @@ public final class ChangeSignal: Sendable {
     /// Whether the reader has to poll. A wrapper may forward the capabilities of a store, but not the signal.
     var isDeclined: Bool { declined.load(ordering: .relaxed) }
 
-    func decline() { declined.store(true, ordering: .relaxed) }
+    package func decline() { declined.store(true, ordering: .relaxed) }
 
     /// Whether it has been raised.
     package var isRaised: Bool { latch.current != nil }
