@@ -118,3 +118,15 @@ struct ChannelTransport: Transport {
         } ?? nil
     }
 }
+
+extension Transport {
+    /// Passes the bytes to handlers of SwiftNIO. The receiver then gets only the end of the connection.
+    package func install(_ handlers: [any ChannelHandler]) throws -> any Channel {
+        guard let channel = (self as? ChannelTransport)?.channel else {
+            throw ConnectionFailure(.unusable, "the connection has no channel")
+        }
+        let last = try channel.pipeline.syncOperations.handler(type: TransportHandler.self)
+        try channel.pipeline.syncOperations.addHandlers(handlers, position: .before(last))
+        return channel
+    }
+}

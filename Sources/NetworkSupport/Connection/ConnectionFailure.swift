@@ -54,6 +54,11 @@ package struct ConnectionFailure: Error, Hashable, Sendable {
         }
     }
 
+    /// Reads an error of a ``Dialer``.
+    package init(dialing error: any Error, tlsScheme: String) {
+        self.init(error, NetworkErrorText(tlsScheme: tlsScheme))
+    }
+
     /// Makes a failure of a driver's error about a server.
     package init(_ error: LockError) {
         switch error {

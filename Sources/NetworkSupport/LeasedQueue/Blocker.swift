@@ -9,6 +9,8 @@ package struct Blocker: Hashable, Sendable {
     package let remaining: Duration?
     /// The holders.
     package let holders: [Holder]
+    /// The time between heartbeats, if the store sets it.
+    package var heartbeatInterval: Duration?
 
     package init(handsOver: Bool, remaining: Duration?, holders: [Holder]) {
         (self.handsOver, self.remaining, self.holders) = (handsOver, remaining, holders)

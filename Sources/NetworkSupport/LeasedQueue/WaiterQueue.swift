@@ -28,6 +28,8 @@ struct WaiterQueue {
     /// Whether a holder does not hand the lock over: its release comes as an invalidation, if the server supports
     /// client-side caching.
     private var isForeign = false
+    /// See ``Blocker/heartbeatInterval``.
+    private var givenInterval: Duration?
     /// How much earlier heartbeats are sent, so that clients spread out.
     private let earliness: Double
 
@@ -57,6 +59,7 @@ struct WaiterQueue {
 
     /// Adds a waiter, or notes that it still waits.
     mutating func admit(_ waiter: Waiter, _ blocker: Blocker, ahead: Int, at now: LeaseClock.Instant) {
+        givenInterval = blocker.heartbeatInterval
         put(waiter, within: ahead > 1 ? Self.firstInterval : Self.longestInterval)
         note(waiter.claim.owner, ahead: ahead)
         isWatched = false
@@ -125,7 +128,7 @@ struct WaiterQueue {
     mutating func heartbeatFailed(at now: LeaseClock.Instant) {
         for owner in lastBatch {
             guard let waiter = entries[owner]?.waiter else { continue }
-            let due = now.advanced(by: interval(waiter.claimant.ttl) / 2)
+            let due = now.advanced(by: min(interval(waiter.claimant.ttl), Self.longestInterval) / 2)
             entries[owner] = Entry(waiter: waiter, due: due)
             nextDue = min(nextDue ?? due, due)
         }
@@ -164,6 +167,7 @@ struct WaiterQueue {
         at now: LeaseClock.Instant
     ) -> [(Waiter, FencingToken)] {
         var granted: [(Waiter, FencingToken)] = []
+        givenInterval = answer.blocker.heartbeatInterval
         for (owner, place) in zip(owners, answer.places) {
             guard var waiter = entries[owner]?.waiter else { continue }
             waiter.confirmed = max(waiter.confirmed, sent)
@@ -182,13 +186,13 @@ struct WaiterQueue {
     }
 
     private mutating func put(_ waiter: Waiter, within limit: Duration = longestInterval) {
-        let due = waiter.confirmed.advanced(by: min(interval(waiter.claimant.ttl), limit))
+        let due = waiter.confirmed.advanced(by: min(interval(waiter.claimant.ttl), givenInterval ?? limit))
         entries[waiter.claim.owner] = Entry(waiter: waiter, due: due)
         nextDue = min(nextDue ?? due, due)
     }
 
     private func interval(_ ttl: Duration) -> Duration {
-        Self.usualInterval(ttl) * (1 - earliness)
+        (givenInterval ?? Self.usualInterval(ttl)) * (1 - earliness)
     }
 
     private static func usualInterval(_ ttl: Duration) -> Duration {

@@ -17,9 +17,9 @@ struct TLSFiles: Equatable, Sendable {
     init(_ options: ServerTLS) throws(LockError) {
         try options.validate()
         self.options = options
-        trustRoots = try Self.contents(of: options.trustRoots, Self.trustRootsName)
-        certificateChain = try Self.contents(of: options.certificateChain, Self.certificateName)
-        privateKey = try Self.contents(of: options.privateKey, Self.keyName, .secret)
+        trustRoots = try Self.contents(options, of: options.trustRoots, Self.trustRootsName)
+        certificateChain = try Self.contents(options, of: options.certificateChain, Self.certificateName)
+        privateKey = try Self.contents(options, of: options.privateKey, Self.keyName, .secret)
     }
 
     /// Parses the files.
@@ -76,11 +76,13 @@ struct TLSFiles: Equatable, Sendable {
     }
 
     private static func contents(
+        _ options: ServerTLS,
         of path: String?,
         _ what: String,
         _ protection: SmallFile.Protection = .unchanged
     ) throws(LockError) -> [UInt8]? {
         guard let path else { return nil }
+        if let bytes = options.contents[path] { return bytes }
         let bytes = try SmallFile(path, what: what, protection: protection).read(atMost: maximumLength)
         guard bytes.count <= maximumLength else {
             throw .invalid("\(what) \(path) is larger than \(maximumLength) bytes")

@@ -65,7 +65,7 @@ package protocol ServerConfiguration: Sendable {
 
 extension ServerConfiguration {
     static var plainScheme: String { schemes[0] }
-    static var tlsScheme: String { schemes[1] }
+    static var tlsScheme: String { schemes.dropFirst().first ?? plainScheme }
     package static var otherOptionNames: [String] { [] }
     package static var negotiatesTLS: Bool { false }
     package static var longestLoginPause: Duration { .seconds(4) }

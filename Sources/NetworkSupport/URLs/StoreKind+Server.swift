@@ -6,13 +6,15 @@ extension StoreKind {
     ///
     /// - Parameters:
     ///   - forms: How its URLs look.
+    ///   - example: The shortest URL, if it has no host.
     ///   - passwordVariable: The environment variable of a password that a URL says nothing about.
     ///   - checks: Examines the servers of a configuration.
     ///   - open: Opens the store of a configuration.
     /// - Returns: The kind, with the schemes and options of the configuration.
     package static func server<Configuration: ServerConfiguration>(
         forms: [Form],
-        passwordVariable: String,
+        example: String? = nil,
+        passwordVariable: String?,
         checks: @escaping @Sendable (Configuration, Checkup) async -> [Finding],
         open: @escaping @Sendable (Configuration, Logger) throws(LockError) -> any LockStore
     ) -> StoreKind {
@@ -20,7 +22,7 @@ extension StoreKind {
             name: Configuration.service,
             schemes: Configuration.schemes,
             forms: forms,
-            example: "\(Configuration.plainScheme)://host",
+            example: example ?? "\(Configuration.plainScheme)://host",
             options: Configuration.options.map(\.option),
             passwordVariable: passwordVariable
         ) { (url, environment) throws(LockError) in
