@@ -1,4 +1,4 @@
 version: 1
 builder:
   configs:
-    - documentation_targets: [DistributedLocks, DistributedLocksTesting, HistoryChecking, LockStores, PostgresLocks, RedisLocks, ZooKeeperLocks]
+    - documentation_targets: [DistributedLocks, DistributedLocksTesting, HistoryChecking, KubernetesLocks, LockStores, PostgresLocks, RedisLocks, ZooKeeperLocks]

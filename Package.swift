@@ -53,7 +53,7 @@ extension Target.Dependency {
 
     /// Only the stores on servers need it.
     private static func network(_ name: String, of package: String = "swift-nio") -> Self {
-        product(name, of: package, traits: ["Redis", "ZooKeeper", "Postgres"])
+        product(name, of: package, traits: ["Redis", "ZooKeeper", "Postgres", "Kubernetes"])
     }
 }
 
@@ -99,11 +99,19 @@ let modules: [Target] = [
         ],
         exclude: ["Schema/SQL"]
     ),
+    module(
+        "KubernetesLocks",
+        [
+            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .logging, .nioCore, .nioPosix,
+            .product("NIOHTTP1", of: "swift-nio", traits: ["Kubernetes"]),
+        ]
+    ),
     // All stores of this package behind one URL: for programs that are configured by it.
     module(
         "LockStores",
         [
             "DistributedLocks", "NetworkSupport", "SystemCLibrary", .configuration, .logging, .nioCore,
+            .target(name: "KubernetesLocks", condition: .when(traits: ["Kubernetes"])),
             .target(name: "PostgresLocks", condition: .when(traits: ["Postgres"])),
             .target(name: "RedisLocks", condition: .when(traits: ["Redis"])),
             .target(name: "ZooKeeperLocks", condition: .when(traits: ["ZooKeeper"])),
@@ -149,8 +157,9 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
 let fuzzTests = tests(
     "FuzzTests",
     [
-        "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "LockStores", "NetworkSupport", "PostgresLocks",
-        "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore,
+        "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "KubernetesLocks", "LockStores",
+        "NetworkSupport",
+        "PostgresLocks", "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore,
     ],
     exclude: ["Fuzzer"],
     corpus: "Corpus"
@@ -194,6 +203,7 @@ let portableTests: [Target] = [
     tests("FileLocksTests", ["FileTestSupport"]),
     fuzzTests,
     tests("HistoryCheckingTests", ["TestSupport"]),
+    tests("KubernetesLocksTests", ["KubernetesLocks", "TestSupport"]),
     tests("LockStoresTests", ["LockStores", "TestSupport", .configuration]),
     tests("NetworkSupportTests", ["TestSupport", .nioSSL]),
     tests("PostgresLocksTests", ["PostgresLocks", "TestSupport"]),
@@ -233,19 +243,30 @@ let integrationTests: [Target] = [
         ]
     ),
     tests("DLockTestSupport", ["DLockCommands", "LinuxTestSupport", "PostgresServerSupport"]),
+    tests("KubernetesServerSupport", ["KubernetesLocks", "LinuxTestSupport"]),
     tests("PostgresServerSupport", ["LinuxTestSupport", "PostgresLocks"]),
     tests("RedisFake", ["CLua51", "RedisTestSupport"]),
     tests("RedisServerSupport", ["LinuxTestSupport", "RedisTestSupport"], exclude: ["Peers"]),
     tests("ZooKeeperServerSupport", ["LinuxTestSupport", "ZooKeeperTestSupport"], exclude: ["Peers"]),
 
-    tests("ChaosTests", ["FileTestSupport", "PostgresServerSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests(
+        "ChaosTests",
+        [
+            "FileTestSupport", "KubernetesServerSupport", "PostgresServerSupport", "RedisServerSupport",
+            "ZooKeeperServerSupport",
+        ]
+    ),
     tests(
         "ConformanceTests",
-        ["LockStores", "PostgresServerSupport", "RedisFake", "RedisServerSupport", "ZooKeeperServerSupport"]
+        [
+            "KubernetesServerSupport", "LockStores", "PostgresServerSupport", "RedisFake", "RedisServerSupport",
+            "ZooKeeperServerSupport",
+        ]
     ),
     tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Examples", "Promises/Lists"]),
     tests("ExampleDatabaseTests", ["Examples"]),
     tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),
+    tests("KubernetesServerTests", ["DLockTestSupport", "KubernetesServerSupport"]),
     tests("LinuxTestSupportTests", ["LinuxTestSupport"]),
     tests("PostgresServerTests", ["PostgresServerSupport", .product("InMemoryLogging", of: "swift-log")]),
     tests("RedisFakeTests", ["RedisFake"]),
@@ -274,6 +295,7 @@ let package = Package(
         .library(name: "DistributedLocks", targets: ["DistributedLocks"]),
         .library(name: "FileLocks", targets: ["FileLocks"]),
         .library(name: "DistributedLocksTesting", targets: ["DistributedLocksTesting", "HistoryChecking"]),
+        .library(name: "KubernetesLocks", targets: ["KubernetesLocks"]),
         .library(name: "LockStores", targets: ["LockStores"]),
         .library(name: "PostgresLocks", targets: ["PostgresLocks"]),
         .library(name: "RedisLocks", targets: ["RedisLocks"]),
@@ -287,10 +309,11 @@ let package = Package(
         .trait(name: "Redis", description: "The store on Redis and Valkey."),
         .trait(name: "ZooKeeper", description: "The store on ZooKeeper."),
         .trait(name: "Postgres", description: "The store on PostgreSQL."),
+        .trait(name: "Kubernetes", description: "The store on the Leases of Kubernetes."),
         .trait(name: "Fingerprints", description: "Trust in a TLS certificate by its SHA-256 fingerprint."),
         .trait(name: "Command", description: "The command dlock."),
         .trait(name: "ConfigurationSupport", description: "A store and a service from swift-configuration."),
-        .default(enabledTraits: ["Redis", "ZooKeeper", "Postgres", "Fingerprints", "Command"]),
+        .default(enabledTraits: ["Redis", "ZooKeeper", "Postgres", "Kubernetes", "Fingerprints", "Command"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),

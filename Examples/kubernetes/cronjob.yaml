@@ -1,4 +1,26 @@
-# A job that must not run twice at a time, also when several clusters or jobs share it.
+# A job that must not run twice at a time, also when it is started by hand. Several clusters need a common store.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: report
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: report-locks
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, create, update, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: report-locks
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: report-locks}
+subjects:
+  - {kind: ServiceAccount, name: report}
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -9,6 +31,11 @@ spec:
     spec:
       template:
         spec:
+          serviceAccountName: report
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532
+            seccompProfile: {type: RuntimeDefault}
           restartPolicy: Never
           terminationGracePeriodSeconds: 60
           containers:
@@ -17,12 +44,7 @@ spec:
               command: [dlock, run, --no-wait, --conflict-exit-code, "0", report, --, ./report.sh]
               env:
                 - name: DLOCK_STORE
-                  value: redis://locks@redis?password-file=/run/secrets/redis/password
-              volumeMounts:
-                - name: redis
-                  mountPath: /run/secrets/redis
-                  readOnly: true
-          volumes:
-            - name: redis
-              secret:
-                secretName: redis
+                  value: "kubernetes:"
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities: {drop: [ALL]}

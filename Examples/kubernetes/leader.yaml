@@ -1,4 +1,26 @@
 # One leader among the pods; when the leader dies, the next pod starts the command.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: scheduler
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: scheduler-locks
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, create, update, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: scheduler-locks
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: scheduler-locks}
+subjects:
+  - {kind: ServiceAccount, name: scheduler}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -11,6 +33,11 @@ spec:
     metadata:
       labels: {app: scheduler}
     spec:
+      serviceAccountName: scheduler
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile: {type: RuntimeDefault}
       terminationGracePeriodSeconds: 60
       containers:
         - name: scheduler
@@ -18,8 +45,11 @@ spec:
           command: [dlock, lead, scheduler, --, ./scheduler]
           env:
             - name: DLOCK_STORE
-              value: redis://redis
-          # Every pod that reaches the store is ready, leader or not: a rollout ends, and stops at a wrong address or password.
+              value: "kubernetes:"
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          # Every pod that reaches the store is ready, leader or not: a rollout ends, and stops at a missing Role.
           readinessProbe:
             exec:
               command: [dlock, status, scheduler]

@@ -3,6 +3,9 @@ public import NIOCore
 import NetworkSupport
 import SystemCLibrary
 
+#if Kubernetes
+    import KubernetesLocks
+#endif
 #if Postgres
     import PostgresLocks
 #endif
@@ -22,7 +25,7 @@ public struct StoreRegistry: Sendable {
     /// The kinds of stores that are known.
     public let kinds: [StoreKind]
 
-    /// All kinds of stores of this package whose traits (`Redis`, `ZooKeeper`, `Postgres`) are enabled.
+    /// All kinds of stores of this package whose traits (`Redis`, `ZooKeeper`, `Postgres`, `Kubernetes`) are enabled.
     public static let standard = StoreRegistry(eventLoopGroup: nil)
 
     /// The kinds of ``standard``, with the stores on servers on the application's event loops.
@@ -39,6 +42,9 @@ public struct StoreRegistry: Sendable {
         #endif
         #if Postgres
             kinds.append(.postgres(eventLoopGroup: eventLoopGroup))
+        #endif
+        #if Kubernetes
+            kinds.append(.kubernetes(eventLoopGroup: eventLoopGroup))
         #endif
         self.init(kinds + [.memory])
     }

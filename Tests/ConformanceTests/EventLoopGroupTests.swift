@@ -1,4 +1,5 @@
 import DistributedLocks
+import KubernetesLocks
 import LockStores
 import Logging
 import NIOCore
@@ -40,6 +41,7 @@ import ZooKeeperLocks
                 switch url.prefix(5) {
                 case "redis": try RedisStore(url, eventLoopGroup: group)
                 case "postg": try PostgresStore(url, eventLoopGroup: group)
+                case "kuber": try KubernetesStore(url, eventLoopGroup: group)
                 default: try ZooKeeperStore(url, eventLoopGroup: group)
                 }
             #expect(await Task(executorPreference: store.executor) { group.next().inEventLoop }.value)
@@ -66,7 +68,7 @@ import ZooKeeperLocks
         #expect(!errors.contains("EventLoop"), "\(errors.prefix(2_000))")
     }
 
-    @Test(arguments: [RealStore.redis, .zookeeper, .postgres])
+    @Test(arguments: [RealStore.redis, .zookeeper, .postgres, .kubernetes])
     func `A store runs on the application's group, which can shut down after it`(_ kind: RealStore) async throws {
         try await kind.with { await expectCleanShutdown($0) }
     }

@@ -6,13 +6,12 @@ import TestSupport
 import Testing
 
 @Suite(.serialized, .timeLimit(.minutes(30))) struct LargePoolTests {
-    /// 1,000 take minutes in a debug build.
-    private let size = sized(100, soak: 1_000)
-
     @Test(arguments: RealStore.allCases)
     func `A large pool gives each holder its own resource, and a waiter the first free one`(_ store: RealStore)
         async throws
     {
+        // 1,000 take minutes in a debug build.
+        let size = store == .kubernetes ? sized(42, soak: 250) : sized(100, soak: 1_000)
         try await store.with { url in
             var configuration = LockConfiguration()
             (configuration.ttl, configuration.cleanupTimeout) = (.seconds(600), .seconds(60))

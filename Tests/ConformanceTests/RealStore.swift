@@ -2,13 +2,14 @@ import DistributedLocks
 import LinuxTestSupport
 import TestSupport
 
+@testable import KubernetesServerSupport
 @testable import PostgresServerSupport
 @testable import RedisServerSupport
 @testable import ZooKeeperServerSupport
 
 /// The stores that processes share.
 enum RealStore: CaseIterable {
-    case folder, redis, zookeeper, postgres
+    case folder, redis, zookeeper, postgres, kubernetes
 
     /// Gives the body the URL of an empty store.
     func with(_ body: (String) async throws -> Void) async throws {
@@ -22,6 +23,7 @@ enum RealStore: CaseIterable {
             try await body(
                 "zookeeper://127.0.0.1:\(try await SharedZooKeeper.server().port)\(SharedZooKeeper.freshPath())"
             )
+        case .kubernetes: try await body(TestNamespace().url())
         case .postgres: try await body(TestSchema.new().url())
         }
     }

@@ -45,7 +45,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [RealStore.redis, .postgres])
+    @Test(arguments: [RealStore.redis, .postgres, .kubernetes])
     func `Borrowers share a claim, which outlasts their store, and ends for all`(_ kind: RealStore) async throws {
         try await kind.with { url in
             let (store, locks) = (

@@ -22,7 +22,7 @@ import Testing
         let text = try Self.page("docs/urls.md")
         let all = try Self.servers.map(Self.rows)
         let common = all[0].filter { row in all.allSatisfy { $0.contains(row) } }
-        for rows in [common] + all.map({ $0.filter { !common.contains($0) } }) {
+        for rows in [common] + (all + [try Self.rows(of: "kubernetes")]).map({ $0.filter { !common.contains($0) } }) {
             let table = (["| option, for example | takes | default | meaning |", "|---|---|---|---|"] + rows)
                 .joined(separator: "\n")
             let hasTable = (text + "\n").contains(table + "\n\n")

@@ -29,6 +29,7 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         case ("Redis", "sentinel-user"): "redis+sentinel://127.0.0.1:1/main?\(query)&sentinel-password-env=SECRET"
         case ("Redis", _) where isForSentinels: "redis+sentinel://127.0.0.1:1/main?\(query)"
         case ("Redis", "address-map"): "redis+cluster://127.0.0.1:1?\(query)"
+        case ("Kubernetes", _): "kubernetes://nowhere?\(query)"
         case ("PostgreSQL", _): "postgres://127.0.0.1:1?\(query)"
         case (_, "ca"), (_, "cert"), (_, "key"), (_, "server-name"), (_, "fingerprint"):
             "\(tlsScheme)://127.0.0.1:1?\(query)"

@@ -14,6 +14,9 @@ import Testing
     @Test(.disabled("needs Linux, PostgreSQL and PgBouncer: run scripts/test"))
     func `PostgresServerTests`() {}
 
+    @Test(.disabled("needs Linux, kube-apiserver and etcd: run scripts/test"))
+    func `KubernetesServerTests`() {}
+
     @Test(.disabled("needs Python: run scripts/test"))
     func `ExampleDatabaseTests`() {}
 

@@ -33,7 +33,8 @@ TOOLS = pathlib.Path(sys.executable).parent
 
 
 def load(name: str) -> Any:
-    return yaml.safe_load((EXAMPLES / name).read_text())
+    """The last document of a file."""
+    return list(yaml.safe_load_all((EXAMPLES / name).read_text()))[-1]
 
 
 class Case(unittest.TestCase):
@@ -202,12 +203,12 @@ class Deployments(Case):
             began.unlink()
 
     def test_a_failed_migration_is_repeated_and_the_service_waits_for_it(self) -> None:
-        (manifest,) = re.findall(r"```yaml\n(initContainers:.*?)```", (DOCS / "deployment.md").read_text(), re.DOTALL)
+        pod = load("kubernetes/migration.yaml")["spec"]["template"]["spec"]
         (line,) = re.findall(r"`(dlock run [^`]* \./migrate && [^`]*)`", (DOCS / "jobs.md").read_text())
         self.environment["VERSION"] = "v43"
         self.script("service", "true")
         runs = self.folder / "runs"
-        for command in [yaml.safe_load(manifest)["initContainers"][0]["command"], ["sh", "-c", line]]:
+        for command in [pod["initContainers"][0]["command"], ["sh", "-c", line]]:
             self.script("migrate", "exit 3")
             self.assertEqual(self.start(*command).wait(60), 3)
             self.script("migrate", "echo ran >>runs; until [ -e end ]; do sleep 0.05; done")

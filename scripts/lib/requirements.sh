@@ -200,6 +200,14 @@ require_postgres_tests() {
     ln -s "$folder" .build-tools/postgres18
 }
 
+# An API server with its etcd, kubectl, and kube-scheduler as a user of client-go. Without them those tests are skipped.
+require_kubernetes_tests() {
+    require_command openssl openssl
+    conda_package kubernetes-server kubernetes-server=1.34 || true
+    conda_package kubernetes-client kubernetes-client=1.34 || true
+    conda_package etcd etcd=3.4 || true
+}
+
 # Debian 12 has promtool in the package of the server; later releases have a package for it alone.
 require_promtool() {
     command -v promtool >/dev/null 2>&1 && return 0

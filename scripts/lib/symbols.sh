@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced after requirements.sh by the scripts that read the public declarations.
 
-libraries=(DistributedLocks LockStores RedisLocks ZooKeeperLocks PostgresLocks DistributedLocksTesting HistoryChecking)
+libraries=(DistributedLocks LockStores RedisLocks ZooKeeperLocks PostgresLocks KubernetesLocks DistributedLocksTesting HistoryChecking)
 
 # extract_symbols FOLDER [OPTION...]: writes the symbol graphs of the libraries. They are read from the modules of the
 # usual build, so nothing is compiled for them alone.

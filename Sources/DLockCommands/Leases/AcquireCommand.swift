@@ -16,7 +16,7 @@ struct AcquireCommand: AsyncParsableCommand {
             Prints a lease for each lock or resource, one per line. With it any machine can run steps under the lock, and renew, check and release \
             it. The lock expires --ttl after its last renewal: choose a TTL longer than any pause between steps, at most 30d.
 
-            Works with Redis, Valkey and PostgreSQL. With the other stores a lock ends with its process.
+            Works with Redis, Valkey, PostgreSQL and Kubernetes. With the other stores a lock ends with its process.
             """
     )
 

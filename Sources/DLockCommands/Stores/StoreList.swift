@@ -8,7 +8,8 @@ struct StoreList {
     let columns: Int
 
     /// The shortest URL of each kind of server.
-    static let servers = StoreRegistry.standard.kinds.filter { $0.passwordVariable != nil }.map(\.example)
+    static let servers = StoreRegistry.standard.kinds.filter { $0.name != StoreKind.file.name && !$0.isWithinProcess }
+        .map(\.example)
         .joined(separator: " or ")
 
     /// The whole text.
@@ -27,14 +28,17 @@ struct StoreList {
 
     /// First the options that several kinds have in common, then those of each.
     private var options: [String] {
-        let servers = kinds.filter { !$0.options.isEmpty }
+        let servers = kinds.filter { !$0.options.isEmpty && $0.passwordVariable != nil }
         let common = (servers.first?.options ?? []).filter { option in
             servers.count > 1 && servers.allSatisfy { $0.options.contains(option) }
         }
         let all = servers.map(\.name).joined(separator: " and ")
         return section("Options in the URLs of \(all), written ?timeout=5s&connect-wait=1m:", common)
-            + servers.flatMap { kind in
-                section("Options of \(kind.name):", kind.options.filter { !common.contains($0) })
+            + kinds.flatMap { kind in
+                section(
+                    "Options of \(kind.name):",
+                    kind.options.filter { !common.contains($0) || kind.passwordVariable == nil }
+                )
             }
     }
 

@@ -12,6 +12,7 @@ struct StoresCommand: AsyncParsableCommand {
               redis://db1?password-file=/etc/dlock/password
               zookeeper://zk1,zk2,zk3/locks
               postgres://app@db1:5432/shop
+              kubernetes://shop
               /var/lib/dlock
 
             Do not write a password into the URL: other users can see it in the process list. Set \

@@ -10,7 +10,7 @@ ROWS = (
     (("dlock", "the program"),),
     (("DLockCommands", "the command line, as a library"),),
     (("LockStores", "all stores behind one URL"), ("CDLockChild", "from fork to exec; the guard"), ("CDLockExecutor", "threads")),
-    (("RedisLocks", "Redis, Valkey"), ("ZooKeeperLocks", "ensembles"), ("PostgresLocks", "PostgreSQL")),
+    (("RedisLocks", "Redis, Valkey"), ("ZooKeeperLocks", "ensembles"), ("PostgresLocks", "PostgreSQL"), ("KubernetesLocks", "Leases")),
     (("CRedisScripts", "the Lua, embedded"), ("CPostgresSchema", "the SQL, embedded")),
     (("NetworkSupport", "URLs, TLS, connections"), ("HistoryChecking", "what users saw")),
     (("DistributedLocksTesting", "time, faults, simulation"), ("FileLocks", "former home of the file store")),

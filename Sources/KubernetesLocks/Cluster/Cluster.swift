@@ -1,0 +1,40 @@
+import DistributedLocks
+import NetworkSupport
+
+/// The API server of a configuration, and where its credentials come from.
+struct Cluster: Sendable {
+    /// With the namespace and the context that are in use.
+    let configuration: KubernetesConfiguration
+    let address: HostAddress
+    /// Some gateways serve a cluster below a path.
+    let path: String
+    /// `nil` without TLS, as behind `kubectl proxy`.
+    let source: CredentialSource?
+
+    var leases: String { "/apis/coordination.k8s.io/v1/namespaces/\(configuration.namespace ?? "")/leases" }
+
+    /// Reads files, and may run `kubectl`.
+    init(_ given: KubernetesConfiguration, clock: LeaseClock) throws(LockError) {
+        try given.validate()
+        let context = try KubeContext(given, clock: clock)
+        var configuration = given
+        (configuration.namespace, configuration.context) = (
+            given.namespace ?? context.namespace ?? "default", context.name
+        )
+        try configuration.validate()
+        self.configuration = configuration
+        let server = context.cluster["server"].string ?? ""
+        let isPlain = server.hasPrefix("http://")
+        let rest = server.dropFirst(isPlain ? 7 : server.hasPrefix("https://") ? 8 : 0)
+        guard rest.utf8.allSatisfy({ (0x21...0x7E).contains($0) }),
+            let url = try? ServerURL<KubernetesConfiguration>("kubernetes://\(rest)"),
+            let address = try? url.hosts(port: isPlain ? 80 : 443).first, !isPlain || ServerName.host(address).isLocal
+        else {
+            throw .invalid(
+                "the server of \(configuration.label) must be https://host[:port], or http:// on this machine"
+            )
+        }
+        (self.address, path) = (address, url.path.split(separator: "/").map { "/" + $0 }.joined())
+        source = isPlain ? nil : try CredentialSource(context)
+    }
+}

@@ -1,0 +1,65 @@
+import DistributedLocks
+import NIOPosix
+import Synchronization
+
+/// Keeps credentials fresh. Files are reread every minute, and a plugin is rerun before its credentials expire.
+final class CredentialCache: Sendable {
+    private typealias Load = Latch<Result<Credentials, LockError>>
+
+    private struct State {
+        var current: Credentials?
+        var due: LeaseClock.Instant?
+        /// The last load, and when it has ended.
+        var load: (result: Load, end: LeaseClock.Instant?)?
+    }
+
+    private let cluster: Cluster
+    private let clock: LeaseClock
+    private let wallClock: WallClock
+    private let state = Mutex(State())
+
+    init(_ cluster: Cluster, clock: LeaseClock, wallClock: WallClock) {
+        (self.cluster, self.clock, self.wallClock) = (cluster, clock, wallClock)
+    }
+
+    /// Waits only for the first credentials, and for those that replace `rejected`.
+    func credentials(replacing rejected: Credentials? = nil) async throws -> Credentials {
+        guard let source = cluster.source else { return Credentials() }
+        let (current, due) = state.withLock { ($0.current, $0.due) }
+        guard let current, current != rejected else { return try await load(source).value().get() }
+        if let due, due <= clock.now { _ = load(source) }
+        return current
+    }
+
+    private func load(_ source: CredentialSource) -> Load {
+        // A plugin may ask an identity provider.
+        let (pause, fresh) = (source.hasPlugin ? Duration.seconds(2) : .zero, Load())
+        let load = state.withLock { state in
+            if let load = state.load, load.end.map({ $0.duration(to: clock.now) < pause }) ?? true {
+                return load.result
+            }
+            state.load = (fresh, nil)
+            return fresh
+        }
+        guard load === fresh else { return load }
+        if source.hasPlugin {
+            NIOThreadPool.singleton.submit { _ in load.open(self.read(source)) }
+        } else {
+            load.open(read(source))
+        }
+        return load
+    }
+
+    private func read(_ source: CredentialSource) -> Result<Credentials, LockError> {
+        let result = Result { () throws(LockError) in try source.load(on: clock) }
+        state.withLock { state in
+            state.load?.end = clock.now
+            state.current = (try? result.get()) ?? state.current
+            let rest = state.current?.expiry.map {
+                min(max(($0 - wallClock.now) * 4 / 5, .seconds(10)), .seconds(86_400))
+            }
+            state.due = (source.hasPlugin ? rest : .seconds(60)).map(clock.now.advanced(by:))
+        }
+        return result.mapError { .denied(store: cluster.configuration.label, reason: "\($0)") }
+    }
+}

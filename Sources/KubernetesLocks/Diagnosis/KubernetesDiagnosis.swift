@@ -1,0 +1,113 @@
+import DistributedLocks
+import NetworkSupport
+
+/// The checks of `dlock doctor` for Kubernetes.
+struct KubernetesDiagnosis {
+    private static let context = Finding.Check("context", why: "Another cluster or namespace has other locks.")
+    private static let tokens = Finding.Check(
+        "tokens",
+        why: "JavaScript and other JSON readers round numbers above 2^53."
+    )
+
+    private let store: KubernetesStore
+    private let checkup: Checkup
+
+    private var api: APIClient { store.api }
+
+    static func run(_ configuration: KubernetesConfiguration, _ checkup: Checkup) async -> [Finding] {
+        do {
+            let store = try KubernetesStore(
+                configuration,
+                clock: checkup.clock,
+                wallClock: checkup.wallClock,
+                random: checkup.random,
+                logger: checkup.logger
+            )
+            let findings: [Finding]
+            do { findings = try await Self(store: store, checkup: checkup).examine() } catch {
+                findings = [.noConnection(error)]
+            }
+            await store.close()
+            guard configuration.context == nil, store.api.cluster.configuration.context != nil else {
+                return [context.ok(store.label)] + findings
+            }
+            let found = "the kubeconfig's current context selects \(store.label)"
+            return [
+                context.warning(
+                    found,
+                    remedy: "Use that URL, so that 'kubectl config use-context' does not change the locks."
+                )
+            ] + findings
+        } catch {
+            return [.noConnection(error)]
+        }
+    }
+
+    private func examine() async throws -> [Finding] {
+        let (request, asked) = (APIRequest(verb: .get, path: "/version"), checkup.wallClock.now)
+        let reply = try await api.read(request)
+        let clock = Finding.clock(reply.server.date + .milliseconds(500), asked: asked, answered: checkup.wallClock.now)
+        let roundTrip = try await checkup.medianTime { _ = try await api.read(request) }
+        let findings: [Finding] = [
+            Finding.Check.connection.ok(
+                "Kubernetes \(excerpt(reply.body?["gitVersion"].string ?? "")) at \(api.cluster.address)"
+            ),
+            // An offer has to be accepted in three round trips.
+            .roundTrip(
+                roundTrip,
+                limit: min(.seconds(1), checkup.ttl / 6),
+                remedy: "Run the clients closer to the cluster."
+            ),
+            clock, try await rights(),
+        ]
+        return findings + (findings.isFit ? await trial() : [.skippedTrial])
+    }
+
+    private func rights() async throws -> Finding {
+        var missing: [APIRequest.Verb] = []
+        for verb in APIRequest.Verb.allCases {
+            let attributes: JSON = [
+                "namespace": .string(api.cluster.configuration.namespace ?? ""), "group": "coordination.k8s.io",
+                "resource": "leases", "verb": "\(verb)",
+            ]
+            let review = APIRequest(
+                verb: .create,
+                path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+                body: ["spec": ["resourceAttributes": attributes]]
+            )
+            if try await api.read(review).body?["status"]["allowed"] != .bool(true) { missing.append(verb) }
+        }
+        guard !missing.isEmpty else { return Finding.Check.rights.ok("the Role has all verbs on leases") }
+        let found = "the Role lacks \(missing.map(\.rawValue).joined(separator: ", ")) on leases"
+        return Set(missing).isSubset(of: [.list, .delete])
+            ? Finding.Check.rights.ok("\(found), so idle Leases are not swept")
+            : Finding.Check.rights.unfit(
+                found,
+                remedy: "Allow get, create, update and watch. The doctor cannot check a Role with resourceNames."
+            )
+    }
+
+    private func trial() async -> [Finding] {
+        let (name, other) = (checkup.scratchName(), checkup.scratchName())
+        var findings = [
+            await checkup.trial(of: name, and: other) { _ in
+                let platform = try ClientPlatform(
+                    for: api.cluster.configuration,
+                    checkup.clock,
+                    checkup.random,
+                    checkup.logger
+                )
+                return KubernetesStore(APIClient(api.cluster, api.credentials, on: platform), checkup.wallClock)
+            }
+        ]
+        for text in [name, other] {
+            guard let view = try? await store.cache.read(LockName(text)) else { continue }
+            try? await store.writer.sweeper.delete(view)
+            guard text == name, view.annotation.record.lastToken.rawValue > 1 << 53 else { continue }
+            findings.append(
+                Self.tokens.warning("fencing tokens exceed 2^53", remedy: "Compare them as 64-bit integers.")
+            )
+        }
+        return findings
+    }
+}

@@ -1,0 +1,133 @@
+import DistributedLocks
+import NetworkSupport
+import Synchronization
+
+/// The connections of a store: a few for requests, and one for the watch.
+final class ConnectionPool: Sendable {
+    enum Priority {
+        case normal
+        /// A lease or a hand-over depends on it.
+        case urgent
+        /// Does not count against the limit.
+        case watch
+    }
+
+    private struct State {
+        var idle: [(connection: HTTPConnection, since: LeaseClock.Instant)] = []
+        var busy: [HTTPConnection] = []
+        var requests = 0
+        var urgent: ArraySlice<Latch<Bool>> = []
+        var normal: ArraySlice<Latch<Bool>> = []
+        var dialer: (tls: ServerTLS?, value: ChannelDialer)?
+        var isClosed = false
+    }
+
+    private static let mostRequests = 4
+    /// Load balancers drop idle connections, some without notice.
+    private static let idleTimeout = Duration.seconds(50)
+
+    private let cluster: Cluster
+    private let platform: ClientPlatform
+    private let timers: Timers
+    private let state = Mutex(State())
+
+    init(_ cluster: Cluster, on platform: ClientPlatform, timers: Timers) {
+        (self.cluster, self.platform, self.timers) = (cluster, platform, timers)
+    }
+
+    var isClosed: Bool { state.withLock { $0.isClosed } }
+
+    /// `deadline` limits the wait for the connection.
+    func withConnection<Value>(
+        tls: ServerTLS?,
+        _ priority: Priority,
+        until deadline: LeaseClock.Instant,
+        _ body: (HTTPConnection) async throws -> Value
+    ) async throws -> Value {
+        if priority != .watch { try await waitForTurn(priority, until: deadline) }
+        defer { if priority != .watch { passTurn() } }
+        let now = platform.clock.now
+        closeIdle { !$0.isOpen || $0.tls != tls || $1.duration(to: now) > Self.idleTimeout }
+        let (connection, dialer) = try checkOut(tls)
+        defer {
+            state.withLock { state in
+                state.busy.removeAll { $0 === connection }
+                if connection.isOpen { state.idle.append((connection, platform.clock.now)) }
+            }
+        }
+        do {
+            if let dialer { try await connection.open(cluster.address, by: dialer, until: deadline) }
+            return try await body(connection)
+        } catch let failure as ConnectionFailure {
+            // The others probably lead to the same server.
+            closeIdle { _, _ in true }
+            throw failure
+        }
+    }
+
+    func close() {
+        let busy = state.withLock { state in
+            state.isClosed = true
+            return state.busy
+        }
+        for connection in busy { connection.close() }
+        closeIdle { _, _ in true }
+    }
+
+    /// A new connection comes with its dialer.
+    private func checkOut(_ tls: ServerTLS?) throws -> (HTTPConnection, ChannelDialer?) {
+        try state.withLock { state in
+            guard !state.isClosed else { throw LockError.closed(store: cluster.configuration.label) }
+            if state.dialer == nil || state.dialer?.tls != tls {
+                var configuration = cluster.configuration
+                configuration.tls = tls
+                state.dialer = (tls, try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop))
+            }
+            let idle = state.idle.popLast()?.connection
+            let connection = idle ?? HTTPConnection(tls: tls, on: platform, timers: timers)
+            state.busy.append(connection)
+            return (connection, idle == nil ? state.dialer?.value : nil)
+        }
+    }
+
+    private func closeIdle(where isMeant: (HTTPConnection, LeaseClock.Instant) -> Bool) {
+        let ended = state.withLock { state in
+            let start = state.idle.partition { isMeant($0.connection, $0.since) }
+            defer { state.idle.removeSubrange(start...) }
+            return state.idle[start...].map(\.connection)
+        }
+        for connection in ended { connection.close() }
+    }
+
+    private func waitForTurn(_ priority: Priority, until deadline: LeaseClock.Instant) async throws {
+        try Task.checkCancellation()
+        let turn = Latch<Bool>()
+        state.withLock { state in
+            if state.requests < Self.mostRequests {
+                state.requests += 1
+                turn.open(true)
+            } else if priority == .urgent {
+                state.urgent.append(turn)
+            } else {
+                state.normal.append(turn)
+            }
+        }
+        await turn.wait(until: deadline, on: platform.clock)
+        turn.open(false)
+        guard turn.current != true else { return }
+        try Task.checkCancellation()
+        throw LockError.unreachable(store: cluster.configuration.label, reason: "too many requests wait for an answer")
+    }
+
+    private func passTurn() {
+        while true {
+            let next = state.withLock { state in
+                let next = state.urgent.popFirst() ?? state.normal.popFirst()
+                if next == nil { state.requests -= 1 }
+                return next
+            }
+            next?.open(true)
+            guard next?.current == false else { return }
+        }
+    }
+}

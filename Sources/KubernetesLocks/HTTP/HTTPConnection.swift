@@ -1,0 +1,150 @@
+import DistributedLocks
+import NIOCore
+import NIOHTTP1
+import NetworkSupport
+import Synchronization
+
+/// One HTTP/1.1 connection, with one request at a time. Errors are `ConnectionFailure` or `CancellationError`.
+final class HTTPConnection: ChannelInboundHandler, Sendable {
+    typealias InboundIn = HTTPClientResponsePart
+    /// Gets an empty line when the reply begins, then its lines. Called on the event loop.
+    typealias LineReader = @Sendable (ByteBuffer) -> Void
+
+    struct Response: Sendable {
+        let head: HTTPResponseHead
+        var body = ByteBuffer()
+    }
+
+    private struct State {
+        var channel: (any Channel)?
+        var failure: ConnectionFailure?
+        /// Of opening, or of the present request.
+        var done = Latch<Void>()
+        var isAwaited = false
+        var response: Response?
+        var onLine: LineReader?
+    }
+
+    /// For a body, or one line of a stream.
+    private static let longestReply = 16 << 20
+
+    let tls: ServerTLS?
+    private let platform: ClientPlatform
+    private let timers: Timers
+    private let state = Mutex(State())
+
+    init(tls: ServerTLS?, on platform: ClientPlatform, timers: Timers) {
+        (self.tls, self.platform, self.timers) = (tls, platform, timers)
+    }
+
+    var isOpen: Bool { state.withLock { $0.channel != nil } }
+
+    func open(_ address: HostAddress, by dialer: any Dialer, until deadline: LeaseClock.Instant) async throws {
+        // The resolver answers on the event loop, which must still run then.
+        platform.tasks.begin()
+        platform.executor.onLoop { [self] in
+            dialer.resolve(.host(address)).whenComplete { [self] result in
+                platform.tasks.end()
+                do { dial(try platform.random.shuffled(result.get())[...], by: dialer) } catch { end(error) }
+            }
+        }
+        try await wait(until: deadline)
+        if let failure = state.withLock({ $0.failure }) { throw failure }
+    }
+
+    private func dial(_ endpoints: ArraySlice<Endpoint>, by dialer: any Dialer) {
+        guard let endpoint = endpoints.first, state.withLock({ $0.failure }) == nil else {
+            return end(SystemResolver.unknownHost)
+        }
+        dialer.open(endpoint, TransportReceiver(onBytes: { _ in }, onEnd: { self.end($0) })).whenComplete {
+            [self] result in
+            do {
+                let channel = try result.get().install([
+                    HTTPRequestEncoder(), ByteToMessageHandler(HTTPResponseDecoder()), self,
+                ])
+                let (failure, done) = state.withLock { state in
+                    state.channel = channel
+                    return (state.failure, state.done)
+                }
+                if let failure { end(failure) } else { done.open(()) }
+            } catch {
+                if endpoints.count > 1 { dial(endpoints.dropFirst(), by: dialer) } else { end(error) }
+            }
+        }
+    }
+
+    /// With `onLine`, the body of a successful reply is a stream.
+    func send(_ head: HTTPRequestHead, body: String?, until deadline: LeaseClock.Instant, onLine: LineReader?)
+        async throws -> Response
+    {
+        let channel = try state.withLock { state in
+            if let failure = state.failure { throw failure }
+            (state.done, state.isAwaited, state.response, state.onLine) = (Latch(), true, nil, onLine)
+            return state.channel
+        }
+        platform.executor.onLoop {
+            guard let pipeline = channel?.pipeline.syncOperations else { return }
+            pipeline.write(NIOAny(HTTPClientRequestPart.head(head)), promise: nil)
+            if let body {
+                pipeline.write(NIOAny(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(string: body)))), promise: nil)
+            }
+            pipeline.writeAndFlush(NIOAny(HTTPClientRequestPart.end(nil)), promise: nil)
+        }
+        try await wait(until: deadline)
+        return try state.withLock { state in
+            state.onLine = nil
+            guard !state.isAwaited, let response = state.response.take() else { throw state.failure ?? Self.closed }
+            return response
+        }
+    }
+
+    private func wait(until deadline: LeaseClock.Instant) async throws {
+        let ticket = timers.schedule(at: deadline) { self.end(ConnectionFailure(.passing, "no answer in time")) }
+        defer { timers.cancel(ticket) }
+        do { try await state.withLock { $0.done }.value() } catch {
+            close()
+            throw error
+        }
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        var (lines, done) = ([ByteBuffer](), Latch<Void>?.none)
+        let (onLine, isValid, keepsAlive) = state.withLock { state -> (LineReader?, Bool, Bool) in
+            guard state.isAwaited, state.failure == nil else { return (nil, false, false) }
+            switch Self.unwrapInboundIn(data) {
+            case .head(let head):
+                (state.response, lines) = (Response(head: head), [ByteBuffer()])
+                if head.status != .ok { state.onLine = nil }
+            case .body(var bytes):
+                while state.onLine != nil, let end = bytes.readableBytesView.firstIndex(of: UInt8(ascii: "\n")),
+                    let last = bytes.readSlice(length: end + 1 - bytes.readerIndex), var line = state.response?.body
+                {
+                    state.response?.body = ByteBuffer()
+                    line.writeImmutableBuffer(last)
+                    lines.append(line)
+                }
+                state.response?.body.writeBuffer(&bytes)
+            case .end: (state.isAwaited, done) = (false, state.done)
+            }
+            let isValid = state.response?.body.readableBytes ?? 0 <= Self.longestReply
+            return (state.onLine, isValid, done == nil || state.response?.head.isKeepAlive == true)
+        }
+        guard isValid else { return end(ConnectionFailure(.failed, "the reply is too long, or was not requested")) }
+        for line in lines { onLine?(line) }
+        if !keepsAlive { close() }
+        done?.open(())
+    }
+
+    private static let closed = ConnectionFailure(.passing, "the connection was closed")
+
+    func close() { end(Self.closed) }
+
+    private func end(_ error: any Error) {
+        let (channel, done) = state.withLock { state in
+            state.failure = state.failure ?? ConnectionFailure(dialing: error, tlsScheme: "https")
+            return (state.channel.take(), state.done)
+        }
+        if let channel { platform.executor.onLoop { channel.close(promise: nil) } }
+        done.open(())
+    }
+}

@@ -1,0 +1,167 @@
+import DistributedLocks
+import NetworkSupport
+import Synchronization
+
+/// Changes Leases by compare-and-swap. The changes of one name keep their order, and share their writes.
+final class LeaseWriter: Sendable {
+    private struct Lane {
+        var changes: [any PendingChange] = []
+        /// Ends a pause.
+        var hurry = Latch<Void>()
+    }
+
+    /// What the attempts since the last result have found.
+    private struct Attempts {
+        let start: LeaseClock.Instant
+        var backoff: Backoff
+        var conflicts = 0
+        /// The cache is of use only with a higher version.
+        var staleVersion: UInt64 = 0
+        var isWriting = false
+        /// Whether an earlier write may still arrive.
+        var mustWrite = false
+    }
+
+    /// Each may issue a token, and so may each waiter.
+    private static let mostChanges = Int(LeaseObject.tokensPerWrite) - Annotation.mostClaims
+
+    let cache: LeaseCache
+    let sweeper: LeaseSweeper
+    private let wallClock: WallClock
+    private let lanes = Mutex<[LockName: Lane]>([:])
+
+    private var api: APIClient { cache.api }
+
+    init(_ cache: LeaseCache, wallClock: WallClock) {
+        (self.cache, self.wallClock, sweeper) = (cache, wallClock, LeaseSweeper(cache))
+    }
+
+    func submit<Value>(_ name: LockName, _ purpose: ChangePurpose, _ body: @escaping LeaseChange<Value>.Body)
+        -> LeaseChange<Value>
+    {
+        let change = LeaseChange(purpose, body)
+        let isFirst = lanes.withLock { lanes in
+            defer { lanes[name, default: Lane()].changes.append(change) }
+            return lanes[name] == nil
+        }
+        if isFirst { api.platform.tasks.start { await self.work(name) } } else if purpose != .waiting { hurry(name) }
+        return change
+    }
+
+    /// Ends the backoff of a name.
+    func hurry(_ name: LockName) { lanes.withLock { $0[name]?.hurry }?.open(()) }
+
+    /// After the client has closed, which fails all changes.
+    func hurryAll() { for name in lanes.withLock({ Array($0.keys) }) { hurry(name) } }
+
+    private func work(_ name: LockName) async {
+        let (clock, random) = (api.clock, api.platform.random)
+        var last: Attempts?
+        while let (batch, hurry) = nextBatch(name) {
+            var attempts = last.take() ?? Attempts(start: clock.now, backoff: Backoff(random: random))
+            let isOffered = cache[name]?.annotation.record.holders.contains {
+                $0.state == .offered && $0.client == cache.client
+            }
+            let isUrgent = isOffered == true || batch.contains { $0.purpose != .waiting }
+            let (start, priority) = (clock.now, isUrgent ? ConnectionPool.Priority.urgent : .normal)
+            var next: LeaseClock.Instant?
+            do {
+                if let sent = try await attempt(batch, name, priority, &attempts) {
+                    for change in batch { change.finish(.success(sent)) }
+                    continue
+                }
+                // Holders back off only when there are many of them.
+                let holders = cache[name]?.annotation.record.holders.count ?? 0
+                let factor = min(1 << min(attempts.conflicts, 10) - 1, isUrgent ? max(0, holders - 1) : .max)
+                next = clock.now.advanced(
+                    by: random.jitter(upTo: min(start.duration(to: clock.now) * factor, .seconds(2)))
+                )
+            } catch {
+                let mayBeWritten = attempts.isWriting && (error as? LockError)?.isRefusal != true
+                for change in batch { change.retry(after: error, mayBeWritten: mayBeWritten) }
+                (attempts.mustWrite, attempts.staleVersion) = (attempts.mustWrite || mayBeWritten, .max)
+                next = api.retryTime(after: error, since: attempts.start, priority, &attempts.backoff)
+                if next == nil { for change in batch { change.finish(.failure(error)) } }
+            }
+            guard let next else { continue }
+            last = attempts
+            if clock.now < next { await hurry.wait(until: next, on: clock) }
+        }
+    }
+
+    private func nextBatch(_ name: LockName) -> ([any PendingChange], Latch<Void>)? {
+        lanes.withLock { lanes in
+            let lane = Lane(changes: lanes[name]?.changes.filter { !$0.isDone } ?? [])
+            lanes[name] = lane.changes.isEmpty ? nil : lane
+            return lane.changes.isEmpty ? nil : (Array(lane.changes.prefix(Self.mostChanges)), lane.hurry)
+        }
+    }
+
+    /// Returns the time before the write; `nil` if another attempt is needed.
+    private func attempt(
+        _ batch: [any PendingChange],
+        _ name: LockName,
+        _ priority: ConnectionPool.Priority,
+        _ attempts: inout Attempts
+    )
+        async throws -> LeaseClock.Instant?
+    {
+        attempts.isWriting = false
+        let guess = cache.guess(name).flatMap { $0.object?.version ?? 0 > attempts.staleVersion ? $0 : nil }
+        let read = APIRequest(verb: .get, path: cache.path(of: name), priority: priority)
+        let view = if let guess { guess } else { try cache.take(await api.send(read), of: name) }
+        let now = api.clock.now
+        let (before, time) = (view.live(at: now), view.server.latest(at: now))
+        let write = LockRecord.Write(
+            client: cache.client,
+            stamp: .init(write: before.lastWrite.write &+ 1, time: time),
+            floor: view.object?.tokenFloor(at: view.server.earliest(at: now)) ?? FencingToken(rawValue: 0),
+            wallTime: wallClock.now
+        )
+        var next = before
+        for change in batch where !change.isDone { change.apply(to: &next, write) }
+        guard let object = view.object else {
+            guard next != before else { return now }
+            try await create(name, &attempts)
+            return nil
+        }
+        guard next != before || attempts.mustWrite || batch.contains(where: { $0.purpose == .release }) else {
+            // Only a write proves that the cache was right.
+            attempts.staleVersion = .max
+            return guess == nil ? now : nil
+        }
+        try next.record.promote(write)
+        (next.lastWrite, attempts.isWriting) = (write.stamp, true)
+        let reply = try await api.send(
+            APIRequest(verb: .update, path: read.path, body: object.replaced(by: next, at: time), priority: priority)
+        )
+        guard reply.body != nil else {
+            (attempts.conflicts, attempts.staleVersion) = (attempts.conflicts + 1, object.version)
+            return nil
+        }
+        guard try cache.take(reply, of: name).annotation.lastWrite == write.stamp else {
+            throw LockError.storeFailed(
+                store: api.label,
+                reason: "the annotation \(Annotation.key) was not stored; allow it in the admission rules"
+            )
+        }
+        return now
+    }
+
+    private func create(_ name: LockName, _ attempts: inout Attempts) async throws {
+        let reply = try await api.send(
+            APIRequest(verb: .create, path: api.cluster.leases, body: LeaseObject.empty(name))
+        )
+        guard reply.body != nil else { return attempts.conflicts += 1 }
+        _ = try cache.take(reply, of: name)
+        attempts.staleVersion = 0
+        sweeper.leaseCreated()
+    }
+}
+
+extension LockError {
+    /// Whether the server has answered with 4xx, and so has changed nothing.
+    fileprivate var isRefusal: Bool {
+        if case .server(let code) = cause { code.hasPrefix("4") && code != "408" } else { false }
+    }
+}

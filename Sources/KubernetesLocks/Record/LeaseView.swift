@@ -1,0 +1,90 @@
+import DistributedLocks
+
+/// A version of a lock, and when its entries expire on this client's clock. The server expires nothing.
+struct LeaseView: Sendable {
+    let name: LockName
+    /// `nil` if there is no Lease.
+    let object: LeaseObject?
+    let server: ServerClock
+    let received: LeaseClock.Instant
+    private var expiries: [OwnerID: (stamp: RecordEntry.Stamp, end: LeaseClock.Instant)] = [:]
+
+    /// An entry expires when it was seen unchanged for its lifetime. The server's clock can shorten that; for a holder
+    /// only with `margin`, and only if there is no recent view.
+    init(
+        _ name: LockName,
+        _ object: LeaseObject?,
+        after last: LeaseView?,
+        server: ServerClock,
+        margin: Duration?,
+        at now: LeaseClock.Instant
+    ) {
+        (self.name, self.object, self.server, received) = (name, object, server, now)
+        let margin = margin.flatMap { margin in
+            last.map { $0.received.duration(to: now) <= margin } == true ? nil : margin
+        }
+        let time = server.earliest(at: now)
+        for entry in annotation.record.entries {
+            if let known = last?.expiries[entry.owner], known.stamp == entry.stamp {
+                expiries[entry.owner] = known
+                continue
+            }
+            var rest = entry.lifetime
+            if let start = entry.stamp.time, let margin = entry.isWorking ? margin : .zero {
+                rest -= min(rest, max(.zero, time - start - margin))
+            }
+            expiries[entry.owner] = (entry.stamp, now.advanced(by: rest))
+        }
+    }
+
+    var annotation: Annotation {
+        var annotation = object?.annotation ?? Annotation(name: name)
+        // A Lease without the annotation knows only its own name.
+        annotation.name = name
+        return annotation
+    }
+
+    func expiry(of entry: RecordEntry) -> LeaseClock.Instant { expiries[entry.owner]?.end ?? received }
+
+    /// Keeps waiters and offers at least until then.
+    mutating func spareWaiters(until end: LeaseClock.Instant) {
+        for entry in annotation.record.entries where entry.isQueued && expiry(of: entry) < end {
+            expiries[entry.owner]?.end = end
+        }
+    }
+
+    /// The annotation without the entries and observers that have expired.
+    func live(at now: LeaseClock.Instant) -> Annotation {
+        var annotation = annotation
+        annotation.record.entries.removeAll { expiry(of: $0) <= now }
+        annotation.observers = annotation.observers.filter { server.earliest(at: now) < $0.value }
+        return annotation
+    }
+
+    func status(at now: LeaseClock.Instant) -> LockStatus {
+        let record = live(at: now).record
+        let holders = record.holders.map { entry in
+            // Without the margin: a client that has watched the holder does not wait for that.
+            let byServer = entry.stamp.time.map { $0 - server.earliest(at: now) + entry.lifetime } ?? entry.lifetime
+            return LockStatus.Participant(
+                holder: entry.holder,
+                mode: entry.mode,
+                owner: entry.state == .foreign ? nil : entry.owner,
+                token: entry.state == .foreign ? nil : entry.token,
+                remaining: min(now.duration(to: expiry(of: entry)), max(byServer, .seconds(1)))
+            )
+        }
+        let waiters = record.waiters.map { LockStatus.Participant(holder: $0.holder, mode: $0.mode, owner: $0.owner) }
+        return LockStatus(name: name, holders: holders, waiters: waiters)
+    }
+
+    /// When a client with these waiters has to write, apart from its heartbeats, or check again; `nil` if it is woken.
+    func nextCheck(for waiting: Set<OwnerID>, at now: LeaseClock.Instant) -> LeaseClock.Instant? {
+        guard !waiting.isEmpty else { return nil }
+        let record = live(at: now).record
+        let settled = record.entries.filter { $0.state == .waiting || $0.state == .held }.map(\.owner)
+        if record.canPromote || !waiting.isSubset(of: settled) { return now }
+        guard let first = record.waiters.first, waiting.contains(first.owner) else { return nil }
+        return record.holders.map(expiry).min()
+    }
+}

@@ -1,0 +1,68 @@
+public import DistributedLocks
+import NetworkSupport
+
+extension KubernetesStore {
+    /// Extends leases, with one write for each name; see `LockStore.renew`.
+    public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
+        await withTaskGroup(of: (Int, Renewal).self) { group in
+            for (index, request) in requests.enumerated() { group.addTask { (index, await self.renew(request)) } }
+            return await group.reduce(into: []) { $0.append($1) }.sorted { $0.0 < $1.0 }.map(\.1)
+        }
+    }
+
+    private func renew(_ request: RenewalRequest) async -> Renewal {
+        do {
+            let (loss, sent) = try await change(request.claim.name) { annotation, write, _ in
+                annotation.record.renew(request.claim.owner, ttl: request.ttl, write)
+            }
+            guard let loss else {
+                return .confirmed(.until(LeaseTerm(ttl: request.ttl).deadline(confirmedBySending: sent)))
+            }
+            monitor.lose(request.claim, loss)
+            return .refused(loss)
+        } catch {
+            return .unknown(error as? LockError ?? RequestFailure.cancelled.lockError(store: label))
+        }
+    }
+
+    /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
+    public func detach(_ claim: LockClaim) {
+        monitor.change(claim) { if $0.detach(claim.owner) { $0[claim.owner] = nil } }
+    }
+
+    /// Attaches a detached claim; see `LockStore.attach`.
+    public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
+        guard let signals = monitor.change(request.claim, { $0.attach(request, at: (), ()) }) else {
+            throw LockError.closed(store: label)
+        }
+        switch await renew(request) {
+        case .confirmed(let validity): return signals.grant(request.claim, token, validity)
+        case .refused: return nil
+        case .unknown(let error):
+            detach(request.claim)
+            throw Task.isCancelled ? CancellationError() : error
+        }
+    }
+
+    /// Downgrades the writer, or upgrades the only reader; see `LockStore.changeMode(of:to:)`.
+    public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
+        // A downgrade also undoes an upgrade that is still in flight.
+        try await change(claim.name, mode == .shared ? .release : .holding) { annotation, write, _ in
+            try annotation.record.setMode(mode, of: claim.owner, write)
+        }.value
+    }
+
+    /// Replaces the note beside the name of a held claim, for at most ten years; see `LockStore.writeNote`.
+    public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
+        try LockNote.check(bytes)
+        return try await change(claim.name) { [label] (annotation, write, earlier: Bool?) in
+            guard let entry = annotation.record[claim.owner], entry.state == .held, entry.mode == .exclusive else {
+                guard earlier == true else { return false }
+                throw LockError.unreachable(store: label, reason: "the reply to a write was lost")
+            }
+            annotation.note = bytes.isEmpty ? nil : write.stamp.time.map { .init(bytes: bytes, until: $0 + time) }
+            annotation.lastWrite = write.stamp
+            return true
+        }.value
+    }
+}

@@ -1,0 +1,62 @@
+public import DistributedLocks
+import Synchronization
+
+extension KubernetesStore {
+    /// An observer registers for twice this time.
+    private static let observation = Duration.seconds(120)
+    private static let mostObservers = 128
+
+    /// The holders and waiters of `name`; see `LockStore.status`.
+    public func status(of name: LockName) async throws -> LockStatus {
+        try await cache.read(name).status(at: clock.now)
+    }
+
+    /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
+    ///
+    /// It registers this client in the Lease. Without the right to do so, or beyond 128 observers, the reader polls.
+    public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
+        let view = try await cache.read(name)
+        let now = clock.now
+        if try await register(in: view, at: now) {
+            monitor.observe(view, at: now, signal, until: now.advanced(by: Self.observation))
+        } else {
+            signal.decline()
+        }
+        return view.status(at: now)
+    }
+
+    private func register(in view: LeaseView, at now: LeaseClock.Instant) async throws -> Bool {
+        let (observers, end) = (view.live(at: now).observers, view.server.latest(at: now) + Self.observation)
+        if let until = observers[cache.client], end <= until { return true }
+        guard observers.count < Self.mostObservers || observers[cache.client] != nil,
+            !isReadOnly.load(ordering: .relaxed)
+        else { return false }
+        do {
+            return try await change(view.name, .waiting) { annotation, write, _ in
+                annotation.observers[write.client] = end + Self.observation
+                return annotation.observers.count <= Self.mostObservers
+                    || annotation.observers.removeValue(forKey: write.client) == nil
+            }.value
+        } catch let error as LockError where error.cause == .server(code: "403") && !error.isOutage {
+            isReadOnly.store(true, ordering: .relaxed)
+            return false
+        }
+    }
+
+    /// All names that are held or waited for, also by other libraries, in byte order. Needs the verb `list`.
+    public func list() async throws -> [LockStatus] {
+        var (all, query) = ([LockStatus](), [String: String]())
+        while true {
+            let (views, next) = try await cache.page(query) { try await api.read($0) }
+            all += views.map { $0.status(at: clock.now) }.filter { !$0.isIdle }
+            guard let next, next != query["continue"] else { return all.sorted { $0.name < $1.name } }
+            query["continue"] = next
+        }
+    }
+
+    /// The note beside `name`, and the time of the server, up to a second behind; see `LockStore.note`.
+    public func note(of name: LockName) async throws -> LockNote {
+        let view = try await cache.read(name)
+        return LockNote(bytes: view.annotation.note?.bytes ?? [], storeTime: (api.health.server ?? view.server).date)
+    }
+}

@@ -1,0 +1,42 @@
+public import DistributedLocks
+import NetworkSupport
+
+extension KubernetesStore {
+    /// Releases a claim, or withdraws it; see `LockStore.release`.
+    public func release(_ claim: LockClaim) async throws -> ClaimRemoval { try await release(claim, after: .zero) }
+
+    /// A deferred release; see `LockStore.release`. For a client that comes later, it ends up to 2 s late.
+    public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
+        let kept = delay > .zero ? delay : nil
+        return try await waiters.releasing(claim, keptFor: kept) {
+            let entry = monitor.change(claim) { $0.remove(claim.owner) }
+            guard waiters.endWait(of: claim.owner, with: .withdrawn) || entry == nil || entry?.signals != nil else {
+                return .notFound
+            }
+            // Not earlier: the caller may be the body that this cancels.
+            defer { entry?.endAttachments(.ended) }
+            return try await result(of: remove(claim, keptFor: kept), claim.name).value
+        }
+    }
+
+    func remove(_ claim: LockClaim, keptFor time: Duration?) -> LeaseChange<ClaimRemoval> {
+        let end = time.map(clock.now.advanced(by:))
+        return writer.submit(claim.name, .release) { [clock] annotation, write, earlier in
+            let rest = end.map(clock.now.duration(to:)) ?? .zero
+            let removal =
+                rest > .zero
+                ? annotation.record.keep(claim.owner, for: rest, write) : annotation.record.remove(claim.owner)
+            return earlier == .removed && !annotation.record.revoked.contains(claim.owner) ? .removed : removal
+        }
+    }
+
+    /// Forces the release of a lock, also of another library's; see `LockStore.forceRelease`.
+    public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
+        try await change(name) { (annotation, write, earlier: [RecordEntry]?) in
+            guard let earlier else { return try annotation.record.revoke(condition, of: name, write) }
+            // A retry must not hit the next holder.
+            for entry in earlier { _ = try? annotation.record.revoke(.owner(entry.owner), of: name, write) }
+            return earlier
+        }.value.map(\.holder)
+    }
+}

@@ -1,0 +1,133 @@
+public import DistributedLocks
+public import Logging
+public import NIOCore
+import NetworkSupport
+import Synchronization
+
+/// Locks in the Lease objects of a Kubernetes namespace.
+///
+/// Each name has one Lease, with its queue in an annotation. It suits leaders and jobs, with up to about 50 processes
+/// for each name. Its Role needs the verbs `get`, `create`, `update` and `watch` on `leases`.
+public final class KubernetesStore: LockStore {
+    /// The namespace, and the context if a kubeconfig is in use.
+    public var label: String { api.label }
+    /// The clock of deadlines.
+    public var clock: LeaseClock { api.clock }
+    /// All modes, in order, with leases from 1 s to 30 days.
+    public let capabilities: StoreCapabilities
+    /// The event loop of the connections. Tasks that run there must not block.
+    public var executor: (any TaskExecutor)? { api.platform.executor }
+
+    let api: APIClient
+    let cache: LeaseCache
+    let writer: LeaseWriter
+    let monitor: ClaimMonitor
+    let waiters: QueueClient
+    /// Set when the Role does not let an observer register.
+    let isReadOnly = Atomic(false)
+    private let shutdown: StoreShutdown
+
+    /// Makes a store; connects when it is first used. A kubeconfig in YAML blocks this call while `kubectl` reads it.
+    ///
+    /// - Parameters:
+    ///   - configuration: The cluster and the namespace.
+    ///   - eventLoopGroup: SwiftNIO's shared group by default. Close the store before the group shuts down.
+    ///   - clock: The clock of deadlines. It must follow real time.
+    ///   - wallClock: Only for the times in a status, and for the expiry of a plugin's credentials.
+    ///   - random: The source of identifiers and jitter.
+    ///   - logger: Gets warnings for operators.
+    /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
+    public convenience init(
+        _ configuration: KubernetesConfiguration = KubernetesConfiguration(),
+        eventLoopGroup: (any EventLoopGroup)? = nil,
+        clock: LeaseClock = .continuous,
+        wallClock: WallClock = .system,
+        random: RandomSource = .system,
+        logger: Logger = .current
+    ) throws(LockError) {
+        let platform = try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
+        let cluster = try Cluster(configuration, clock: clock)
+        self.init(
+            APIClient(cluster, CredentialCache(cluster, clock: clock, wallClock: wallClock), on: platform),
+            wallClock
+        )
+    }
+
+    /// Makes a store for `kubernetes:` or `kubernetes://namespace`.
+    ///
+    /// - Throws: `LockError.invalid` for a URL or a group that cannot work.
+    public convenience init(_ url: String, eventLoopGroup: (any EventLoopGroup)? = nil, logger: Logger = .current)
+        throws(LockError)
+    {
+        try self.init(KubernetesConfiguration(url: url), eventLoopGroup: eventLoopGroup, logger: logger)
+    }
+
+    init(_ api: APIClient, _ wallClock: WallClock) {
+        var capabilities = StoreCapabilities.leasedQueue
+        capabilities.lifetime = .expiring(.seconds(1) ... .seconds(30 * 86_400))
+        (self.api, self.capabilities, cache) = (api, capabilities, LeaseCache(api))
+        writer = LeaseWriter(cache, wallClock: wallClock)
+        monitor = ClaimMonitor(writer)
+        let heartbeats = LeaseHeartbeats(writer: writer, monitor: monitor)
+        waiters = QueueClient(api.cluster.configuration, server: heartbeats, on: api.platform, timers: api.timers)
+        shutdown = StoreShutdown(on: api.platform)
+        monitor.waiters = waiters
+    }
+
+    deinit {
+        disconnect()
+    }
+
+    /// Ends all waits, releases all claims, and closes the connections; see `LockStore.close`.
+    public func close() async {
+        await shutdown.run(release: releaseAll, disconnect: disconnect)
+    }
+
+    private func releaseAll() async {
+        let deadline = await waiters.close(closeHolders: monitor.close) { [self] claim, kept, deadline in
+            guard api.health.isConnected else { return false }
+            return (try? await remove(claim, keptFor: kept).value(until: deadline, api.timers)) != nil
+        }
+        await writer.sweeper.done.withLock { $0 }?.wait(until: deadline, on: clock)
+    }
+
+    private func disconnect() {
+        api.close()
+        writer.hurryAll()
+    }
+
+    /// Waits for a change of a Lease, with errors for users.
+    func result<Value>(of change: LeaseChange<Value>, _ name: LockName) async throws -> (
+        value: Value, sent: LeaseClock.Instant
+    ) {
+        do {
+            // A plugin may take longer than a request.
+            _ = try? await api.credentials.credentials()
+            let result = try await change.value(until: api.deadline, api.timers)
+            monitor.review(name)
+            return result
+        } catch let failure as RequestFailure {
+            throw failure.lockError(store: label)
+        }
+    }
+
+    func change<Value>(_ name: LockName, _ purpose: ChangePurpose = .holding, _ body: @escaping LeaseChange<Value>.Body)
+        async throws -> (value: Value, sent: LeaseClock.Instant)
+    {
+        try Task.checkCancellation()
+        return try await result(of: writer.submit(name, purpose, body), name)
+    }
+}
+
+extension KubernetesStore: Reconnecting {
+    package var connectWait: Duration { api.cluster.configuration.connectWait }
+
+    package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
+        _ = try await api.credentials.credentials()
+        let effort = AcquireEffort(waitLimit, now: clock.now, requestTimeout: api.cluster.configuration.requestTimeout)
+        try await api.connect(effort.connectionWait(at: clock.now))
+    }
+
+    /// The errors of a failover are all `unreachable`.
+    package func isPartOfFailover(_ failure: LockError) -> Bool { false }
+}

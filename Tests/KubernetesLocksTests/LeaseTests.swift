@@ -1,0 +1,192 @@
+import DistributedLocks
+import Foundation
+import NetworkSupport
+import Testing
+
+@testable import KubernetesLocks
+
+/// The rules of one Lease, without a server.
+@Suite struct LeaseTests {
+    private static let start = UnixTime(microseconds: 1_800_000_000_000_000)
+
+    private let name: LockName
+    private var json: JSON
+
+    init() throws {
+        name = try LockName("job")
+        json = LeaseObject.empty(name)
+        json["metadata"]["uid"] = "u"
+        json["metadata"]["resourceVersion"] = "7"
+    }
+
+    private func instant(_ seconds: Int) -> LeaseClock.Instant { .init(offset: .seconds(seconds)) }
+    private func owner(_ number: UInt64) -> OwnerID { OwnerID(high: 1, low: number) }
+
+    private func view(
+        at seconds: Int = 0,
+        skew: Int = 0,
+        margin: Duration? = .seconds(10),
+        after last: LeaseView? = nil
+    ) throws -> LeaseView {
+        let now = instant(seconds)
+        let server = ServerClock(date: Self.start + .seconds(seconds + skew), sent: now, received: now)
+        return LeaseView(name, try LeaseObject(json), after: last, server: server, margin: margin, at: now)
+    }
+
+    @discardableResult
+    private mutating func write<Value>(
+        by client: UInt64 = 1,
+        at seconds: Int = 0,
+        _ body: (inout Annotation, LockRecord.Write) throws -> Value
+    ) throws -> Value {
+        let (object, time) = (try LeaseObject(json), Self.start + .seconds(seconds))
+        var next = try view(at: seconds).live(at: instant(seconds))
+        next.lastWrite = .init(write: next.lastWrite.write + 1, time: time)
+        let write = LockRecord.Write(
+            client: client,
+            stamp: next.lastWrite,
+            floor: object.tokenFloor(at: time),
+            wallTime: time
+        )
+        let value = try body(&next, write)
+        try next.record.promote(write)
+        json = object.replaced(by: next, at: time)
+        return value
+    }
+
+    private func claimant(_ number: UInt64, label: String? = nil) -> Claimant {
+        let claim = LockClaim(name: name, mode: .exclusive, owner: owner(number))
+        return Claimant(
+            LockRequest(claim: claim, holder: Holder(host: "web", label: label), ttl: .seconds(30), waitLimit: .none),
+            nonce: 0
+        )
+    }
+
+    @discardableResult
+    private mutating func ask(_ number: UInt64, at seconds: Int = 0, place: Int64 = 0) throws -> LockRecord.Answer {
+        let claimant = claimant(number).queued(at: place)
+        return try write(by: number, at: seconds) { try $0.ask(claimant, $1, store: "s") }
+    }
+
+    private var states: [String] {
+        get throws { try view().annotation.record.entries.map { "\($0.owner.low) \($0.state)" } }
+    }
+
+    @Test mutating func `A waiter that misses its offer is passed, and returns to its place`() throws {
+        for number in 1...4 as ClosedRange<UInt64> { try ask(number) }
+        let (first, place) = (owner(1), try #require(view().annotation.record[owner(2)]).place)
+        try write { annotation, _ in annotation.record.remove(first) }
+        #expect(try [1, 2, 3, 4].map(LeaseObject(json).wakes) == [false, true, true, false])
+        #expect(
+            try [2, 3, 4].map { try view().nextCheck(for: [owner($0)], at: instant(0)) } == [
+                instant(0), instant(3), nil,
+            ]
+        )
+        try ask(3, at: 3)
+        try ask(2, at: 4, place: place)
+        #expect(try states == ["3 held", "2 waiting", "4 waiting"])
+    }
+
+    @Test mutating func `The server's clock ends a holder only for a newcomer, and after the margin`() throws {
+        let before = try view()
+        try ask(1)
+        func end(_ view: LeaseView) -> LeaseClock.Instant { view.expiry(of: view.annotation.record.entries[0]) }
+        #expect(try end(view(at: 25)) == instant(40))
+        #expect(try end(view(at: 25, margin: nil)) == instant(55))
+        #expect(try end(view(at: 25, skew: 3_600, after: view())) == instant(30))
+        #expect(try end(view(at: 5, skew: 3_600, after: before)) == instant(35))
+        #expect(try end(view(at: 25, skew: -3_600)) == instant(55))
+    }
+
+    @Test mutating func `Tokens rise when the clock goes back, after a deletion, and after a restore`() throws {
+        let (empty, first) = (json, owner(1))
+        var answers = [try ask(1)]
+        try write { annotation, _ in annotation.record.remove(first) }
+        answers.append(try ask(2, at: -3_600))
+        for (version, seconds) in [("8", 0), ("2", 1), ("1800000000000000000", 1)] {
+            json = empty
+            json["metadata"]["resourceVersion"] = .string(version)
+            answers.append(try ask(3, at: seconds))
+        }
+        let tokens = answers.compactMap { if case .granted(let token) = $0 { token } else { nil } }
+        #expect(Set(tokens).count == 5 && tokens == tokens.sorted())
+    }
+
+    @Test mutating func `client-go sees each renewal, and no heartbeat`() throws {
+        var specs: [JSON] = []
+        for (number, seconds) in [(1, 0), (1, 0), (2, 1), (1, 1)] as [(UInt64, Int)] {
+            try ask(number, at: seconds)
+            specs.append(json["spec"])
+        }
+        #expect(specs.map { $0["leaseDurationSeconds"].integer } == [30, 31, 31, 30] && specs[1] == specs[2])
+        #expect(specs[3]["renewTime"] == "2027-01-15T08:00:01.000000Z")
+    }
+
+    @Test mutating func `A holder that another library has cleared is lost, and still excludes`() throws {
+        try ask(1)
+        json["spec"]["holderIdentity"] = ""
+        try ask(2)
+        #expect(try states == ["1 ousted", "2 waiting"] && view().annotation.record.loss(of: owner(1)) == .removed)
+    }
+
+    @Test mutating func `A foreign holder expires by the server's time, never by its own`() throws {
+        let spec: JSON = [
+            "holderIdentity": "go", "leaseDurationSeconds": .integer(15), "renewTime": "1970-01-01T00:00:00.000000Z",
+        ]
+        json["spec"] = spec
+        try ask(1, at: 100)
+        #expect(json["spec"] == spec)
+        json["metadata"]["managedFields"] = .array([
+            ["manager": "go", "time": "2027-01-15T09:00:00+01:00", "fieldsV1": ["f:spec": [:]]]
+        ])
+        #expect(try [25, 26].map { try view(at: $0).status(at: instant($0)).holders.count } == [1, 0])
+    }
+
+    @Test(arguments: [(0, 256), (1_024, 42)])
+    func `A full Lease refuses arrivals, and its waiters write once a second`(length: Int, most: Int) throws {
+        var annotation = Annotation(name: name)
+        let error = #expect(throws: LockError.self) {
+            for number in 1...300 as ClosedRange<UInt64> {
+                let write = LockRecord.Write(
+                    client: number,
+                    stamp: .init(write: .max, time: Self.start),
+                    floor: FencingToken(rawValue: 1),
+                    wallTime: Self.start
+                )
+                _ = try annotation.ask(
+                    claimant(number, label: String(repeating: " ", count: length)),
+                    write,
+                    store: "s"
+                )
+            }
+        }
+        #expect(error?.description.contains("is full") == true && annotation.record.entries.count == most)
+        #expect(annotation.blocker.heartbeatInterval == .seconds(most - 1) && annotation.text.utf8.count < 200_000)
+    }
+
+    @Test func `The stored format keeps unknown fields, and a newer one is refused`() throws {
+        let text = """
+            dlock-record 1
+            am9i 4 1000 9 =web_7_dlock-00000002
+            claim \(owner(2)) p3 held a1 5 4 1000 30000 9 1 2 7 =web =a%20b future
+            revoked \(owner(1))
+            observer b2 2000
+            note eA== 3000
+            future 1
+            """
+        let annotation = try Annotation(parsing: text)
+        #expect(annotation.text == text && annotation.record.entries.map(\.holder.description) == ["web (pid 7, a b)"])
+        #expect(throws: LeaseProblem.newer) { try Annotation(parsing: "dlock-record 2") }
+        #expect(throws: LeaseProblem.damaged) { try Annotation(parsing: text.replacing("held", with: "")) }
+    }
+
+    @Test func `Only valid names stay as they are`() throws {
+        let hashed = try LockName("A").leaseName
+        #expect(hashed == "a--d228cb694f1a8caf78912b704e4a6204")
+        for text in [hashed, "a/b", "a..b", "-a", String(repeating: "a", count: 254), "ü"] {
+            let name = try LockName(text).leaseName
+            #expect(name != text && isDNSLabel(ArraySlice(name.utf8)))
+        }
+        #expect(try LockName("a-1.b").leaseName == "a-1.b")
+    }
+}
