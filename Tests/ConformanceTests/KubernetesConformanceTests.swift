@@ -27,6 +27,8 @@ import Testing
             }
             (fixture.shortTTL, fixture.slack, fixture.limit) = (.seconds(2), .seconds(5), .seconds(180))
             (fixture.observation, fixture.rounds, fixture.network) = (.milliseconds(200), sized(5, soak: 50), network)
+            // `Date` has whole seconds.
+            if check.name == "notes.time" { fixture.observation = .milliseconds(1_100) }
             try await check.run(on: fixture).cancelTestIfSkipped()
         }
     }

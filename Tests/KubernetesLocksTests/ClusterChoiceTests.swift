@@ -66,8 +66,14 @@ import Testing
     }
 
     @Test func `A plugin that hangs is killed`() {
-        let plugin = Subprocess(words: ["/bin/sleep", "600"], variables: [:], advice: "", timeout: .milliseconds(20))
-        #expect(throws: LockError.invalid("/bin/sleep has not ended within 20 ms")) { try plugin.run(on: .continuous) }
+        let plugin = Subprocess(
+            title: "it",
+            words: ["/bin/sleep", "600"],
+            variables: [:],
+            advice: "",
+            timeout: .milliseconds(20)
+        )
+        #expect(throws: LockError.invalid("it has not ended within 20 ms")) { try plugin.run(on: .continuous) }
     }
 
     @Test func `A token is read again after a minute`() async throws {

@@ -45,12 +45,13 @@ import Testing
         let write = LockRecord.Write(
             client: client,
             stamp: next.lastWrite,
-            floor: object.tokenFloor(at: time),
+            token: object.nextToken(at: time),
             wallTime: time
         )
         let value = try body(&next, write)
         try next.record.promote(write)
         json = object.replaced(by: next, at: time)
+        json["metadata"]["resourceVersion"] = "\(object.version + 1)"
         return value
     }
 
@@ -87,6 +88,42 @@ import Testing
         #expect(try states == ["3 held", "2 waiting", "4 waiting"])
     }
 
+    @Test mutating func `A waiter that has made an offer follows it up`() throws {
+        for number in 1...4 as ClosedRange<UInt64> { try ask(number, at: number == 1 ? 0 : 35) }
+        try ask(4, at: 40)
+        #expect(try states == ["2 offered", "3 waiting", "4 waiting"])
+        #expect(try view(at: 40).nextCheck(for: [owner(4)], at: instant(40)) == instant(43))
+    }
+
+    @Test mutating func `In a long queue an offer leaves a gap for one arrival`() throws {
+        for number in 1...6 as ClosedRange<UInt64> { try ask(number) }
+        let first = owner(1)
+        try write { annotation, _ in annotation.record.remove(first) }
+        #expect(try view().nextCheck(for: [owner(2)], at: instant(0))?.offset == .milliseconds(30))
+        try ask(1)
+        #expect(try view().nextCheck(for: [owner(2)], at: instant(0)) == instant(0))
+    }
+
+    @Test mutating func `A write promotes one reader, and its acceptance the next`() throws {
+        try ask(1)
+        let (first, readers) = (owner(1), [2, 3].map { RecordEntry(owner($0), .shared, Holder()) })
+        for reader in readers { try write { try $0.record.ask(reader, ttl: .seconds(9), $1) } }
+        try write { annotation, _ in annotation.record.remove(first) }
+        #expect(try states == ["2 offered", "3 waiting"])
+        try write { try $0.record.ask(readers[0], ttl: .seconds(9), $1) }
+        #expect(try states == ["2 held", "3 offered"])
+    }
+
+    @Test mutating func `Waiters pause twice for an overdue renewal`() throws {
+        try ask(1)
+        for (isWithdrawal, expected) in [(false, [10, 11, 12, 13, 15, 16, 17, 18]), (true, [15, 16, 17, 18])] {
+            let seconds = try (0..<40).filter {
+                try view(at: $0).yieldsToHolder(isWithdrawal: isWithdrawal, at: instant($0))
+            }
+            #expect(seconds == expected)
+        }
+    }
+
     @Test mutating func `The server's clock ends a holder only for a newcomer, and after the margin`() throws {
         let before = try view()
         try ask(1)
@@ -103,7 +140,7 @@ import Testing
         var answers = [try ask(1)]
         try write { annotation, _ in annotation.record.remove(first) }
         answers.append(try ask(2, at: -3_600))
-        for (version, seconds) in [("8", 0), ("2", 1), ("1800000000000000000", 1)] {
+        for (version, seconds) in [("12", 0), ("2", 1), ("1800000000000000000", 1)] {
             json = empty
             json["metadata"]["resourceVersion"] = .string(version)
             answers.append(try ask(3, at: seconds))
@@ -150,7 +187,7 @@ import Testing
                 let write = LockRecord.Write(
                     client: number,
                     stamp: .init(write: .max, time: Self.start),
-                    floor: FencingToken(rawValue: 1),
+                    token: FencingToken(rawValue: 1),
                     wallTime: Self.start
                 )
                 _ = try annotation.ask(

@@ -97,6 +97,23 @@ import Testing
             #expect(await lease.release() == .released)
             let error = await #expect(throws: LockError.self) { try await locks.status(of: "b") }
             #expect(error?.cause == .server(code: "429") && !proxy.requests.contains { $0.contains("/leases/b") })
+            let arrival = Task { try await locks.lock("b").acquire() }
+            try await Task.sleep(for: .milliseconds(100))
+            await locks.close()
+            await #expect(throws: LockError.closed(store: locks.store.label)) { try await locks.status(of: "b") }
+            await #expect(throws: LockError.closed(store: locks.store.label)) { try await arrival.value }
+        }
+    }
+
+    @Test func `Waiters that come and go do not starve a slow holder`() async throws {
+        try await TestNamespace().withProxy { slow, other, proxy in
+            let lease = try await slow.lock("a").acquire()
+            proxy.delay(.requests, by: .milliseconds(500))
+            let crowd = Task {
+                while !Task.isCancelled { _ = try? await other.lock("a").acquire(timeout: .milliseconds(250)) }
+            }
+            defer { crowd.cancel() }
+            try await lease.waitForRenewal()
         }
     }
 

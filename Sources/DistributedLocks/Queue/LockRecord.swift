@@ -1,17 +1,19 @@
 /// The claims of one name as a value that clients replace by compare-and-swap. ``QueueStorage`` has the rules.
 ///
-/// The caller removes expired entries, applies changes, and calls ``promote(_:)``. Each change is idempotent.
+/// The caller removes expired entries, applies changes, and calls ``promote(_:)``. Each change is idempotent. No
+/// change may follow one that has issued the token of the write.
 package struct LockRecord: Hashable, Sendable {
     /// What all changes of one write have in common.
     package struct Write: Sendable {
         package let client: UInt64
         package let stamp: RecordEntry.Stamp
-        let floor: FencingToken
+        /// The only token that it may issue, above the last one. So tokens never outrun the versions of the record.
+        let token: FencingToken
         /// Only for a status.
         let wallTime: UnixTime
 
-        package init(client: UInt64, stamp: RecordEntry.Stamp, floor: FencingToken, wallTime: UnixTime) {
-            (self.client, self.stamp, self.floor, self.wallTime) = (client, stamp, floor, wallTime)
+        package init(client: UInt64, stamp: RecordEntry.Stamp, token: FencingToken, wallTime: UnixTime) {
+            (self.client, self.stamp, self.token, self.wallTime) = (client, stamp, token, wallTime)
         }
     }
 
@@ -134,9 +136,9 @@ package struct LockRecord: Hashable, Sendable {
             + entries.filter { $0.state == .waiting }
     }
 
-    /// Offers the name to the waiters that can hold it.
+    /// Offers the name to the first waiter, if that can hold it. Its acceptance promotes the next one.
     package mutating func promote(_ write: Write) throws(LockError) {
-        guard canPromote else { return }
+        guard canPromote, lastToken < write.token else { return }
         try step(write) { (queue, context, news) throws(LockError) in try queue.promote(context, &news) }
     }
 
@@ -154,11 +156,11 @@ package struct LockRecord: Hashable, Sendable {
             )
         }
         try queue.settle()
-        let value = try body(&queue, QueueContext(floor: write.floor), &news)
-        lastToken = queue.control.lastToken
+        let value = try body(&queue, QueueContext(floor: write.token), &news)
+        lastToken = min(queue.control.lastToken, write.token)
         entries = try queue.marks(in: queue.allPositions).map { _, mark in
             var entry = entries[mark.tag]
-            guard let token = mark.token else { return entry }
+            guard let token = mark.token, token <= write.token else { return entry }
             (entry.mode, entry.token) = (mark.mode, token)
             guard entry.state == .waiting else { return entry }
             (entry.state, entry.stamp, entry.lifetime) = (.offered, write.stamp, Self.offerTimeout)

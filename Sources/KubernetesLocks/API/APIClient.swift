@@ -114,6 +114,7 @@ final class APIClient: Sendable {
     func send(_ request: APIRequest, until limit: LeaseClock.Instant? = nil, onLine: HTTPConnection.LineReader? = nil)
         async throws -> Reply
     {
+        guard !pool.isClosed else { throw LockError.closed(store: label) }
         if let end = throttleEnd(request.priority), clock.now < end, let error = health.throttle?.error { throw error }
         let body = try request.body?.text
         func send(_ credentials: Credentials) async throws -> Reply {
@@ -185,7 +186,7 @@ final class APIClient: Sendable {
         }
         let server = ServerClock(date: date, sent: sent, received: now)
         if request.verb != .watch {
-            state.withLock { ($0.server, $0.hasWarned) = (server.refined(by: $0.server), false) }
+            state.withLock { ($0.server, $0.hasWarned) = (server, false) }
         }
         return Reply(body: status < 300 ? body : nil, server: server)
     }
@@ -205,7 +206,7 @@ final class APIClient: Sendable {
                 return .unreachable(store: label, reason: reason)
             }
             guard error.isOutage else { return error }
-            state.lastOutage = now
+            if request.verb != .watch { state.lastOutage = now }
             if let seconds = head.headers.first(name: "Retry-After").flatMap({ UInt32($0) })
                 ?? (head.status.code == 429 ? 1 : nil)
             {

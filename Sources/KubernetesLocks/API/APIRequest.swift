@@ -40,9 +40,14 @@ struct APIRequest: Sendable {
             switch status {
             case 401:
                 .denied(store: store, reason: "the server rejects the credentials; renew the token or certificate")
+            case 403 where message.split(separator: "\"").contains("system:anonymous"):
+                .denied(store: store, reason: "the context has no credentials; give its user a token or a certificate")
             // An admission controller or a quota answers with 403, too.
             case 403 where message.split(separator: " ").contains("cannot"):
-                .denied(store: store, reason: "\(message); add the verb \"\(verb)\" on leases to its Role")
+                .denied(
+                    store: store,
+                    reason: "\(message); check the namespace, or add the verb \"\(verb)\" on leases to its Role"
+                )
             case 403: .denied(store: store, reason: message)
             case 408, 429, 500...: .unreachable(store: store, reason: message)
             default: .storeFailed(store: store, reason: "cannot \(verb) the Lease: \(message)")

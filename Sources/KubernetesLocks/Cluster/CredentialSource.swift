@@ -79,10 +79,11 @@ struct CredentialSource: Sendable {
             ]
         }
         var plugin = Subprocess(
+            title: "the credential plugin \(excerpt(command))",
             words: [command.contains("/") ? context.resolve(command) : command]
                 + exec["args"].elements.map { $0.string ?? "" },
             variables: context.variables,
-            advice: exec["installHint"].string.map(excerpt) ?? "install this credential plugin of the kubeconfig"
+            advice: exec["installHint"].string.map(excerpt) ?? "install it"
         )
         for pair in exec["env"].elements { plugin.variables[pair["name"].string ?? ""] = pair["value"].string ?? "" }
         plugin.variables["KUBERNETES_EXEC_INFO"] = try? info.text

@@ -59,6 +59,7 @@ struct KubeContext: Sendable, CustomReflectable {
         folder = first.lastIndex(of: "/").map { String(first[...$0]) } ?? "./"
         if let direct { return direct }
         let kubectl = Subprocess(
+            title: "cannot read the context in \(excerpt(first)): kubectl",
             words: ["kubectl", "config", "view", "--minify", "--flatten", "-o", "json"]
                 + (context.map { ["--context=\($0)"] } ?? []),
             variables: variables.merging(["KUBECONFIG": paths]) { $1 },
@@ -74,7 +75,7 @@ struct KubeContext: Sendable, CustomReflectable {
         func find(_ kind: String, _ name: String?) throws(LockError) -> JSON {
             if let found = file[kind + "s"].elements.first(where: { $0["name"].string == name }) { return found[kind] }
             throw .invalid(
-                "the kubeconfig has no \(kind) \"\(excerpt(name ?? ""))\"; name one of its contexts with ?context="
+                "the kubeconfig has no \(kind) \"\(excerpt(name ?? ""))\"; name one of 'kubectl config get-contexts' with ?context="
             )
         }
         name = wanted ?? file["current-context"].string

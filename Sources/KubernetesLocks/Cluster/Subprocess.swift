@@ -9,6 +9,8 @@ import SystemCLibrary
 
 /// Runs `kubectl` or a credential plugin. It has no standard input, and shares standard error.
 struct Subprocess: Sendable {
+    /// For messages.
+    let title: String
     var words: [String]
     /// Added to the environment of this process.
     var variables: [String: String]
@@ -48,7 +50,7 @@ struct Subprocess: Sendable {
         )
     }
 
-    private func failure(_ text: String) -> LockError { .invalid("\(excerpt(words[0])) \(text)") }
+    private func failure(_ text: String) -> LockError { .invalid("\(title) \(text)") }
 
     private func spawn(output: Int32) throws(LockError) -> pid_t {
         #if os(Linux) || os(macOS)

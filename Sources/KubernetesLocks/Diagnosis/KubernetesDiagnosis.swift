@@ -48,6 +48,7 @@ struct KubernetesDiagnosis {
         let reply = try await api.read(request)
         let clock = Finding.clock(reply.server.date + .milliseconds(500), asked: asked, answered: checkup.wallClock.now)
         let roundTrip = try await checkup.medianTime { _ = try await api.read(request) }
+        let missing = try await missingVerbs()
         let findings: [Finding] = [
             Finding.Check.connection.ok(
                 "Kubernetes \(excerpt(reply.body?["gitVersion"].string ?? "")) at \(api.cluster.address)"
@@ -58,12 +59,12 @@ struct KubernetesDiagnosis {
                 limit: min(.seconds(1), checkup.ttl / 6),
                 remedy: "Run the clients closer to the cluster."
             ),
-            clock, try await rights(),
+            clock, Self.rights(missing),
         ]
-        return findings + (findings.isFit ? await trial() : [.skippedTrial])
+        return try await findings + (findings.isFit ? trial(mayDelete: !missing.contains(.delete)) : [.skippedTrial])
     }
 
-    private func rights() async throws -> Finding {
+    private func missingVerbs() async throws -> [APIRequest.Verb] {
         var missing: [APIRequest.Verb] = []
         for verb in APIRequest.Verb.allCases {
             let attributes: JSON = [
@@ -77,9 +78,15 @@ struct KubernetesDiagnosis {
             )
             if try await api.read(review).body?["status"]["allowed"] != .bool(true) { missing.append(verb) }
         }
+        return missing
+    }
+
+    private static func rights(_ missing: [APIRequest.Verb]) -> Finding {
         guard !missing.isEmpty else { return Finding.Check.rights.ok("the Role has all verbs on leases") }
-        let found = "the Role lacks \(missing.map(\.rawValue).joined(separator: ", ")) on leases"
-        return Set(missing).isSubset(of: [.list, .delete])
+        let needed = missing.filter { $0 != .list && $0 != .delete }
+        let found =
+            "the Role lacks \((needed.isEmpty ? missing : needed).map(\.rawValue).joined(separator: ", ")) on leases"
+        return needed.isEmpty
             ? Finding.Check.rights.ok("\(found), so idle Leases are not swept")
             : Finding.Check.rights.unfit(
                 found,
@@ -87,8 +94,15 @@ struct KubernetesDiagnosis {
             )
     }
 
-    private func trial() async -> [Finding] {
-        let (name, other) = (checkup.scratchName(), checkup.scratchName())
+    /// Leases that cannot be deleted are used again, by one doctor at a time.
+    private func trial(mayDelete: Bool) async throws -> [Finding] {
+        if mayDelete { return await trial(checkup.scratchName(), checkup.scratchName()) }
+        return try await LockService(store).withLock("dlock-doctor-0", timeout: .seconds(120)) {
+            await trial("dlock-doctor-1", "dlock-doctor-2")
+        }
+    }
+
+    private func trial(_ name: String, _ other: String) async -> [Finding] {
         var findings = [
             await checkup.trial(of: name, and: other) { _ in
                 let platform = try ClientPlatform(

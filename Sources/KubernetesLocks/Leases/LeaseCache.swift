@@ -42,8 +42,9 @@ final class LeaseCache: Sendable {
         guard let view = self[name], let object = view.object, view.server.sent.duration(to: now) < .seconds(60) else {
             return nil
         }
-        let isQuiet = view.received.duration(to: now) < .seconds(1) && object.annotation.record.entries.isEmpty
-        return object.wakes(client) || isQuiet ? view : nil
+        // Right after a release, a new request is as likely to come first as the next holder's acceptance.
+        let limit = object.annotation.record.entries.isEmpty ? Duration.seconds(1) : .milliseconds(50)
+        return object.wakes(client) || view.received.duration(to: now) < limit ? view : nil
     }
 
     func take(_ reply: APIClient.Reply, of name: LockName) throws(LockError) -> LeaseView {

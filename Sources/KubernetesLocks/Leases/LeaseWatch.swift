@@ -59,10 +59,16 @@ final class LeaseWatch: Sendable {
                 failingSince = nil
             } catch let error as LockError {
                 if case .closed = error { return }
-                let since = next < api.clock.now && error.isOutage ? api.clock.now : failingSince ?? start
-                let retry = api.retryTime(after: error, since: since, .watch, &backoff)
-                if retry == nil { receiver.watchFailed(error) }
-                (next, failingSince) = (retry ?? start.advanced(by: .seconds(10)), since)
+                let now = api.clock.now
+                // A stream that has served for a while begins a new series.
+                let since = start.duration(to: now) > .seconds(10) ? now : failingSince ?? now
+                (next, failingSince) = (api.retryTime(after: error, since: since, .watch, &backoff) ?? next, since)
+                if since.duration(to: now) > .seconds(error.isOutage ? 15 : 3) {
+                    // After a refusal, only the next claim tries again.
+                    state.withLock { $0.isRunning = error.isOutage }
+                    receiver.watchFailed(error)
+                    guard error.isOutage else { return }
+                }
             } catch {}
             guard await api.platform.tasks.pause(for: api.clock.now.duration(to: next), on: api.clock) else { return }
         }

@@ -17,13 +17,18 @@ final class LeaseWriter: Sendable {
         var conflicts = 0
         /// The cache is of use only with a higher version.
         var staleVersion: UInt64 = 0
-        var isWriting = false
+        /// How many changes the write in flight has.
+        var writing = 0
         /// Whether an earlier write may still arrive.
         var mustWrite = false
     }
 
-    /// Each may issue a token, and so may each waiter.
-    private static let mostChanges = Int(LeaseObject.tokensPerWrite) - Annotation.mostClaims
+    private enum Outcome {
+        /// So many changes are done, by a request that left after `sent`.
+        case done(count: Int, sent: LeaseClock.Instant)
+        case again
+        case yielded
+    }
 
     let cache: LeaseCache
     let sweeper: LeaseSweeper
@@ -66,19 +71,22 @@ final class LeaseWriter: Sendable {
             let (start, priority) = (clock.now, isUrgent ? ConnectionPool.Priority.urgent : .normal)
             var next: LeaseClock.Instant?
             do {
-                if let sent = try await attempt(batch, name, priority, &attempts) {
-                    for change in batch { change.finish(.success(sent)) }
-                    continue
+                switch try await attempt(batch, name, priority, &attempts) {
+                case .done(let count, let sent): for change in batch.prefix(count) { change.finish(.success(sent)) }
+                case .yielded: next = clock.now.advanced(by: .seconds(1))
+                case .again:
+                    // Holders hardly back off, unless there are many of them.
+                    let holders = cache[name]?.annotation.record.holders.count ?? 0
+                    let factor = min(1 << min(attempts.conflicts, 10) - 1, isUrgent ? max(0, holders - 1) : .max)
+                    let least = Duration.milliseconds(attempts.conflicts > 5 ? 300 : 0)
+                    let pause = min(max(least, start.duration(to: clock.now) * factor), .seconds(2))
+                    next = clock.now.advanced(by: random.jitter(upTo: pause))
                 }
-                // Holders back off only when there are many of them.
-                let holders = cache[name]?.annotation.record.holders.count ?? 0
-                let factor = min(1 << min(attempts.conflicts, 10) - 1, isUrgent ? max(0, holders - 1) : .max)
-                next = clock.now.advanced(
-                    by: random.jitter(upTo: min(start.duration(to: clock.now) * factor, .seconds(2)))
-                )
             } catch {
-                let mayBeWritten = attempts.isWriting && (error as? LockError)?.isRefusal != true
-                for change in batch { change.retry(after: error, mayBeWritten: mayBeWritten) }
+                let mayBeWritten = attempts.writing > 0 && (error as? LockError)?.isRefusal != true
+                for (index, change) in batch.enumerated() {
+                    change.retry(after: error, mayBeWritten: mayBeWritten && index < attempts.writing)
+                }
                 (attempts.mustWrite, attempts.staleVersion) = (attempts.mustWrite || mayBeWritten, .max)
                 next = api.retryTime(after: error, since: attempts.start, priority, &attempts.backoff)
                 if next == nil { for change in batch { change.finish(.failure(error)) } }
@@ -93,20 +101,17 @@ final class LeaseWriter: Sendable {
         lanes.withLock { lanes in
             let lane = Lane(changes: lanes[name]?.changes.filter { !$0.isDone } ?? [])
             lanes[name] = lane.changes.isEmpty ? nil : lane
-            return lane.changes.isEmpty ? nil : (Array(lane.changes.prefix(Self.mostChanges)), lane.hurry)
+            return lane.changes.isEmpty ? nil : (lane.changes, lane.hurry)
         }
     }
 
-    /// Returns the time before the write; `nil` if another attempt is needed.
     private func attempt(
         _ batch: [any PendingChange],
         _ name: LockName,
         _ priority: ConnectionPool.Priority,
         _ attempts: inout Attempts
-    )
-        async throws -> LeaseClock.Instant?
-    {
-        attempts.isWriting = false
+    ) async throws -> Outcome {
+        attempts.writing = 0
         let guess = cache.guess(name).flatMap { $0.object?.version ?? 0 > attempts.staleVersion ? $0 : nil }
         let read = APIRequest(verb: .get, path: cache.path(of: name), priority: priority)
         let view = if let guess { guess } else { try cache.take(await api.send(read), of: name) }
@@ -115,37 +120,40 @@ final class LeaseWriter: Sendable {
         let write = LockRecord.Write(
             client: cache.client,
             stamp: .init(write: before.lastWrite.write &+ 1, time: time),
-            floor: view.object?.tokenFloor(at: view.server.earliest(at: now)) ?? FencingToken(rawValue: 0),
+            token: view.object?.nextToken(at: view.server.earliest(at: now)) ?? FencingToken(rawValue: 1),
             wallTime: wallClock.now
         )
-        var next = before
-        for change in batch where !change.isDone { change.apply(to: &next, write) }
-        guard let object = view.object else {
-            guard next != before else { return now }
-            try await create(name, &attempts)
-            return nil
-        }
-        guard next != before || attempts.mustWrite || batch.contains(where: { $0.purpose == .release }) else {
-            // Only a write proves that the cache was right.
-            attempts.staleVersion = .max
-            return guess == nil ? now : nil
+        var (next, count) = (before, 0)
+        for change in batch where next.record.lastToken == before.record.lastToken {
+            if !change.isDone { change.apply(to: &next, write) }
+            count += 1
         }
         try next.record.promote(write)
-        (next.lastWrite, attempts.isWriting) = (write.stamp, true)
-        let reply = try await api.send(
-            APIRequest(verb: .update, path: read.path, body: object.replaced(by: next, at: time), priority: priority)
-        )
+        guard let object = view.object else {
+            guard next != before else { return .done(count: count, sent: now) }
+            try await create(name, &attempts)
+            return .again
+        }
+        // Only a write proves that the cache was right.
+        attempts.staleVersion = .max
+        let purposes = Set(batch.map(\.purpose))
+        guard next != before || attempts.mustWrite || purposes.contains(.release) else {
+            return guess == nil ? .done(count: count, sent: now) : .again
+        }
+        let isOfWaiters = !purposes.contains(.holding) && next.record.holders == before.record.holders
+        if isOfWaiters, view.yieldsToHolder(isWithdrawal: purposes.contains(.release), at: now) { return .yielded }
+        (next.lastWrite, attempts.writing) = (write.stamp, count)
+        let body = object.replaced(by: next, at: time)
+        let reply = try await api.send(APIRequest(verb: .update, path: read.path, body: body, priority: priority))
         guard reply.body != nil else {
             (attempts.conflicts, attempts.staleVersion) = (attempts.conflicts + 1, object.version)
-            return nil
+            return .again
         }
         guard try cache.take(reply, of: name).annotation.lastWrite == write.stamp else {
-            throw LockError.storeFailed(
-                store: api.label,
-                reason: "the annotation \(Annotation.key) was not stored; allow it in the admission rules"
-            )
+            let reason = "the annotation \(Annotation.key) was not stored; allow it in the admission rules"
+            throw LockError.storeFailed(store: api.label, reason: reason)
         }
-        return now
+        return .done(count: count, sent: now)
     }
 
     private func create(_ name: LockName, _ attempts: inout Attempts) async throws {

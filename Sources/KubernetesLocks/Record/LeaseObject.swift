@@ -8,8 +8,6 @@ struct LeaseObject: Sendable {
     static let groups: UInt64 = 16
     /// The server derives the field manager from it.
     static let userAgent = "dlock"
-    /// A write issues at most so many tokens.
-    static let tokensPerWrite: UInt64 = 512
     private static let wakePrefix = "wake.dlock/"
 
     let json: JSON
@@ -45,10 +43,10 @@ struct LeaseObject: Sendable {
 
     func wakes(_ client: UInt64) -> Bool { metadata["labels"][Self.wakeLabel(of: client)] != .null }
 
-    /// Rises after a deletion, by the version, and after a restore, by the time. Huge versions are timestamps.
-    func tokenFloor(at time: UnixTime) -> FencingToken {
-        let writes = version + min(version, 1 << 40) * (Self.tokensPerWrite - 1)
-        return FencingToken(rawValue: UInt64(max(0, time.seconds)) * 1_000_000 + writes)
+    /// Rises after a deletion, by the version, and after a restore, by the time.
+    func nextToken(at time: UnixTime) -> FencingToken {
+        let floor = UInt64(max(0, time.seconds)) * 1_000_000 + version
+        return FencingToken(rawValue: max(floor, annotation.record.lastToken.rawValue + 1))
     }
 
     /// `renewTime` is by the foreigner's clock, so only its change counts. `managedFields` has the server's time.

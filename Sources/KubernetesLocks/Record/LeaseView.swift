@@ -2,6 +2,8 @@ import DistributedLocks
 
 /// A version of a lock, and when its entries expire on this client's clock. The server expires nothing.
 struct LeaseView: Sendable {
+    private static let arrivalGap = Duration.milliseconds(30)
+
     let name: LockName
     /// `nil` if there is no Lease.
     let object: LeaseObject?
@@ -82,9 +84,35 @@ struct LeaseView: Sendable {
     func nextCheck(for waiting: Set<OwnerID>, at now: LeaseClock.Instant) -> LeaseClock.Instant? {
         guard !waiting.isEmpty else { return nil }
         let record = live(at: now).record
+        // Hand-overs without a gap would starve arrivals. So in a long queue an offer waits for another write.
+        let gapEnd = received.advanced(by: Self.arrivalGap)
+        if now < gapEnd, record.waiters.count >= 4, let offer = record.holders.last, offer.state == .offered,
+            offer.stamp == annotation.lastWrite, waiting.contains(offer.owner), !record.canPromote
+        {
+            return gapEnd
+        }
         let settled = record.entries.filter { $0.state == .waiting || $0.state == .held }.map(\.owner)
         if record.canPromote || !waiting.isSubset(of: settled) { return now }
-        guard let first = record.waiters.first, waiting.contains(first.owner) else { return nil }
-        return record.holders.map(expiry).min()
+        if let first = record.waiters.first, waiting.contains(first.owner) { return record.holders.map(expiry).min() }
+        // If a later waiter had to make an offer, the first one is probably dead.
+        let own = Set(record.waiters.filter { waiting.contains($0.owner) }.map(\.stamp))
+        return record.holders.filter { $0.state == .offered && own.contains($0.stamp) }.map(expiry).min()
+    }
+
+    /// Whether waiters have to pause, since their writes may be why a renewal is overdue.
+    ///
+    /// A dead holder and a detached lease look the same, so there are only two short pauses. The second one also holds
+    /// back withdrawals, whose clients may not stay for it.
+    func yieldsToHolder(isWithdrawal: Bool, at now: LeaseClock.Instant) -> Bool {
+        annotation.record.holders.contains { holder in
+            // The server's clock is too coarse for shorter leases.
+            guard holder.state == .held, holder.lifetime >= .seconds(5), let time = holder.stamp.time else {
+                return false
+            }
+            let (age, length) = (server.latest(at: now) - time - .seconds(1), min(.seconds(4), holder.lifetime / 4))
+            return (isWithdrawal ? [2] : [3, 2]).map { holder.lifetime / $0 }.contains {
+                $0 <= age && age < $0 + length
+            }
+        }
     }
 }

@@ -9,12 +9,6 @@ struct ServerClock: Sendable {
 
     func earliest(at now: LeaseClock.Instant) -> UnixTime { date + received.duration(to: now) * 0.99 }
     func latest(at now: LeaseClock.Instant) -> UnixTime { date + (.seconds(1) + sent.duration(to: now) * 1.01) }
-
-    /// A lower bound that also advances within a second, as long as an earlier one agrees with this `Date`.
-    func refined(by last: ServerClock?) -> ServerClock {
-        guard let time = last?.earliest(at: received), time.seconds == date.seconds else { return self }
-        return ServerClock(date: time, sent: sent, received: received)
-    }
 }
 
 extension UnixTime {

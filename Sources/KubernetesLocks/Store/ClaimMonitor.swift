@@ -5,9 +5,17 @@ import Synchronization
 
 /// The holders, waiters and observers of one store. It tells them what the latest view of their Lease means.
 final class ClaimMonitor: Sendable {
+    private struct Hold: Equatable {
+        let owner: OwnerID
+        let mode: LockMode
+        let token: FencingToken
+
+        init(_ entry: RecordEntry) { (owner, mode, token) = (entry.owner, entry.mode, entry.token) }
+    }
+
     private struct Observer {
         weak var signal: ChangeSignal?
-        let holders: [OwnerID]
+        let holders: [Hold]
         let end: LeaseClock.Instant
     }
 
@@ -81,7 +89,7 @@ final class ClaimMonitor: Sendable {
 
     /// Raises `signal` when the holders are no longer those of `view`, or at `end`.
     func observe(_ view: LeaseView, at now: LeaseClock.Instant, _ signal: ChangeSignal, until end: LeaseClock.Instant) {
-        let holders = view.live(at: now).record.holders.map(\.owner)
+        let holders = view.live(at: now).record.holders.map(Hold.init)
         update(view.name) { interest, _ in
             interest.observers.append(Observer(signal: signal, holders: holders, end: end))
         }
@@ -105,7 +113,7 @@ final class ClaimMonitor: Sendable {
             let (view, now) = (cache[name], api.clock.now)
             guard let view else { return (false, interest.reads == 0) }
             let record = view.live(at: now).record
-            let holders = record.holders.map(\.owner)
+            let holders = record.holders.map(Hold.init)
             let start = interest.observers.partition {
                 $0.signal == nil || $0.holders != holders || $0.end <= now || view.object == nil
             }
@@ -182,9 +190,8 @@ extension ClaimMonitor: WatchReceiver {
 
     /// Without events, waiters would miss their turns.
     func watchFailed(_ error: LockError) {
-        if waiters?.hasWaiters != true, !state.withLock({ exchange(&$0.hasWarned, with: true) }) {
-            api.platform.logger.warning("changes are noticed late: \(error)")
-        }
-        waiters?.failWaiters(error) { _ in true }
+        if let waiters, waiters.hasWaiters, !error.isOutage { return waiters.failWaiters(error) { _ in true } }
+        guard !state.withLock({ exchange(&$0.hasWarned, with: true) }) else { return }
+        api.platform.logger.warning("the watch fails, so changes are noticed late: \(error)")
     }
 }

@@ -29,7 +29,7 @@ extension KubernetesStore {
         let (observers, end) = (view.live(at: now).observers, view.server.latest(at: now) + Self.observation)
         if let until = observers[cache.client], end <= until { return true }
         guard observers.count < Self.mostObservers || observers[cache.client] != nil,
-            !isReadOnly.load(ordering: .relaxed)
+            observerDenial.withLock({ $0 }).map({ $0.duration(to: now) > Self.observation }) ?? true
         else { return false }
         do {
             return try await change(view.name, .waiting) { annotation, write, _ in
@@ -38,7 +38,7 @@ extension KubernetesStore {
                     || annotation.observers.removeValue(forKey: write.client) == nil
             }.value
         } catch let error as LockError where error.cause == .server(code: "403") && !error.isOutage {
-            isReadOnly.store(true, ordering: .relaxed)
+            observerDenial.withLock { $0 = now }
             return false
         }
     }
@@ -54,9 +54,9 @@ extension KubernetesStore {
         }
     }
 
-    /// The note beside `name`, and the time of the server, up to a second behind; see `LockStore.note`.
+    /// The note beside `name`, and the time of the server in whole seconds; see `LockStore.note`.
     public func note(of name: LockName) async throws -> LockNote {
         let view = try await cache.read(name)
-        return LockNote(bytes: view.annotation.note?.bytes ?? [], storeTime: (api.health.server ?? view.server).date)
+        return LockNote(bytes: view.annotation.note?.bytes ?? [], storeTime: view.server.date)
     }
 }

@@ -23,8 +23,8 @@ public final class KubernetesStore: LockStore {
     let writer: LeaseWriter
     let monitor: ClaimMonitor
     let waiters: QueueClient
-    /// Set when the Role does not let an observer register.
-    let isReadOnly = Atomic(false)
+    /// When an observer was last denied its registration.
+    let observerDenial = Mutex<LeaseClock.Instant?>(nil)
     private let shutdown: StoreShutdown
 
     /// Makes a store; connects when it is first used. A kubeconfig in YAML blocks this call while `kubectl` reads it.
@@ -107,7 +107,14 @@ public final class KubernetesStore: LockStore {
             monitor.review(name)
             return result
         } catch let failure as RequestFailure {
-            throw failure.lockError(store: label)
+            guard let last = api.health.server?.received, last.duration(to: clock.now) < .seconds(2) else {
+                throw failure.lockError(store: label)
+            }
+            throw LockError.unreachable(
+                store: label,
+                reason:
+                    "no write to the Lease \(name.leaseName) has succeeded in time; too many clients may be using it"
+            )
         }
     }
 

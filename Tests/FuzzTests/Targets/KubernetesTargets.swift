@@ -16,7 +16,7 @@ extension FuzzTarget {
         let write = LockRecord.Write(
             client: 1,
             stamp: .init(write: 0, time: time),
-            floor: object.tokenFloor(at: time),
+            token: object.nextToken(at: time),
             wallTime: time
         )
         var next = view.live(at: now)
