@@ -117,6 +117,17 @@ import Testing
         }
     }
 
+    @Test func `A reader that does not wait joins readers that are still being promoted`() async throws {
+        try await TestNamespace().withProxy { silent, other, proxy in
+            let writer = try await other.lock("a").acquire()
+            for _ in 0..<3 { _ = try await silent.readWriteLock("a").read.queue() }
+            proxy.stall()
+            await writer.release()
+            try await other.readWriteLock("a").read.expectFree()
+            proxy.flow()
+        }
+    }
+
     @Test func `The errors of a gateway and of a watch cost no lock`() async throws {
         try await TestNamespace().withProxy { locks, other, proxy in
             let lease = try await other.lock("a").acquire()

@@ -16,6 +16,9 @@ protocol PendingChange: AnyObject, Sendable {
 enum ChangePurpose {
     /// Backs off after a conflict.
     case waiting
+    /// The same for a caller that does not wait, and so cannot pause for a holder.
+    case trying
+    /// Goes before the others, each of which may need a write of its own.
     case holding
     /// Writes even if nothing changes, so that a late copy of the claim's request gets a conflict.
     case release

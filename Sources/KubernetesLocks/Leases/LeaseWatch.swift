@@ -42,6 +42,7 @@ final class LeaseWatch: Sendable {
 
     private func run(_ receiver: some WatchReceiver) async {
         var (backoff, failingSince) = (Backoff(random: api.platform.random), LeaseClock.Instant?.none)
+        var wasOutage = false
         while state.withLock({ state in
             state.isRunning = !receiver.names.isEmpty
             return state.isRunning
@@ -61,10 +62,11 @@ final class LeaseWatch: Sendable {
                 if case .closed = error { return }
                 let now = api.clock.now
                 // A stream that has served for a while begins a new series.
-                let since = start.duration(to: now) > .seconds(10) ? now : failingSince ?? now
+                let isOtherKind = exchange(&wasOutage, with: error.isOutage) != error.isOutage
+                let since = isOtherKind || start.duration(to: now) > .seconds(10) ? now : failingSince ?? now
                 (next, failingSince) = (api.retryTime(after: error, since: since, .watch, &backoff) ?? next, since)
                 if since.duration(to: now) > .seconds(error.isOutage ? 15 : 3) {
-                    // After a refusal, only the next claim tries again.
+                    // After a refusal, the receiver starts it again.
                     state.withLock { $0.isRunning = error.isOutage }
                     receiver.watchFailed(error)
                     guard error.isOutage else { return }

@@ -2,7 +2,7 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Changes Leases by compare-and-swap. The changes of one name keep their order, and share their writes.
+/// Changes Leases by compare-and-swap. The changes of one name share their writes. A release never passes a request.
 final class LeaseWriter: Sendable {
     private struct Lane {
         var changes: [any PendingChange] = []
@@ -21,6 +21,14 @@ final class LeaseWriter: Sendable {
         var writing = 0
         /// Whether an earlier write may still arrive.
         var mustWrite = false
+        var yieldingSince: LeaseClock.Instant?
+
+        /// The pauses for several holders must not add up to a request timeout.
+        mutating func mayYield(at now: LeaseClock.Instant) -> Bool {
+            let since = yieldingSince ?? now
+            yieldingSince = since
+            return since.duration(to: now) < .milliseconds(3_500)
+        }
     }
 
     private enum Outcome {
@@ -67,7 +75,7 @@ final class LeaseWriter: Sendable {
             let isOffered = cache[name]?.annotation.record.holders.contains {
                 $0.state == .offered && $0.client == cache.client
             }
-            let isUrgent = isOffered == true || batch.contains { $0.purpose != .waiting }
+            let isUrgent = isOffered == true || batch.contains { $0.purpose == .holding || $0.purpose == .release }
             let (start, priority) = (clock.now, isUrgent ? ConnectionPool.Priority.urgent : .normal)
             var next: LeaseClock.Instant?
             do {
@@ -99,7 +107,8 @@ final class LeaseWriter: Sendable {
 
     private func nextBatch(_ name: LockName) -> ([any PendingChange], Latch<Void>)? {
         lanes.withLock { lanes in
-            let lane = Lane(changes: lanes[name]?.changes.filter { !$0.isDone } ?? [])
+            let open = lanes[name]?.changes.filter { !$0.isDone } ?? []
+            let lane = Lane(changes: open.filter { $0.purpose == .holding } + open.filter { $0.purpose != .holding })
             lanes[name] = lane.changes.isEmpty ? nil : lane
             return lane.changes.isEmpty ? nil : (lane.changes, lane.hurry)
         }
@@ -140,8 +149,12 @@ final class LeaseWriter: Sendable {
         guard next != before || attempts.mustWrite || purposes.contains(.release) else {
             return guess == nil ? .done(count: count, sent: now) : .again
         }
-        let isOfWaiters = !purposes.contains(.holding) && next.record.holders == before.record.holders
-        if isOfWaiters, view.yieldsToHolder(isWithdrawal: purposes.contains(.release), at: now) { return .yielded }
+        let isOfWaiters = purposes.isSubset(of: [.waiting, .release]) && next.record.holders == before.record.holders
+        if isOfWaiters, view.yieldsToHolder(isWithdrawal: purposes.contains(.release), at: now),
+            attempts.mayYield(at: now)
+        {
+            return .yielded
+        }
         (next.lastWrite, attempts.writing) = (write.stamp, count)
         let body = object.replaced(by: next, at: time)
         let reply = try await api.send(APIRequest(verb: .update, path: read.path, body: body, priority: priority))

@@ -190,6 +190,11 @@ extension ClaimMonitor: WatchReceiver {
 
     /// Without events, waiters would miss their turns.
     func watchFailed(_ error: LockError) {
+        if !error.isOutage {
+            api.timers.schedule(at: api.clock.now.advanced(by: .seconds(30))) { [self] in
+                if let name = names.first { watch.start(for: name, self) }
+            }
+        }
         if let waiters, waiters.hasWaiters, !error.isOutage { return waiters.failWaiters(error) { _ in true } }
         guard !state.withLock({ exchange(&$0.hasWarned, with: true) }) else { return }
         api.platform.logger.warning("the watch fails, so changes are noticed late: \(error)")

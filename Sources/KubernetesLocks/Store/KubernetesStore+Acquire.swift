@@ -39,12 +39,19 @@ private final class LeaseAcquire: QueueRequest {
     func ask(_ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws -> QueueAnswer {
         try Task.checkCancellation()
         let (claimant, mayWait, label) = (claimant.queued(at: attempt.queuedAt), mayWait, store.label)
-        let change = store.writer.submit(claimant.claim.name, .waiting) { annotation, write, _ in
-            (try annotation.ask(claimant, mayWait: mayWait, write, store: label), annotation.blocker)
+        let change = store.writer.submit(claimant.claim.name, mayWait ? .waiting : .trying) { annotation, write, _ in
+            // Each write promotes one waiter. Only after the last one is it known whether the name is busy.
+            let isEarly = !mayWait && annotation.record.canPromote
+            return (
+                isEarly ? nil : try annotation.ask(claimant, mayWait: mayWait, write, store: label), annotation.blocker
+            )
         }
         do {
             let ((answer, blocker), sent) = try await change.value(until: deadline, api.timers)
             switch answer {
+            case nil:
+                mayBeWritten = mayBeWritten || change.mayBeWritten
+                return .declined(queuedAt: 0)
             case .granted(let token): return .granted(ServerGrant(token: token, confirmed: sent))
             case .queued(let place, let ahead):
                 guard mayWait else { return .busy(Contention(holders: blocker.holders, ahead: ahead)) }
@@ -56,7 +63,7 @@ private final class LeaseAcquire: QueueRequest {
             }
         } catch {
             // After a timeout or a cancellation the write may be in flight.
-            mayBeWritten = change.mayBeWritten || (error as? LockError)?.isOutage ?? true
+            mayBeWritten = mayBeWritten || change.mayBeWritten || (error as? LockError)?.isOutage ?? true
             throw error
         }
     }
