@@ -26,20 +26,20 @@ struct StoreList {
             + kind.forms.flatMap { TextWidth.entry($0.url, sentence($0.meaning), columns: columns) }
     }
 
-    /// First the options that several kinds have in common, then those of each.
+    /// Each option once, grouped by the kinds that have it; the most common ones first.
     private var options: [String] {
-        let servers = kinds.filter { !$0.options.isEmpty && $0.passwordVariable != nil }
-        let common = (servers.first?.options ?? []).filter { option in
-            servers.count > 1 && servers.allSatisfy { $0.options.contains(option) }
+        let lists = kinds.map(\.options)
+        var groups: [(kinds: [String], options: [StoreOption])] = []
+        for option in lists.joined() {
+            let names = zip(kinds, lists).filter { $1.contains(option) }.map(\.0.name)
+            let index = groups.firstIndex { $0.kinds == names } ?? groups.count
+            if index == groups.count { groups.append((names, [])) }
+            if !groups[index].options.contains(option) { groups[index].options.append(option) }
         }
-        let all = servers.map(\.name).joined(separator: " and ")
-        return section("Options in the URLs of \(all), written ?timeout=5s&connect-wait=1m:", common)
-            + kinds.flatMap { kind in
-                section(
-                    "Options of \(kind.name):",
-                    kind.options.filter { !common.contains($0) || kind.passwordVariable == nil }
-                )
-            }
+        return groups.sorted { $0.kinds.count > $1.kinds.count }.enumerated().flatMap { index, group in
+            let example = index == 0 ? ", written ?timeout=5s&connect-wait=1m" : ""
+            return section("Options of \(group.kinds.joined(separator: ", "))\(example):", group.options)
+        }
     }
 
     private func section(_ title: String, _ options: [StoreOption]) -> [String] {

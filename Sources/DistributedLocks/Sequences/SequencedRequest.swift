@@ -47,8 +47,16 @@ package struct SequencedRequest: Sendable {
         let start = service.clock.now
         var (rest, passed) = (timeout, [Waiter]())
         while true {
-            let leases = try await wait { [rest] in
-                try await group.acquireForLater(timeout: rest, onQueued: onQueued, beforeWaiting: beforeWaiting)
+            let leases: LeaseGroup
+            do {
+                leases = try await wait { [rest] in
+                    try await group.acquireForLater(timeout: rest, onQueued: onQueued, beforeWaiting: beforeWaiting)
+                }
+            } catch LockError.timedOut(let name, _, let contention) {
+                throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
+            } catch LockError.busy(let name, let contention) where timeout ?? .zero > .zero && rest ?? .zero <= .zero {
+                // Its time ran out while it stepped aside.
+                throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
             }
             do {
                 let higher = try await leases.whileHeld { [passed] in try await begin(ignoring: passed) }

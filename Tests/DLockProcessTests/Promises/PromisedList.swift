@@ -43,7 +43,12 @@ enum PromisedList: String {
     func expectNothingMore(than today: Set<String>) throws {
         try write(today)
         for commit in Self.commits {
-            let new = today.subtracting(try lines(of: commit)).sorted()
+            // No script of that version calls a later subcommand.
+            let commands = Set(try Self.arguments.lines(of: commit).map { $0.split(separator: " ").prefix(2) })
+            let new = today.subtracting(try lines(of: commit)).sorted().filter { line in
+                let words = line.split(separator: " ")
+                return words.count <= 2 || words[1].hasPrefix("-") || commands.contains(words.prefix(2))
+            }
             #expect(new.isEmpty, "scripts that were written for \(commit) do not say this: give it a default")
         }
     }
