@@ -4,13 +4,6 @@ import Testing
 /// The Swift code of README.md and docs/library.md is here once more, line by line, so that it is compiled and run; a
 /// test compares them.
 @Suite struct ReadmeTests {
-    struct Database: Sendable {
-        func save(_ order: String, ifNewerThan token: FencingToken) async throws {}
-    }
-
-    private let db = Database()
-    private let order = "an order"
-
     private func report() async throws -> String { "written" }
 
     private func train(token: FencingToken) async throws -> FencingToken { token }
@@ -28,13 +21,13 @@ import Testing
     }
 
     @Test func `The first example works`() async throws {
-        // One machine. For many: RedisStore("redis://db1") or ZooKeeperStore("zookeeper://zk1/locks").
+        // One machine. For many: RedisStore("redis://db1") or PostgresStore("postgres://app@db1:5432/shop").
         let locks = LockService(try FileStore(directory: FileStore.defaultDirectory()))
         // Other tests use these names in the same folder, in other processes.
         let turn = try await locks.lock("tests/first-example").acquire()
 
         try await locks.lock("orders/42").withLock { lease in  // waits its turn
-            try await db.save(order, ifNewerThan: lease.fencingToken)
+            print("has the lock, with token \(lease.fencingToken)")
         }  // released: on return, on throw, on cancellation
 
         // the short form; the body may also take the lease
