@@ -189,4 +189,5 @@ def main() -> None:
     print(f"\nbytes of a held lock: {held.bytes_of_lock:,.0f}\nbytes of a waiter: {awaited.bytes_of_waiter:,.0f}")
 
 
-main()
+if __name__ == "__main__":
+    main()
