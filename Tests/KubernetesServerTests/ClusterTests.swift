@@ -87,6 +87,27 @@ import Testing
         }
     }
 
+    @Test func `After a restore of etcd the holder is lost, and tokens still increase`() async throws {
+        let namespace = try await TestNamespace()
+        let (cluster, files) = (namespace.cluster, FileManager.default)
+        let (data, backup) = (cluster.etcd.process.dataFolder, cluster.etcd.folder.file("backup"))
+        try await namespace.with { locks, other in
+            try await locks.lock("a").expectFree()
+            try await cluster.etcd.pause()
+            try files.copyItem(atPath: data, toPath: backup)
+            cluster.etcd.resume()
+            for _ in 0..<30 { try await locks.lock("a").expectFree() }
+            let lease = try await locks.lock("a", options: long).acquire()
+            for server in [cluster, cluster.etcd] as [any TestServer] { try await server.kill() }
+            try files.removeItem(atPath: data)
+            try files.moveItem(atPath: backup, toPath: data)
+            try await cluster.restart()
+            try await waitUntil("the Role") { (try? await other.status(of: "a")) != nil }
+            #expect(try await other.lock("a").expectFree().fencingToken > lease.fencingToken)
+            try await waitUntil("the loss", within: .seconds(90)) { lease.loss == .removed }
+        }
+    }
+
     @Test func `Retry-After delays arrivals, but not a release`() async throws {
         try await TestNamespace().withProxy { locks, _, proxy in
             let start = ContinuousClock.now

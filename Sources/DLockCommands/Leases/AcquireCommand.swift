@@ -135,7 +135,7 @@ struct AcquireCommand: AsyncParsableCommand {
         async throws -> LeaseGroup
     {
         let (locks, line) = (try pool.locks(name, service, options: options), WaitingLine(isEnabled: !waiting.quiet))
-        return try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
+        return try await line.whileWaiting(status: StatusCache(service).status) { onQueued in
             let limit = service.waitLimit(timeout: waiting.timeout)
             return try await locks.acquire(
                 count: count ?? 1,
@@ -154,7 +154,7 @@ struct AcquireCommand: AsyncParsableCommand {
         while true {
             do {
                 let line = WaitingLine(isEnabled: !waiting.quiet)
-                return try await line.whileWaiting(status: { try await service.status(of: $0) }) { [timeout] onQueued in
+                return try await line.whileWaiting(status: StatusCache(service).status) { [timeout] onQueued in
                     if let sequenced {
                         try await sequenced.acquireForLater(
                             timeout: timeout,

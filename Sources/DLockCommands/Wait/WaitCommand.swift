@@ -36,10 +36,15 @@ struct WaitCommand: AsyncParsableCommand {
         if !waiting.quiet { NameArgument.warn(of: [lock.name]) }
         let service = try store.openForLooking(quiet: waiting.quiet)
         let limit = service.waitLimit(timeout: waiting.timeout)
-        try await line.whileWaiting(status: { try await service.status(of: $0) }) { onQueued in
+        let cache = StatusCache(service)
+        try await line.whileWaiting(status: cache.status) { onQueued in
             var isWaiting = false
             while true {
-                let status = try await service.outages.retrying(name, limit) { _ in try await service.status(of: name) }
+                // A timeout must not rest on a cached status.
+                let isLast = waiting.timeout.map { $0 <= start.duration(to: line.clock.now) } ?? false
+                let status = try await service.outages.retrying(name, limit) { _ in
+                    try await isLast ? service.status(of: name) : cache.status(of: name)
+                }
                 let contention = Contention(holders: status.holders.map(\.holder))
                 if status.holders.isEmpty, !status.isPool { return }
                 if waiting.noWait { throw LockError.busy(name, contention) }

@@ -18,17 +18,17 @@ struct WatchSession: Sendable {
     /// - Throws: What the first look throws; later ones are repeated until they succeed.
     func run() async throws {
         defer { screen.close() }
-        var service: LockService?
+        var cache: StatusCache?
         do {
-            try await show(try await look(at: &service), using: &service)
+            try await show(try await look(at: &cache), using: &cache)
         } catch {
-            await service?.close()
+            await cache?.service.close()
             throw error
         }
-        await service?.close()
+        await cache?.service.close()
     }
 
-    private func show(_ first: [LockStatus], using service: inout LockService?) async throws {
+    private func show(_ first: [LockStatus], using cache: inout StatusCache?) async throws {
         var seen: [LockStatus] = []
         var now = first
         var count = 0
@@ -41,7 +41,7 @@ struct WatchSession: Sendable {
             }
             seen = now
             try await clock.sleep(for: interval)
-            now = try await persist(&service, seen)
+            now = try await persist(&cache, seen)
         }
     }
 
@@ -50,21 +50,19 @@ struct WatchSession: Sendable {
         !isJSON && Console.outputTerminalIsOurs && Style.terminalUnderstandsEscapes
     }
 
-    private func look(at service: inout LockService?) async throws -> [LockStatus] {
-        if service == nil { service = try open() }
-        guard let service else { return [] }
-        if let name { return [try await service.status(of: name)] }
-        return try await service.list()
+    private func look(at cache: inout StatusCache?) async throws -> [LockStatus] {
+        if cache == nil { cache = try open().map(StatusCache.init) }
+        return try await cache?.statuses(of: name) ?? []
     }
 
     /// Reads the store until it answers. Prints a message when an outage begins, and when it ends.
-    private func persist(_ service: inout LockService?, _ seen: [LockStatus]) async throws -> [LockStatus] {
+    private func persist(_ cache: inout StatusCache?, _ seen: [LockStatus]) async throws -> [LockStatus] {
         let first = max(interval, .milliseconds(500))
         var tries = LookSchedule(start: clock.now, timeout: nil, first: first, longest: .seconds(5))
         var outage: LockError?
         while true {
             do {
-                let now = try await look(at: &service)
+                let now = try await look(at: &cache)
                 if outage != nil, !isScreen { Console.error("the store answers again") }
                 return now
             } catch let error as LockError where error.mayPass {
@@ -76,8 +74,8 @@ struct WatchSession: Sendable {
                 outage = error
             }
             // A client that has lost its session with the servers cannot be used again; a new one is opened.
-            await service?.close()
-            service = nil
+            await cache?.service.close()
+            cache = nil
             if let next = tries.next(at: clock.now) { try await clock.sleep(until: next) }
         }
     }

@@ -1,5 +1,4 @@
 import DistributedLocks
-import NIOCore
 import NetworkSupport
 import Synchronization
 
@@ -77,21 +76,14 @@ final class LeaseWatch: Sendable {
     }
 
     private func watch(_ name: LockName?, _ receiver: some WatchReceiver) async throws {
-        // Below the idle timeout of common load balancers.
-        let seconds = 40 + api.platform.random.next() % 15
-        // Version 0 needs no history, and is never in the future.
-        var query = ["watch": "1", "resourceVersion": "0", "timeoutSeconds": "\(seconds)"]
-        if let name {
-            query["fieldSelector"] = "metadata.name=\(name.leaseName)"
-        } else {
-            query["labelSelector"] = LeaseObject.wakeLabel(of: client)
-        }
-        let request = APIRequest(verb: .watch, path: api.cluster.leases, query: query, priority: .watch)
+        let selector = name?.leaseSelector ?? ["labelSelector": LeaseObject.wakeLabel(of: client)]
         let task = Task(executorPreference: api.platform.executor) { [self] in
-            _ = try await api.send(request, until: api.deadline.advanced(by: .seconds(seconds))) { [self] line in
-                guard line.readableBytes > 0 else { return receiver.watchBegan() }
-                let event = WatchEvent(line.readableBytesView)
-                if case .failed = event { restart() } else { receiver.received(event) }
+            try await api.watch(selector) { [self] event in
+                switch event {
+                case nil: receiver.watchBegan()
+                case .failed?: restart()
+                case let event?: receiver.received(event)
+                }
             }
         }
         state.withLock { ($0.request, $0.name) = (task, name) }

@@ -60,3 +60,21 @@ extension KubernetesStore {
         return LockNote(bytes: view.annotation.note?.bytes ?? [], storeTime: view.server.date)
     }
 }
+
+extension KubernetesStore: ChangeWatching {
+    package func watch(_ name: LockName?, onChange: @escaping @Sendable () -> Void) async throws {
+        let seen = Mutex<[LockName: (holders: [RecordEntry], waiters: [OwnerID])]>([:])
+        try await api.watch(name?.leaseSelector ?? [:]) { event in
+            switch event {
+            case .changed(let object):
+                // The heartbeats of waiters change no status.
+                let (name, record) = (object.annotation.name, object.annotation.record)
+                let claims = (holders: Array(record.holders), waiters: record.waiters.map(\.owner))
+                if let last = seen.withLock({ $0.updateValue(claims, forKey: name) }), last == claims { return }
+            case .gone(let object): seen.withLock { $0[object.annotation.name] = nil }
+            case .failed, .other, nil: break
+            }
+            onChange()
+        }
+    }
+}
