@@ -20,6 +20,10 @@ import ZooKeeperLocks
         let store = try StoreRegistry(eventLoopGroup: group).store(at: url).open(Logger(label: "test"))
         let (locks, loop) = (LockService(store), group.next())
         #expect(await Task(executorPreference: store.executor) { loop.inEventLoop }.value)
+        for (executor, isOnLoop) in [(store.executor, true), (nil, false), (globalConcurrentExecutor, false)] {
+            let body = Task(executorPreference: executor) { try await locks.withLock("a") { loop.inEventLoop } }
+            #expect(try await body.value == isOnLoop)
+        }
         let lease = try await locks.lock("a").acquire()
         let waiter = Task { try await locks.lock("a").acquire() }
         try await waitUntil("a waiter") { try await locks.status(of: "a").waiters.count == 1 }

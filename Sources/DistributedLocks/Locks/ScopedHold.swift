@@ -25,7 +25,7 @@ struct ScopedHold<Argument: Sendable> {
         }
         // Even a preference of `nil` makes each suspension of a task slower.
         let task =
-            if let executor = all.leases.first?.keeper.configuration.taskExecutor {
+            if let executor = all.leases.first?.keeper.bodyExecutor {
                 Task(executorPreference: executor, operation: work)
             } else {
                 Task(operation: work)
@@ -124,5 +124,15 @@ extension ScopedHold<Lease> {
     /// For a re-entrant body under the lease of an outer one.
     init(covering lease: Lease) {
         self.init(leases: [], argument: lease, covering: [lease])
+    }
+}
+
+extension LeaseKeeper {
+    /// A new task inherits no executor. A body runs on the store's only if its caller has chosen that.
+    fileprivate var bodyExecutor: (any TaskExecutor)? {
+        guard let preferred = withUnsafeCurrentTask(body: { $0?.unownedTaskExecutor }), let executor = store.executor,
+            executor.asUnownedTaskExecutor() == preferred
+        else { return configuration.taskExecutor }
+        return executor
     }
 }
