@@ -5,7 +5,8 @@ extension CommandRunner {
     func environment(_ leases: LeaseGroup) throws -> ChildEnvironment {
         var environment = ChildEnvironment.inherited
         var fenced = leases[name]
-        var others = request.also.compactMap { leases[$0] }
+        let byName = Dictionary(leases.leases.map { ($0.name, $0) }) { first, _ in first }
+        var others = request.also.compactMap { byName[$0] }
         if case .leases = target {
             others = Array(leases.leases.dropFirst())
             environment["DLOCK_STEP"] = ByteString(step.description)
