@@ -132,7 +132,7 @@ extension RedisClaims {
         let request = RenewRequest(
             leases: leases,
             isExtending: false,
-            options: isWatching ? .watching : [],
+            isWatching: isWatching,
             silenceLimit: calls.configuration.silenceLimit(for: leases.map(\.ttl))
         )
         guard let answers = try? await calls.run(request).value else {

@@ -11,6 +11,8 @@ struct ScriptBatch {
         let script: Script
         /// The hash slot of their keys.
         let slot: Int
+        /// The lock, if the script serves only one.
+        var lock: KeyBytes?
     }
 
     /// About as many as a server reads at once if they come one by one: its first answer is not later for a batch.
@@ -22,13 +24,14 @@ struct ScriptBatch {
     init(_ request: PendingRequest) { requests = [request] }
 
     /// Makes the batches for requests, in the order of their first requests. A request without a key stands alone, and
-    /// no other request overtakes it.
+    /// no other request overtakes it. Nor do requests for one lock and for several overtake each other.
     static func batches(of requests: ArraySlice<PendingRequest>) -> [ScriptBatch] {
         var batches: [ScriptBatch] = []
         /// The batches behind the last request that stands alone.
         var open: [(key: Key, place: Int)] = []
         for request in requests {
             if let key = request.batch {
+                if (open.last?.key.lock == nil) != (key.lock == nil) { open.removeAll(keepingCapacity: true) }
                 if let place = open.last(where: { $0.key == key })?.place, batches[place].requests.count < mostRequests
                 {
                     batches[place].requests.reserveCapacity(mostRequests)

@@ -12,12 +12,22 @@ struct ServerLease: Sendable {
 struct RenewRequest: RoutedRequest {
     let leases: [ServerLease]
     var isExtending = true
-    var options: RequestOptions = []
+    /// Whether the server is to report the next change of each lock.
+    var isWatching = false
     let silenceLimit: Duration?
     /// Called before any message that came after the answer.
     var onReply: (@Sendable () -> Void)?
     var script: Script { .renew }
     var keys: LockKeys { leases[0].keys }
+
+    /// Redis 6.2 and 7.0 track all keys of a script for each read in it, which is quadratic.
+    var options: RequestOptions { isWatching && leases.count <= 8 ? .watching : [] }
+
+    /// A change between the script and this read is noticed only by the next renewal.
+    var trackedRead: RedisCommand? {
+        guard isWatching, options.isEmpty else { return nil }
+        return leases.reduce(into: RedisCommand("EXISTS")) { $0.append($1.keys.lock) }
+    }
 
     func write(to call: inout ScriptCall) {
         for lease in leases {

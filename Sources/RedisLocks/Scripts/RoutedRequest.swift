@@ -8,6 +8,10 @@ protocol RoutedRequest: ScriptRequest {
     var options: RequestOptions { get }
     /// How long the server may be silent; see `ServerConfiguration.silenceLimit(for:)`.
     var silenceLimit: Duration? { get }
+    /// The batches that it can join.
+    var batch: ScriptBatch.Key? { get }
+    /// A read right behind the script, whose keys the server tracks. Its reply is ignored.
+    var trackedRead: RedisCommand? { get }
 
     /// The request for one attempt at a server.
     func addressed(to target: RouteTarget) -> Self
@@ -19,6 +23,8 @@ protocol RoutedRequest: ScriptRequest {
 
 extension RoutedRequest {
     var silenceLimit: Duration? { nil }
+    var batch: ScriptBatch.Key? { nil }
+    var trackedRead: RedisCommand? { nil }
     func addressed(to target: RouteTarget) -> Self { self }
     func isObstructed(_ answer: Answer) -> Bool { false }
 }
@@ -32,7 +38,7 @@ struct RequestOptions: OptionSet, Sendable {
     static let watching = Self(rawValue: 2)
     /// Its reply is a ``HandOverReply``.
     static let handsOver = Self(rawValue: 4)
-    /// It can share a call of ``Script/free`` with others.
+    /// It can share a call with others; see ``RoutedRequest/batch``.
     static let batchable = Self(rawValue: 8)
     /// It does not wait for a connection.
     static let immediate = Self(rawValue: 16)

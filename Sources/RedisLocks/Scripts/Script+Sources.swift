@@ -15,6 +15,8 @@ extension Script {
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
     static let free = Script("free", dlock_free_lua, sha1: "785f9fbf488ecc0402f3d5d527f3879b62cad214")
+    /// The same for the readers, or the permits, of one lock.
+    static let share = Script("share", dlock_share_lua, sha1: "45b6c9fd339e0985cd232e691316af16060fd390")
     /// Gives the lock back, or leaves the queue.
     static let release = Script(
         "release",
@@ -44,7 +46,7 @@ extension Script {
     )
 
     /// All of them.
-    static let all = [acquire, heartbeat, free, release, renew, setMode, status, force, note, writeNote]
+    static let all = [acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote]
 
     private convenience init(_ name: String, _ file: UnsafePointer<UInt8>, sha1: String) {
         var source = String(cString: file)

@@ -54,12 +54,19 @@ final class ScriptCalls: Sendable {
                     $0.route.preface(isWatching: options.contains(.watching)),
                     call: request.addressed(to: $0.target),
                     isKnown: $0.route.isKnown,
-                    batch: options.contains(.batchable) && $0.route.mayBatch ? batchKey(of: request.keys) : nil,
+                    batch: $0.route.mayBatch ? request.batch : nil,
                     deadline: deadline,
                     sent: clock.now,
                     silenceLimit: request.silenceLimit
                 )
                 $0.target.client.send(pending, on: $0.connection)
+                if let read = request.trackedRead {
+                    let commands = $0.route.preface(isWatching: true) + [read]
+                    $0.target.client.send(
+                        PendingRequest(commands, deadline: deadline, sent: pending.sent),
+                        on: $0.connection
+                    )
+                }
                 let value = try await pending.reply()
                 try $0.check(value, to: request.script)
                 return (value, pending, $0.connection)
@@ -116,8 +123,9 @@ final class ScriptCalls: Sendable {
     }
 
     /// Uncontended requests with the same key can share a call.
-    func batchKey(of keys: LockKeys) -> ScriptBatch.Key {
-        ScriptBatch.Key(script: .free, slot: restrictions.group(of: keys))
+    func batchKey(of keys: LockKeys, _ mode: LockMode) -> ScriptBatch.Key {
+        guard mode == .exclusive else { return ScriptBatch.Key(script: .share, slot: keys.slot, lock: keys.lock) }
+        return ScriptBatch.Key(script: .free, slot: restrictions.group(of: keys))
     }
 
     func malformedReply(to request: String) -> LockError {

@@ -19,6 +19,7 @@ private struct AcquireRequest: RoutedRequest {
     var isBatchable: Bool { attempt.isFirst && acquire.isBatchable }
     var script: Script { .acquire }
     var options: RequestOptions { isBatchable ? [.handsOver, .batchable] : .handsOver }
+    var batch: ScriptBatch.Key? { isBatchable ? acquire.store.calls.batchKey(of: keys, acquire.mode) : nil }
 
     func addressed(to target: RouteTarget) -> Self {
         var request = self
@@ -33,9 +34,14 @@ private struct AcquireRequest: RoutedRequest {
             call.arguments.append(acquire.claimant.queued(at: attempt.queuedAt), acquire.store.texts, salt: salt)
             return call.arguments.append(acquire.mayWait ? "1" : "0")
         }
-        call.keys.append(keys.lock)
-        call.keys.append(.fence, of: keys)
-        call.keys.append(.queue, of: keys)
+        if acquire.mode == .exclusive {
+            call.keys.append(keys.lock)
+            call.keys.append(.fence, of: keys)
+            call.keys.append(.queue, of: keys)
+        } else {
+            if call.keys.count == 0 { call.keys.append(keys) }
+            call.arguments.append(acquire.mode.word)
+        }
         call.arguments.append(acquire.claimant.ttl.milliseconds)
         call.arguments.append(acquire.owner)
         call.arguments.append(acquire.store.texts.text(for: acquire.claimant.holder))
@@ -66,10 +72,11 @@ private final class RedisAcquire: QueueRequest, Sendable {
     let keys: LockKeys
     let claimant: Claimant
     let mayWait: Bool
-    /// Only an exclusive claim, with a lease that its fence key outlives.
+    /// Not an exclusive claim whose lease could outlive its fence key.
     let isBatchable: Bool
 
     var owner: OwnerID { claimant.claim.owner }
+    var mode: LockMode { claimant.claim.mode }
     var isConnected: Bool { store.isConnected(for: keys) }
     var lastAnswer: LeaseClock.Instant? { store.calls.router.target(for: keys.slot)?.client.current?.lastArrival }
     var needsConfirmation: Bool { store.replication != nil }
@@ -79,7 +86,7 @@ private final class RedisAcquire: QueueRequest, Sendable {
         keys = try store.keys(of: request.claim.name)
         claimant = Claimant(request, nonce: store.random.next())
         mayWait = request.waitLimit != .none
-        isBatchable = request.claim.mode == .exclusive && request.ttl <= .seconds(1_800)
+        isBatchable = request.claim.mode != .exclusive || request.ttl <= .seconds(1_800)
     }
 
     func connect(_ wait: ConnectionWait) async throws {

@@ -67,7 +67,7 @@ extension RedisStore {
             silenceLimit: calls.configuration.silenceLimit(for: leases.map(\.ttl))
         )
         if isWatched {
-            request.options = .watching
+            request.isWatching = true
             request.onReply = { [claims] in claims.wereRenewed(leases.map(\.owner)) }
         }
         return try await confirmed({ $0.contains(where: \.isHeld) }) { try await $0.run(request) }

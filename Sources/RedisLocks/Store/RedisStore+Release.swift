@@ -98,7 +98,7 @@ private final class FreeRequest: ScriptRequest {
     private let report: Report
     /// Whether the server is believed to know the script.
     private let isKnown: Bool
-    var script: Script { .free }
+    var script: Script { claim.mode == .exclusive ? .free : .share }
 
     init(_ claim: LockClaim, _ keys: LockKeys, of store: RedisStore, isKnown: Bool, _ report: @escaping Report) {
         (self.claim, self.keys, self.store, self.isKnown, self.report) = (claim, keys, store, isKnown, report)
@@ -108,7 +108,7 @@ private final class FreeRequest: ScriptRequest {
         guard let connection = store.calls.router.target(for: keys.slot)?.client.current else {
             return report(.declined)
         }
-        let (now, batch) = (store.clock.now, store.calls.batchKey(of: keys))
+        let (now, batch) = (store.clock.now, store.calls.batchKey(of: keys, claim.mode))
         let deadline = now.advanced(by: store.configuration.requestTimeout)
         connection.send(
             PendingRequest(call: self, isKnown: isKnown, batch: batch, deadline: deadline, sent: now) { self.ended($0) }
@@ -133,6 +133,10 @@ private final class FreeRequest: ScriptRequest {
     }
 
     func write(to call: inout ScriptCall) {
+        guard claim.mode == .exclusive else {
+            if call.keys.count == 0 { call.keys.append(keys) }
+            return call.arguments.append(claim.owner)
+        }
         call.keys.append(keys.lock)
         call.arguments.append(claim.owner, followedBy: " dlock")
     }

@@ -118,7 +118,7 @@ final class RedisChecker: SimulationChecker {
     func serving(_ words: [[UInt8]], _ connection: FakeConnection) {
         guard words.count > 3, words[0].wordText.hasPrefix("EVAL") else { return }
         let script = Self.scriptName(words)
-        if ["acquire", "heartbeat", "free"].contains(script) { noteLateRequest(words, connection) }
+        if ["acquire", "heartbeat", "free", "share"].contains(script) { noteLateRequest(words, connection) }
         if script == "free", words[2].wordNumber != 1 { batches += 1 }
         guard script == "force" else { return }
         let name = words[3].wordText

@@ -24,13 +24,18 @@ import Testing
     }
 
     /// Without a script for batches it has to travel alone.
-    private func request(_ lock: Int, _ script: Script? = .free, slot: Int = 0, isKnown: Bool = true) -> PendingRequest
-    {
+    private func request(
+        _ lock: Int,
+        _ script: Script? = .free,
+        slot: Int = 0,
+        only name: String? = nil,
+        isKnown: Bool = true
+    ) -> PendingRequest {
         let now = LeaseClock.continuous.now
         return PendingRequest(
             call: Request(number: lock),
             isKnown: isKnown,
-            batch: script.map { ScriptBatch.Key(script: $0, slot: slot) },
+            batch: script.map { ScriptBatch.Key(script: $0, slot: slot, lock: name.map(KeyBytes.init)) },
             deadline: now,
             sent: now,
             onEnd: { [results] result in results.withLock { $0[lock] = result } }
@@ -58,6 +63,12 @@ import Testing
 
     @Test func `No request overtakes one that stands alone`() {
         #expect(places([request(0), request(1, nil), request(2), request(3)]) == [[0], [1], [2, 3]])
+    }
+
+    @Test func `Readers go together by their lock, and keep their order with writers`() {
+        let names = [nil, "a", "b", "a", nil, nil, "a"]
+        let requests = names.map { request(0, $0 == nil ? .free : .share, only: $0) }
+        #expect(places(requests) == [[0], [1, 3], [2], [4, 5], [6]])
     }
 
     @Test func `A batch is bounded`() {

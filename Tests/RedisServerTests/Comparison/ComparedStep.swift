@@ -62,12 +62,17 @@ struct ComparedStepWriter {
         return [Self.owner(owner), mode, ttl(), one(["0", "0", "5000"]), "f\(owner)", text]
     }
 
+    private mutating func share(_ owner: Int) -> [String] {
+        chance(3)
+            ? [Self.owner(owner)] : [one(["s", "s", "s", "p2", "p2"]), ttl(), Self.owner(owner), claim(owner)[5]]
+    }
+
     /// One of the project's scripts.
     private mutating func script() -> [String] {
         let owner = number(5)
         let (lock, queue, clients) = (Self.keys[0], Self.keys[2], Self.keys[3])
         let (script, keys, words): (Script, [String], [String]) =
-            switch number(22) {
+            switch number(25) {
             case 0...7: (.acquire, Self.keys, claim(owner) + [one(["1", "1", "1", "0"])])
             case 8...12: (.release, Self.keys, [Self.owner(owner)] + (chance(6) ? [ttl()] : []))
             case 13...14: (.heartbeat, Self.keys, (0...number(3)).flatMap { claim((owner + $0) % 5) })
@@ -80,6 +85,7 @@ struct ComparedStepWriter {
                 )
             case 18...19:
                 (.status, [lock, queue, clients], ["0", one(["-1", "0", "1"]), "0", one(["-1", "0", "1"])])
+            case 20...22: (.share, Self.keys, (0...number(4)).flatMap { share((owner + $0) % 5) })
             default: (.force, Self.keys, chance(3) ? ["owner", Self.owner(owner)] : ["any"])
             }
         let text = chance(2) ? ["EVALSHA", script.sha1] : ["EVAL", script.source]

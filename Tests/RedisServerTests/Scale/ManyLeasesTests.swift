@@ -1,10 +1,11 @@
-import DistributedLocks
 import Foundation
 import LinuxTestSupport
 import TestSupport
 import Testing
 
+@testable import DistributedLocks
 @testable import RedisFake
+@testable import RedisLocks
 @testable import RedisServerSupport
 @testable import RedisTestSupport
 
@@ -56,6 +57,34 @@ extension ScaleTests {
                 }
                 #expect(try await server.command(["KEYS", "lease/*"]).items.isEmpty)
                 try await server.expectClean([])
+            }
+        }
+
+        @Test(arguments: ServerKind.allCases)
+        func `Of many leases the server tracks only the locks, also after a renewal`(_ kind: ServerKind) async throws {
+            try await TestRedisServer.with(kind) { server in
+                try await closing(all: makeClients(1, at: server.port)) { clients in
+                    let (store, ttl) = (try #require(clients[0].store as? RedisStore), Duration.seconds(900))
+                    let leases = try await acquire(Load(count: 50, ttl: ttl, time: .zero), clients[0])
+                    try await waitUntil("the tracking") { store.claims.watched(among: leases.map(\.owner)).count == 50 }
+                    let requests = leases.map {
+                        RenewalRequest(claim: LockClaim(name: $0.name, mode: .exclusive, owner: $0.owner), ttl: ttl)
+                    }
+                    func trackedKeys() async throws -> Int {
+                        // Behind the client's earlier requests.
+                        _ = try await store.status(of: leases[0].name)
+                        return try #require(Int(await server.info("tracking_total_keys") ?? ""))
+                    }
+                    _ = try await trackedKeys()
+                    // A change ends the tracking of a key.
+                    for lease in leases { try await server.must("PEXPIRE", "{\(lease.name)}:dlock:fence", "3600000") }
+                    let before = try await trackedKeys()
+                    _ = await store.renew(requests)
+                    #expect(try await trackedKeys() == before)
+                    try await server.must("DEL", leases[7].name.text)
+                    try await waitUntil("the loss") { leases[7].loss == .removed }
+                    await releaseAll(leases)
+                }
             }
         }
 
