@@ -343,7 +343,8 @@ extension LeaseKeeper {
             let result = await claimReturn.run(claim, ttl: ttl, keptUntil: keptUntil, leaseEnd: end, after: failure) {
                 record.releaseFailure = $0
             }
-            ended(record, result)
+            // A store that closes removes its claims itself, and may have come first.
+            ended(record, result == .alreadyLost(.removed) && isClosed ? .alreadyLost(.closed) : result)
         }
     }
 

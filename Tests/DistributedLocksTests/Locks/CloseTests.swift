@@ -99,6 +99,21 @@ import Testing
         await scene.service.drain()
     }
 
+    @Test func `A release that closing has overtaken does not blame another client`() async throws {
+        let store = FaultyStore(MemoryStore(clock: scene.service.clock))
+        let service = LockService(store)
+        let lease = try await service.lock("a").acquire()
+        try store.inject(.stalledRequest, into: .release)
+        let release = Task { await lease.release() }
+        #expect(await clock.settle { store.stalledCount == 1 })
+        let close = Task { await service.close() }
+        #expect(await clock.settle { service.keeper.isClosed })
+        _ = try await store.base.release(lease.record.claim)
+        store.resume()
+        #expect(await release.value == .alreadyLost(.closed))
+        await close.value
+    }
+
     @Test func `A clean-up under way keeps its bound while the service closes`() async throws {
         let answer = Gate()
         let stall = store.stallReleases()
