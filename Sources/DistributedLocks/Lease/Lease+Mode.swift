@@ -128,6 +128,6 @@ extension LeaseKeeper {
 
     /// The store no longer holds the claim.
     private func lose(_ record: LeaseRecord) {
-        handle(record) { machine, _ in machine.lossReported(.removed) }
+        handle(record) { machine, now in machine.lossReported(.removed, at: now) }
     }
 }

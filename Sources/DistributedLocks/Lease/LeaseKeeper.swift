@@ -124,7 +124,7 @@ final class LeaseKeeper: Sendable {
         }
         if !isYoung, wake != nil { record.reschedule(in: timers) }
         grant.lossSignal?.listen(as: record.sharedSignal == nil ? nil : ObjectIdentifier(record)) { reason in
-            record.reference.keeper?.handle(record) { machine, _ in machine.lossReported(reason) }
+            record.reference.keeper?.handle(record) { machine, now in machine.lossReported(reason, at: now) }
         }
         if isClosed { handle(record) { machine, now in machine.close(at: now) } }
         return Lease(record: record, keeper: self)

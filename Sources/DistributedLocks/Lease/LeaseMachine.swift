@@ -170,7 +170,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     /// A renewal was answered, or failed.
     mutating func renewalAnswered(_ answer: Renewal, at now: LeaseClock.Instant) -> Effects {
         if case .ended = phase { return [] }
-        if case .refused(let reason) = answer { return finish(.lost(reason), by: .gone) }
+        if case .refused(let reason) = answer { return lossReported(reason, at: now) }
         // The timer may be late; an answer must not count for a lease that has expired by the clock.
         if let reason = expiry(at: now) { return finish(.lost(reason)) }
         switch answer {
@@ -191,9 +191,10 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// The store has noticed by itself that the claim is gone.
-    mutating func lossReported(_ reason: LossReason) -> Effects {
+    mutating func lossReported(_ reason: LossReason, at now: LeaseClock.Instant) -> Effects {
         if case .ended = phase { return [] }
-        return finish(.lost(reason), by: .gone)
+        // After a pause, the report that an expired record is missing can come before the timer.
+        return finish(.lost(reason == .removed ? expiry(at: now) ?? reason : reason), by: .gone)
     }
 
     /// A user gets the lease. Nothing happens if the lease has ended already.

@@ -117,6 +117,12 @@ import Testing
             Step(1, .loss(.revoked), gone, .lost(.revoked)),
             Step(2, .loss(.sessionEnded), [], .lost(.revoked))
         ),
+        Life("paused: the record is reported missing", Step(31, .loss(.removed), gone, .lost(.expired))),
+        Life(
+            "paused: a renewal is refused",
+            Step(10, .clock, .renew, .held),
+            Step(31, .refused(.removed), gone, .lost(.expired))
+        ),
         Life(
             "closed while held",
             Step(1, .close, over, .lost(.closed)),

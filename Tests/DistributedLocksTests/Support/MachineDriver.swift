@@ -72,7 +72,7 @@ final class MachineDriver {
         case .confirmedForEver: machine.renewalAnswered(.confirmed(.unlimited), at: now)
         case .unknown: machine.renewalAnswered(.unknown(error), at: now)
         case .refused(let reason): machine.renewalAnswered(.refused(reason), at: now)
-        case .loss(let reason): machine.lossReported(reason)
+        case .loss(let reason): machine.lossReported(reason, at: now)
         case .handOut: machine.handOut(at: now)
         case .release: machine.release(at: now)
         case .close: machine.close(at: now)
