@@ -46,6 +46,7 @@ import Testing
         chance = random.Random(seed)
         folder = tempfile.mkdtemp()
         notes = os.path.join(folder, "notes")
+        open(notes, "w").close()
         options = {"exclusive": [], "shared": ["--shared"], "permit": ["--permits", "2"]}
         worker = """
         import os, signal, sys, time
@@ -81,6 +82,9 @@ import Testing
                 number += 1
                 start(number)
             time.sleep(chance.uniform(0, 0.15))
+            # On a busy machine, signals at full pace would hardly ever meet a running command.
+            if open(notes).read().count("+") < done * int(sys.argv[6]) // kills:
+                continue
             victim = chance.choice(running)
             number_of_signal = chance.choice([signal.SIGKILL, signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP,
                                               signal.SIGQUIT, signal.SIGUSR1, signal.SIGSTOP])
