@@ -30,6 +30,11 @@ import Testing
         var leases: [Lease] = []
         for number in 0..<10_000 { leases.append(try await scene.lock("n\(number)").acquire()) }
         #expect(await clock.settle { clock.sleeperCount == 1 })
+        // Timers that are overdue when the sweep sets them would fire beside it.
+        clock.jump(to: .at(1))
+        let timers = scene.service.keeper.timers
+        for _ in 0..<50 where timers.entryCount < 10_000 { await clock.settle { timers.entryCount >= 10_000 } }
+        #expect(await clock.settle { clock.sleeperCount == 1 })
         clock.jump(to: .at(10))
         for _ in 0..<50 where store.renewed.count == 0 { await clock.settle { store.renewed.count > 0 } }
         #expect(store.renewed.all.map(\.count) == [10_000])
