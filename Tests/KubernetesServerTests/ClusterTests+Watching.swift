@@ -41,20 +41,11 @@ extension ClusterTests {
     @Test func `A silent watch delays a status, but not until its timeout`() async throws {
         try await TestNamespace().withProxy { locks, other, proxy in
             let (cache, lease) = (StatusCache(locks), try await other.lock("a", options: long).acquire())
-            for _ in 0..<2 {
-                let silence = ProxyRule<ProxiedHTTP>.Action.change(
-                    request: {
-                        .init(
-                            bytes: $0.bytes.replacing(
-                                "Selector=metadata.name%3Da".utf8,
-                                with: "Selector=metadata.name%3Db".utf8
-                            )
-                        )
-                    },
-                    reply: { $0 }
-                )
-                proxy.when(silence) { $0.contains("watch=1") }
-            }
+            let otherName = ProxyRule<ProxiedHTTP>.Action.change(
+                request: { .init(bytes: $0.bytes.replacing("name%3Da".utf8, with: "name%3Db".utf8)) },
+                reply: { $0 }
+            )
+            proxy.when(times: 2, otherName) { $0.contains("watch=1") }
             try await waitUntil("the cache") {
                 let before = proxy.requests.count
                 return try await !cache.status(of: lease.name).isIdle && proxy.requests.count == before
