@@ -64,12 +64,18 @@ extension ScaleTests {
             var testDescription: String { "\(clients) clients with \(waitersEach) waiters each, \(time)" }
         }
 
-        private static let outage = sized(
+        /// Too short for a client to replace its connection.
+        private static let shortOutage = sized(
             Outage(clients: 100, waitersEach: 10, time: .seconds(3)),
+            soak: Outage(clients: 2_000, waitersEach: 5, time: .seconds(3))
+        )
+        /// All waiters miss three heartbeats.
+        private static let longOutage = sized(
+            Outage(clients: 20, waitersEach: 5, time: .seconds(16)),
             soak: Outage(clients: 2_000, waitersEach: 5, time: .seconds(30))
         )
 
-        @Test(arguments: [outage])
+        @Test(arguments: [shortOutage])
         func `After an outage all waiters are served in their order, and the server is idle`(_ outage: Outage)
             async throws
         {
@@ -89,11 +95,43 @@ extension ScaleTests {
                 let turns = try await line.finish()
                 print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
                 #expect(turns.map(\.number) == Array(0..<count))
-                try await waitUntil("an idle server") {
-                    let before = try await Counts(server)
-                    try await ContinuousClock().sleep(for: .milliseconds(300))
-                    return try await (Counts(server) - before).scripts == 0
+                try await waitUntilIdle(server)
+            }
+        }
+
+        /// The server cannot tell its own stall from dead waiters, so the first client that returns gets the lock.
+        @Test(arguments: [longOutage])
+        func `After a long outage all waiters regain their places, and the server is idle`(_ outage: Outage)
+            async throws
+        {
+            try await TestRedisServer.withClients(outage.clients + 1) { server, clients in
+                let (observer, count) = (clients[outage.clients], outage.clients * outage.waitersEach)
+                let (holder, before) = (try await observer.acquire("job", ttl: .seconds(90)), count / 3)
+                let line = ServingLine("job", timeout: .seconds(600)) { turn in
+                    if turn == before { try await server.pause() }
+                    guard turn == before + 1 else { return }
+                    try await waitUntil("the return of all waiters", within: .seconds(60)) {
+                        (try? await observer.status(of: "job").waiters.count) == count - turn
+                    }
                 }
+                try await line.rush(Array(clients.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
+                try await line.numberByQueue(observer)
+                await holder.release()
+                try await waitUntil("a third of the turns", within: .seconds(120)) { line.count == before }
+                try await ContinuousClock().sleep(for: outage.time)
+                server.resume()
+                var numbers = try await line.finish().map(\.number)
+                let first = numbers.remove(at: before)
+                #expect(first >= before && numbers == (0..<count).filter { $0 != first })
+                try await waitUntilIdle(server)
+            }
+        }
+
+        private func waitUntilIdle(_ server: TestRedisServer) async throws {
+            try await waitUntil("an idle server") {
+                let before = try await Counts(server)
+                try await ContinuousClock().sleep(for: .milliseconds(300))
+                return try await (Counts(server) - before).scripts == 0
             }
         }
 
