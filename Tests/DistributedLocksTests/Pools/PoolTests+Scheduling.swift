@@ -1,3 +1,4 @@
+import COneThread
 import DistributedLocksTesting
 import Testing
 
@@ -75,9 +76,9 @@ extension PoolTests {
         await end(holders[0], picky, second)
     }
 
-    @Test func `A hand-over and an idle minute cost the same requests at any size, and nothing further back`()
-        async throws
-    {
+    /// On several threads the counts vary: changes can share a read, and a step can outlast `advance`.
+    @Test(.enabled(if: dlock_has_one_thread(), "needs DLOCK_ONE_THREAD"))
+    func `A hand-over and an idle minute cost the same requests at any size, and nothing further back`() async throws {
         var costs: [[Int]] = []
         for size in [3, 60] {
             let (list, options) = (Array(0..<size), LockOptions(ttl: .seconds(3_600)))
@@ -91,7 +92,8 @@ extension PoolTests {
             costs.append(clients.map { $0.line.callCount(of: .acquire) + $0.line.callCount(of: .status) })
             await end(tasks)
         }
-        #expect(costs[0] == costs[1] && costs[0].last == 2)
+        #expect(costs[0] == costs[1])
+        #expect(costs[0].last == 2)
     }
 
     @Test func `The first free resource is taken at any size, or a random one`() async throws {
