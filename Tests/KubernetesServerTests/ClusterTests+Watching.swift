@@ -38,6 +38,20 @@ extension ClusterTests {
         }
     }
 
+    @Test func `Closing ends the watches of a cached status`() async throws {
+        try await TestNamespace().withProxy { locks, _, proxy in
+            let (cache, name) = (StatusCache(locks), try LockName("a"))
+            try await waitUntil("the cache") {
+                let before = proxy.requests.count
+                return try await cache.status(of: name).isIdle && proxy.requests.count == before
+            }
+            await locks.close()
+            try await waitUntil("the end of the cache") { (try? await cache.status(of: name)) == nil }
+            await expectError("closed") { try await cache.status(of: name) }
+            try await waitUntil("the end of all connections") { proxy.connectionCount == 0 }
+        }
+    }
+
     @Test func `A silent watch delays a status, but not until its timeout`() async throws {
         try await TestNamespace().withProxy { locks, other, proxy in
             let (cache, lease) = (StatusCache(locks), try await other.lock("a", options: long).acquire())

@@ -7,12 +7,13 @@ import Testing
 @testable import RedisServerSupport
 @testable import RedisTestSupport
 
-/// Requests for names of one hash slot that leave together.
+/// Requests that leave together: for names of one hash slot, or for the permits of one name.
 @Suite struct ClusterBatchTests {
     private static let tag = "{batch}"
 
     /// Sends a batch, on which the proxy before the primary acts. After the fault all its locks have to be granted.
     private func expectGrants(
+        _ mode: LockMode,
         in cluster: TestCluster,
         isReplyLost: Bool = false,
         despite fault: (_ letGo: () -> Void) async throws -> Void
@@ -21,36 +22,46 @@ import Testing
             let store = try proxies.store(cluster.url)
             try await closing(LockService.quiet(store)) { _ in
                 let primary = try await cluster.primary(of: Self.tag)
-                try await primary.must("SCRIPT", "LOAD", Script.free.source)
+                let script = mode == .exclusive ? Script.free : .share
+                try await primary.must("SCRIPT", "LOAD", script.source)
                 _ = try await store.status(of: LockName(Self.tag))
                 let rule = try proxies.before(primary).when(isReplyLost ? .cutBeforeReply : .holdRequest) {
-                    $0.runs(.free) && $0.text(2) == "12"
+                    $0.runs(script) && (mode != .exclusive || $0.text(2) == "12")
                 }
-                let requests = try (0..<4).map { try BatchedRequests.request("\(Self.tag)\($0)") }
+                let requests = try (0..<4).map {
+                    try BatchedRequests.request(mode == .exclusive ? "\(Self.tag)\($0)" : Self.tag, mode)
+                }
                 let attempts = await BatchedRequests.send(requests, to: store)
                 try await rule.happened()
                 try await fault { rule.letGo() }
-                for (request, attempt) in zip(requests, attempts) {
+                var grants: [Grant] = []
+                for attempt in attempts {
                     guard case .granted(let grant) = try await attempt.value else { throw TestFailure("no grant") }
-                    let holders = try await store.status(of: request.claim.name).holders
-                    #expect(holders.map(\.owner) == [request.claim.owner] && holders.map(\.token) == [grant.token])
-                    #expect(try await store.release(request.claim) == .removed)
+                    grants.append(grant)
                 }
+                for (name, grants) in Dictionary(grouping: grants, by: \.claim.name) {
+                    let holders = try await store.status(of: name).holders
+                    let tokens = Dictionary(uniqueKeysWithValues: holders.map { ($0.owner, $0.token) })
+                    #expect(tokens == Dictionary(uniqueKeysWithValues: grants.map { ($0.claim.owner, $0.token) }))
+                    #expect(Set(tokens.values).count == grants.count)
+                }
+                for request in requests { #expect(try await store.release(request.claim) == .removed) }
             }
         }
     }
 
-    @Test func `A batch survives a lost reply, a slot that moves, and a failover`() async throws {
+    @Test(arguments: [LockMode.exclusive, .permit(of: 4)])
+    func `A batch survives a lost reply, a slot that moves, and a failover`(_ mode: LockMode) async throws {
         try await TestCluster.with { cluster in
-            try await expectGrants(in: cluster, isReplyLost: true) { _ in }
-            try await expectGrants(in: cluster) { letGo in
+            try await expectGrants(mode, in: cluster, isReplyLost: true) { _ in }
+            try await expectGrants(mode, in: cluster) { letGo in
                 try await cluster.migrate(Self.tag, to: cluster.otherPrimary(than: Self.tag))
                 letGo()
             }
-            try await expectGrants(in: cluster) { letGo in
+            try await expectGrants(mode, in: cluster) { letGo in
                 try await cluster.migrate(Self.tag, to: cluster.otherPrimary(than: Self.tag)) { letGo() }
             }
-            try await expectGrants(in: cluster) { letGo in
+            try await expectGrants(mode, in: cluster) { letGo in
                 _ = try await cluster.failOver(Self.tag)
                 letGo()
             }

@@ -120,6 +120,27 @@ import Testing
         }
     }
 
+    @Test(arguments: [ProxyRule<ProxiedRedis>.Action.holdRequest, .holdReply])
+    func `A cancelled request gives its permit back, and its neighbours keep theirs`(
+        _ action: ProxyRule<ProxiedRedis>.Action
+    ) async throws {
+        try await with { scene in
+            let rule = scene.proxy.when(action) { $0.runs(.share) }
+            let requests = try requests(Array(repeating: .permit(of: 3), count: 3))
+            let attempts = await BatchedRequests.send(requests, to: scene.store)
+            try await rule.happened()
+            attempts[1].cancel()
+            await #expect(throws: CancellationError.self) { try await attempts[1].value }
+            rule.letGo()
+            for index in [0, 2] { #expect(try await BatchedRequests.isGranted(attempts[index])) }
+            #expect(try await scene.store.release(requests[1].claim) == .removed)
+            let owners = try await scene.other.status(of: FaultScene.name).holders.map(\.owner)
+            #expect(Set(owners) == [requests[0].claim.owner, requests[2].claim.owner])
+            #expect(try await release([requests[0], requests[2]], scene) == [true, true])
+            #expect(try await scene.server.remainsOfLocks().isEmpty)
+        }
+    }
+
     @Test(arguments: [["SET", "foreign"], ["ZADD", "9000000000000", "foreign"]])
     func `A batch leaves the key of another program alone`(_ words: [String]) async throws {
         try await with { scene in
