@@ -117,7 +117,8 @@ import Testing
     func `The next in the queue that hears of its turn and reaches no server has the lock as long as its session`()
         async throws
     {
-        try await FaultScene.with(Self.options) { scene in
+        // The event must come before the client gives up the silent connection, even if the machine stalls.
+        try await FaultScene.with(.init(session: .seconds(8))) { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue()
             let next = try await scene.otherLock.queue()
