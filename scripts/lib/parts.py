@@ -31,7 +31,9 @@ class Part:
     only_computes: bool = False
     """Whether no real time counts in it. It then gets only the time that the other parts, whose leases are short, leave."""
     has_one_thread: bool = False
-    """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/COneThread). Not with `--soak`."""
+    """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/COneThread)."""
+    suite: str = ""
+    """Only this suite of its targets."""
 
 
 # Those of the portable tests that use real time, and so also run on all threads.
@@ -78,8 +80,12 @@ PARTS = [
     Part("redis-fake", ("RedisFakeTests",)),
     Part("files", ("FileProcessTests",)),
     Part("all-threads", (*CONCURRENT, "ExampleDatabaseTests", "LinuxTestSupportTests"), is_quick=True),
-    *([Part("order-server", ("OrderServerTests",))] if IS_SOAK else []),
 ]
+if IS_SOAK:
+    PARTS += [
+        Part("threaded-schedules", ("DistributedLocksTestingTests",), suite="ScheduleTests"),
+        Part("order-server", ("OrderServerTests",)),
+    ]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -159,9 +165,9 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command += ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
     command += ["chrt", "--idle", "0"] if part.only_computes else []
-    command += [bundle, "--testing-library", "swift-testing", "--filter", rf"^({'|'.join(part.targets)})\."]
+    command += [bundle, "--testing-library", "swift-testing", "--filter", rf"^({'|'.join(part.targets)})\.{part.suite}"]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
-    if part.has_one_thread and not IS_SOAK:
+    if part.has_one_thread:
         environment["DLOCK_ONE_THREAD"] = "1"
     # A single simulation test computes for minutes.
     limit = SILENCE_LIMIT * (3 if part.only_computes else 1)
@@ -197,7 +203,9 @@ def main() -> int:
     check_parts(options.bundle)
 
     parts = [part for part in PARTS if part.is_quick or not options.quick]
-    with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=2) as idle:
+    # The largest loads of the soak need a core: 2,000 clients in one process cannot keep up their heartbeats with less.
+    lanes = 1 if IS_SOAK else 2
+    with concurrent.futures.ThreadPoolExecutor(max_workers=lanes) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=2) as idle:
         runs = [(idle if part.only_computes else pool).submit(run, part, options.bundle, options.logs) for part in parts]
         try:
             concurrent.futures.wait([one for one, part in zip(runs, parts) if not part.only_computes])
