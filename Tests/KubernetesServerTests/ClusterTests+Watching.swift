@@ -46,7 +46,8 @@ extension ClusterTests {
                 return try await cache.status(of: name).isIdle && proxy.requests.count == before
             }
             await locks.close()
-            try await waitUntil("the end of the cache") { (try? await cache.status(of: name)) == nil }
+            // Before the cache expires.
+            try await waitUntil("an error", within: .seconds(10)) { (try? await cache.status(of: name)) == nil }
             await expectError("closed") { try await cache.status(of: name) }
             try await waitUntil("the end of all connections") { proxy.connectionCount == 0 }
         }

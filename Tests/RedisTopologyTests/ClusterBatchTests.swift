@@ -26,7 +26,8 @@ import Testing
                 try await primary.must("SCRIPT", "LOAD", script.source)
                 _ = try await store.status(of: LockName(Self.tag))
                 let rule = try proxies.before(primary).when(isReplyLost ? .cutBeforeReply : .holdRequest) {
-                    $0.runs(script) && (mode != .exclusive || $0.text(2) == "12")
+                    // All four requests are in it.
+                    $0.runs(script) && (mode == .exclusive ? $0.text(2) == "12" : $0.words.count == 23)
                 }
                 let requests = try (0..<4).map {
                     try BatchedRequests.request(mode == .exclusive ? "\(Self.tag)\($0)" : Self.tag, mode)
@@ -41,9 +42,10 @@ import Testing
                 }
                 for (name, grants) in Dictionary(grouping: grants, by: \.claim.name) {
                     let holders = try await store.status(of: name).holders
-                    let tokens = Dictionary(uniqueKeysWithValues: holders.map { ($0.owner, $0.token) })
-                    #expect(tokens == Dictionary(uniqueKeysWithValues: grants.map { ($0.claim.owner, $0.token) }))
-                    #expect(Set(tokens.values).count == grants.count)
+                    #expect(holders.count == grants.count && Set(grants.map(\.token)).count == grants.count)
+                    for grant in grants {
+                        #expect(holders.contains { $0.owner == grant.claim.owner && $0.token == grant.token })
+                    }
                 }
                 for request in requests { #expect(try await store.release(request.claim) == .removed) }
             }

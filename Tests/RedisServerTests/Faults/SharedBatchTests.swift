@@ -125,18 +125,21 @@ import Testing
         _ action: ProxyRule<ProxiedRedis>.Action
     ) async throws {
         try await with { scene in
-            let rule = scene.proxy.when(action) { $0.runs(.share) }
-            let requests = try requests(Array(repeating: .permit(of: 3), count: 3))
-            let attempts = await BatchedRequests.send(requests, to: scene.store)
+            // All three requests are in it.
+            let rule = scene.proxy.when(action) { $0.runs(.share) && $0.words.count == 19 }
+            let permit = try scene.service.semaphore(FaultScene.name, permits: 3).permit
+            let attempts = await Task(executorPreference: scene.store.executor) {
+                (0..<3).map { _ in Task(executorPreference: scene.store.executor) { try await permit.acquire() } }
+            }.value
             try await rule.happened()
             attempts[1].cancel()
             await #expect(throws: CancellationError.self) { try await attempts[1].value }
             rule.letGo()
-            for index in [0, 2] { #expect(try await BatchedRequests.isGranted(attempts[index])) }
-            #expect(try await scene.store.release(requests[1].claim) == .removed)
+            let leases = [try await attempts[0].value, try await attempts[2].value]
+            await scene.service.drain()
             let owners = try await scene.other.status(of: FaultScene.name).holders.map(\.owner)
-            #expect(Set(owners) == [requests[0].claim.owner, requests[2].claim.owner])
-            #expect(try await release([requests[0], requests[2]], scene) == [true, true])
+            #expect(Set(owners) == Set(leases.map(\.owner)))
+            for lease in leases { #expect(await lease.release() == .released) }
             #expect(try await scene.server.remainsOfLocks().isEmpty)
         }
     }

@@ -119,10 +119,14 @@ extension ScaleTests {
                 await holder.release()
                 try await waitUntil("a third of the turns", within: .seconds(120)) { line.count == before }
                 try await ContinuousClock().sleep(for: outage.time)
+                let start = MachineTime.now
                 server.resume()
-                var numbers = try await line.finish().map(\.number)
-                let first = numbers.remove(at: before)
-                #expect(first >= before && numbers == (0..<count).filter { $0 != first })
+                var turns = try await line.finish()
+                print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
+                let first = turns.remove(at: before).number
+                #expect(first >= before && turns.count == count - 1)
+                let overtakes = zip(turns, turns.dropFirst()).filter { $0.number > $1.number }
+                #expect(overtakes.isEmpty, "\(overtakes.count) times, first \(overtakes.prefix(5))")
                 try await waitUntilIdle(server)
             }
         }
