@@ -5,19 +5,46 @@
 # everything anew when that order has changed. With this the order stays.
 export SWIFT_DETERMINISTIC_HASHING=1
 
-# build_quietly [OPTION...]: `swift build` as the check needs it: all traits, tests and examples, warnings as errors, and
-# DLOCK_BUILD_OPTIONS (one word a line). Of its thousands of lines only errors are shown. DLOCK_IS_BUILT says that the caller has
-# run `scripts/test --build`, and that other scripts may be using it.
-build_quietly() {
-    local word options=()
-    [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
-    while IFS= read -r word; do [ -z "$word" ] || options+=("$word"); done <<<"${DLOCK_BUILD_OPTIONS:-}"
+# build_with_checks [OPTION...]: `swift build` with all traits, the integration tests, the examples, and warnings as errors.
+# Of its thousands of lines only errors are shown.
+build_with_checks() {
     mkdir -p .build
     [ ! -t 2 ] || echo "building (the first time for some minutes); the output is in .build/build.log" >&2
-    DISTRIBUTED_LOCKS_CHECK=1 swift build --enable-all-traits "${options[@]}" "$@" >.build/build.log 2>&1 && return 0
+    DISTRIBUTED_LOCKS_CHECK=1 swift build --enable-all-traits "$@" >.build/build.log 2>&1 && return 0
     grep -a -A 6 'error:' .build/build.log >&2 || tail -n 30 .build/build.log >&2
     echo "the build has failed; all of it is in .build/build.log" >&2
     return 1
+}
+
+# build_quietly [OPTION...]: the debug build of scripts/test. The other scripts share it, since other options would recompile
+# everything. DLOCK_IS_BUILT says that the caller has run `scripts/test --build`, and that other scripts may be using it.
+build_quietly() {
+    [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
+    precompile_headers
+    local options=(
+        -Xcxx -include-pch -Xcxx "$PWD/.build/std.pch"
+        # A first build is fastest with one compiler run for each module.
+        -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -no-emit-module-separately-wmo
+        # This verifier checks the compiler's output, not our code.
+        -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify
+        # SwiftPM needs an index to discover tests, but none of C++ or of the system's modules.
+        --disable-index-store -Xswiftc -index-ignore-system-modules
+        -Xswiftc -index-store-path -Xswiftc "$(swift build --show-bin-path)/index/store"
+    )
+    # Debug information takes time to write and to link.
+    [ -n "${DLOCK_DEBUG_INFO:-}" ] || options+=(-debug-info-format none)
+    build_with_checks "${options[@]}" "$@"
+}
+
+# The 500 C++ files of BoringSSL spend most of their time in these headers. The options have to match SwiftPM's.
+precompile_headers() {
+    mkdir -p .build
+    printf '#include <%s>\n' algorithm array atomic functional iterator limits memory new optional string string_view \
+        type_traits utility variant vector >.build/std.new
+    # A newer file would recompile all of them.
+    cmp -s .build/std.new .build/std.h || cp .build/std.new .build/std.h
+    "$(swift_resources)/../../bin/clang" -O0 -fblocks -fPIC -std=c++17 -fpch-instantiate-templates \
+        -x c++-header .build/std.h -o .build/std.pch
 }
 
 # The program with all tests, which `build_quietly --build-tests` makes.

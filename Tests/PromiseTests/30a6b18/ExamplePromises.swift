@@ -40,8 +40,9 @@ import Testing
         #expect(status.holders.map(\.mode) == [.permit(of: 4)])
     }
 
+    private struct Stop: Error { let order: Order }
+
     @Test func `A worker refuses the orders of a former leader`() async throws {
-        struct Stop: Error { let order: Order }
         func lead() async throws -> Order {
             try await #require(throws: Stop.self) {
                 try await runScheduler(locks, address: "a", nextWork: { "work" }, send: { throw Stop(order: $0) })
