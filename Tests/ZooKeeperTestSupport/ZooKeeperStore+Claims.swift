@@ -6,4 +6,7 @@ import Synchronization
 extension ZooKeeperStore {
     /// The number of claims that the store remembers, in all states.
     var claimCount: Int { claims.state.withLock { $0.table.all.count } }
+
+    /// The bytes that its claims have reserved in the session.
+    var reservedBytes: Int { claims.state.withLock { $0.budget.used } }
 }

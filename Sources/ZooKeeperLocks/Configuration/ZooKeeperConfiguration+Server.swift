@@ -34,5 +34,12 @@ extension ZooKeeperConfiguration: ServerConfiguration {
                 \.access,
                 "the ACL of new nodes: full access for all clients (open), or only for the client that created them (creator)"
             ),
+            .number(
+                "session-bytes",
+                \.limits.sessionBytes,
+                ZooKeeperLimits.sessionByteRange,
+                example: 1_000_000,
+                "the limit on the node paths of all locks that a client holds or awaits; keep it below the servers' jute.maxbuffer"
+            ),
         ] + URLOption.security
 }

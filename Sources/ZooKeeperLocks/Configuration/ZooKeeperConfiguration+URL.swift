@@ -47,8 +47,8 @@ extension ZooKeeperConfiguration {
 
     /// The URL without the password itself, for another process that has the same files and environment variables.
     ///
-    /// The user and all options are in it, with where the password is found if that is a file or variable. ``limits``
-    /// and disabled verification cannot be written in a URL.
+    /// The user and all options are in it, with where the password is found if that is a file or variable. Disabled
+    /// verification cannot be written in a URL, and of the ``limits`` only ``ZooKeeperLimits/sessionBytes`` can.
     public var publicURL: String { place(user: userPart) + query }
 
     private func place(user: String) -> String { hostsURL(user: user) + PercentCoding.encode(chroot, also: "/") }

@@ -27,7 +27,7 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
     public var pathMapping = ZooKeeperPathMapping.escaped
     /// The ACL of the nodes that are created.
     public var access = ZooKeeperAccess.open
-    /// The limits on memory and request size.
+    /// The limits on memory, request size and session size.
     public var limits = ZooKeeperLimits()
 
     /// The valid range of ``sessionTimeout``.

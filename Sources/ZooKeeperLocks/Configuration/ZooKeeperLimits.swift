@@ -1,6 +1,6 @@
 import DistributedLocks
 
-/// The limits on memory and request size of a ZooKeeper store.
+/// The limits on memory, request size and session size of a ZooKeeper store.
 public struct ZooKeeperLimits: Hashable, Sendable {
     /// How many bytes a server may send in one frame; a larger one ends the connection. It limits how many contenders
     /// one lock can have: each takes some 60 bytes in a list.
@@ -10,6 +10,15 @@ public struct ZooKeeperLimits: Hashable, Sendable {
     /// How many bytes one request may have. Servers end the connection for more than their `jute.maxbuffer`, which is
     /// 1,048,575 by default.
     public var requestLength: Int
+    /// How many bytes the paths of all nodes of the session may have. Beyond that, an acquire or an upgrade fails at
+    /// once with `LockError.storeFailed`. Held locks and waiters count alike: each takes about 65 bytes plus its path.
+    ///
+    /// Keep it below the servers' `jute.maxbuffer`. They write these paths into one transaction when the session ends,
+    /// and one that they cannot read takes the ensemble down.
+    public var sessionBytes = 1_000_000
+
+    /// The valid range of ``sessionBytes``. The least has room to upgrade one lock with the longest path.
+    static let sessionByteRange = 20_000...1_000_000_000
 
     /// Sets the limits.
     public init(frameLength: Int = 64 << 20, outstandingRequests: Int = 65_536, requestLength: Int = 1_048_575) {

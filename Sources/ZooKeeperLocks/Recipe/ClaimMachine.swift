@@ -13,6 +13,9 @@ protocol ClaimMachine: Sendable {
     /// Whether ``ClaimStep/holding(_:)`` is the outcome of ``confirm()``.
     var isConfirmed: Bool { get }
 
+    /// The most bytes that the claim's nodes take in its session at any time, apart from an upgrade.
+    func sessionBytes(below chroot: String) -> Int
+
     /// Begins.
     mutating func begin() -> Step
     /// Begins with a search for the nodes that the claim may have already.

@@ -22,6 +22,13 @@ struct ClaimPlan: Sendable {
     /// The name of a node in the directory.
     func node(_ path: String) -> String { String(path.utf8.dropFirst(directory.utf8.count + 1)) ?? path }
 
+    /// The most bytes that the nodes take in the transaction that ends their session, in either mode.
+    func sessionBytes(below chroot: String) -> Int {
+        let lengthField = 4
+        let parent = chroot.utf8.count + directory.utf8.count + "/".utf8.count
+        return names.prefixes.reduce(0) { $0 + lengthField + parent + $1.utf8.count + NodePrefixes.mostGrowth }
+    }
+
     /// The request that makes the nodes.
     var creation: Operation {
         if names.prefixes.count == 1, let prefix = names.prefixes.first {

@@ -171,6 +171,8 @@ struct Contender: ClaimMachine {
 
     var nodes: [String]? { own?.paths }
 
+    func sessionBytes(below chroot: String) -> Int { plan.sessionBytes(below: chroot) }
+
     /// The contenders ahead while the claim waits.
     var order: ContenderOrder? { if case .waiting(let order, _) = phase { order } else { nil } }
 

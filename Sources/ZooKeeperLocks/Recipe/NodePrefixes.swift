@@ -5,6 +5,10 @@ struct NodePrefixes: Hashable, Sendable {
     /// One name, or two for clients that do not know each other's.
     let prefixes: [String]
 
+    /// By how many bytes the name of a node can exceed its prefix: the server's number has up to 11 (`-2147483648`),
+    /// and a downgrade adds up to 3 (`lock-` becomes `__READ__`).
+    static let mostGrowth = 11 + 3
+
     /// Names for a claim.
     ///
     /// - Parameters:

@@ -99,6 +99,11 @@ struct PermitContender: ClaimMachine {
 
     var isConfirmed: Bool { if case .confirming = phase { true } else { false } }
 
+    /// The node of the permit replaces those in the queue and of the mutex atomically, and has a shorter path.
+    func sessionBytes(below chroot: String) -> Int {
+        turn.sessionBytes(below: chroot) + (mutex?.sessionBytes(below: chroot) ?? 0)
+    }
+
     // MARK: Events
 
     mutating func begin() -> Step {

@@ -84,6 +84,7 @@ extension ZooKeeperClaims {
 
     /// All locks of a session are lost, in the order in which they were granted.
     func sessionEnded(_ id: Int64) {
+        state.withLock { $0.budget.sessionEnded() }
         lose(.sessionEnded) { $0.table.inOrder.filter { $0.hold?.nodes.sessionID == id }.map(\.claim.owner) }
     }
 
@@ -102,6 +103,7 @@ extension ZooKeeperClaims {
                 paths.contains(nodes.paths[0])
             else { return }
             state.table[owner] = nil
+            state.budget.nodesGone(of: owner)
         }
     }
 

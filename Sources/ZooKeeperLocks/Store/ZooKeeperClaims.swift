@@ -16,6 +16,7 @@ final class ZooKeeperClaims: Sendable {
 
     struct State {
         var table = ClaimTable<Nodes, Wait, Holding>()
+        var budget: SessionBudget
         /// The holders by the paths of their nodes.
         var owners: [String: OwnerID] = [:]
         /// Whose turn it is to be looked at.
@@ -24,12 +25,15 @@ final class ZooKeeperClaims: Sendable {
         var connections = 0
     }
 
-    let state = Mutex(State())
-    private let closedError: LockError
+    let state: Mutex<State>
+    let label: String
+
+    private var closedError: LockError { .closed(store: label) }
 
     /// Makes an empty set for the store with this label.
-    init(label: String) {
-        closedError = .closed(store: label)
+    init(label: String, limits: ZooKeeperLimits) {
+        self.label = label
+        state = Mutex(State(budget: SessionBudget(limit: limits.sessionBytes)))
     }
 
     /// Whether no further claim can wait or be held.
@@ -58,6 +62,7 @@ final class ZooKeeperClaims: Sendable {
     func remove(_ owner: OwnerID) {
         let wait = state.withLock { state in
             _ = state.endHold(of: owner)
+            state.budget.nodesGone(of: owner)
             return state.table.remove(owner)?.wait
         }
         wait?.yield(.failed(CancellationError()))
@@ -67,6 +72,7 @@ final class ZooKeeperClaims: Sendable {
     func close() {
         let ended = state.withLock { state in
             state.owners = [:]
+            state.budget.sessionEnded()
             return state.table.close()
         }
         ended.announce(.closed) { $0.yield(.failed(closedError)) }

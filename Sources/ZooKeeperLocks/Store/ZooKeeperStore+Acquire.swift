@@ -20,7 +20,7 @@ extension ZooKeeperStore {
                 holder: request.holder,
                 access: [access]
             )
-            return try await run(attempt, PermitContender(plan, isImpatient: isImpatient))
+            return try await runWithinBudget(attempt, PermitContender(plan, isImpatient: isImpatient))
         case .exclusive, .shared:
             let plan = ClaimPlan(
                 directory: nodes.queue,
@@ -36,7 +36,7 @@ extension ZooKeeperStore {
                 describesHolder: request.onQueued != nil,
                 verifiesNode: request.beginsLater
             )
-            return try await run(attempt, contender)
+            return try await runWithinBudget(attempt, contender)
         }
     }
 
@@ -96,6 +96,14 @@ extension ZooKeeperStore {
     private static let longWait = Duration.milliseconds(100)
     /// How much earlier it may read that, together with other claims.
     private static let longWaitSlack = Duration.milliseconds(25)
+
+    /// Runs a claim if the session has room for its nodes.
+    private func runWithinBudget(_ attempt: AcquireAttempt, _ machine: some ClaimMachine) async throws -> Acquisition {
+        let claim = attempt.request.claim
+        try claims.beginAcquire(of: claim, bytes: machine.sessionBytes(below: configuration.chroot))
+        defer { claims.endAcquire(of: claim.owner) }
+        return try await run(attempt, machine)
+    }
 
     /// Goes from step to step until the claim is held, or cannot be had.
     private func run(_ attempt: AcquireAttempt, _ machine: some ClaimMachine) async throws -> Acquisition {

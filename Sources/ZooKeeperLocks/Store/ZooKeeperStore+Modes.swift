@@ -25,8 +25,10 @@ extension ZooKeeperStore {
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         let (owner, feature) = (claim.owner, "upgrading or downgrading this lock")
         guard capabilities.changesModes else { throw LockError.unsupported(store: label, feature: feature) }
+        if mode != .shared { try claims.beginUpgrade(of: claim) }
         guard let holding = claims.beginChange(owner) else { return .notHeld }
         guard let modes = ReaderWriterNodes(holding.nodes, owner, recipe: configuration.recipe) else {
+            claims.modeSettled(of: owner)
             claims.endChange(owner, holding.nodes)
             throw LockError.unsupported(store: label, feature: feature)
         }
@@ -47,6 +49,7 @@ extension ZooKeeperStore {
             claims.lost(owner, reason)
             return .notHeld
         case .held(let nodes, let isRefused):
+            claims.modeSettled(of: owner)
             guard claims.endChange(owner, nodes) else { return .notHeld }
             watchNodes(of: owner)
             return isRefused ? .refused : .changed(nodes.token)

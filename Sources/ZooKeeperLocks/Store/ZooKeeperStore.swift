@@ -12,7 +12,8 @@ import Synchronization
 /// next holder, and the one behind it. The fencing token is the transaction that created the node (its czxid).
 ///
 /// All locks share one session. It is opened when it is first needed, and its end is the end of all its locks: holders
-/// learn it in time, before the ensemble can hand a lock to another client.
+/// learn it in time, before the ensemble can hand a lock to another client. ``ZooKeeperLimits/sessionBytes`` limits how
+/// many locks it can hold and await.
 public final class ZooKeeperStore: LockStore {
     /// Where the servers are, without user or password.
     public let label: String
@@ -66,13 +67,14 @@ public final class ZooKeeperStore: LockStore {
         paths = LockPaths(mapping: configuration.pathMapping, chroot: configuration.chroot)
         (tasks, shutdown) = (platform.tasks, StoreShutdown(on: platform))
         timers = Timers(clock: clock, executor: loop)
-        claims = ZooKeeperClaims(label: label)
+        claims = ZooKeeperClaims(label: label, limits: configuration.limits)
         let handlers = ZooKeeperClient.Handlers(onExpired: claims.sessionEnded, onDenied: claims.failWaiters)
         client = ZooKeeperClient(configuration, on: platform, handlers: handlers)
         keeper = SessionKeeper(client: client, claims: claims, timers: timers, tasks: tasks)
         // With another password or certificate a client may read other nodes.
         let isKnown = configuration.credentials != nil || configuration.tls?.certificateChain != nil
         client.whenAttached { [weak keeper, claims] in
+            claims.attached()
             keeper?.attached()
             if isKnown { claims.connected() }
         }

@@ -49,6 +49,8 @@ import Testing
             { $0.limits.outstandingRequests = 0 },
             { $0.limits.frameLength = 1_023 },
             { $0.limits.frameLength = 1 << 30 + 1 },
+            { $0.limits.sessionBytes = 19_999 },
+            { $0.limits.sessionBytes = 1_000_000_001 },
             { $0.limits.requestLength = 4_095 },
             { $0.limits.requestLength = 1 << 30 + 1 },
         ] as [@Sendable (inout ZooKeeperConfiguration) -> Void]

@@ -62,6 +62,10 @@ extension ZooKeeperConfiguration: AddressedConfiguration {}
                 $0.pathMapping = .nested
             }, nil
         ),
+        (
+            "zookeeper://localhost:2181?session-bytes=4000000",
+            ZooKeeperConfiguration([local]) { $0.limits.sessionBytes = 4_000_000 }, nil
+        ),
         ("zookeeper://localhost:2181?recipe=both", ZooKeeperConfiguration([local]) { $0.recipe = .both }, nil),
         (
             "zookeeper://localhost:2181?recipe=curator&path-mapping=escaped&acl=open&timeout=5&session-timeout=30000ms",
@@ -121,6 +125,8 @@ extension ZooKeeperConfiguration: AddressedConfiguration {}
         ("zookeeper://a?timeout=0s", "from 1ms to 1d"), ("zookeeper://a?session-timeout=x", "a duration from"),
         ("zookeeper://a?session-timeout=999ms", "from 1s to 1h"),
         ("zookeeper://a?session-timeout=61m", "from 1s to 1h"),
+        ("zookeeper://a?session-bytes=19999", "from 20000 to 1000000000"),
+        ("zookeeper://a?session-bytes=1MB", "from 20000 to 1000000000"),
         ("zookeeper://a?ca=x", "zookeepers://"), ("zookeepers://a?cert=x", "private key"),
     ]
 

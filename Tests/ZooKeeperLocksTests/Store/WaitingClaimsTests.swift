@@ -4,7 +4,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 @Suite struct WaitingClaimsTests {
-    private let claims = ZooKeeperClaims(label: "x")
+    private let claims = ZooKeeperClaims(label: "x", limits: ZooKeeperLimits())
     private let owner = OwnerID(high: 0, low: 1)
 
     /// What a claim learns that waits while `events` happen.

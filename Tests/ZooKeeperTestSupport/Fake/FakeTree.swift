@@ -22,6 +22,9 @@ struct FakeTree {
     /// The nodes of a session in an order that is always the same.
     func ephemerals(of session: Int64) -> [String] { ephemerals[session]?.sorted().map(\.text) ?? [] }
 
+    /// The bytes of these paths in the transaction that ends the session.
+    func bytes(of session: Int64) -> Int { ephemerals[session]?.reduce(0) { $0 + 4 + $1.text.utf8.count } ?? 0 }
+
     /// Sets the number that the next sequential child gets.
     mutating func setCounter(_ path: String, _ counter: Int32) { nodes[FakeName(path)]?.counter = counter }
 

@@ -173,6 +173,7 @@ final class ZooKeeperChecker: SimulationChecker {
             guard let id, id != granted[user.number]?.sessionID else { continue }
             simulation.violate("\(user) is held, and the session of its process is another one")
         }
+        if simulation.flaw == nil { checkBudgets() }
         guard zooKeeper.head.zxid != seen else { return }
         seen = zooKeeper.head.zxid
         checkSessions()
@@ -207,6 +208,18 @@ final class ZooKeeperChecker: SimulationChecker {
             if !zooKeeper.sessions.contains(id), !endedSessions.contains(id) {
                 let time = simulation.milliseconds(process.clock.time(of: deadline))
                 simulation.violate("c\(process.number) believes that its session lives until \(time)")
+            }
+        }
+    }
+
+    /// A session owns no more than its process has reserved, and so stays within any limit.
+    private func checkBudgets() {
+        for process in simulation.zooKeeperProcesses where !process.isDead && !process.isStoreClosed {
+            guard let id = process.view.id else { continue }
+            let owned = zooKeeper.head.bytes(of: id)
+            let reserved = process.store.reservedBytes
+            if owned > reserved {
+                simulation.violate("c\(process.number) owns \(owned) bytes, and reserved \(reserved)")
             }
         }
     }

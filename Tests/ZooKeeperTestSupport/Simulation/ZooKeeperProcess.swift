@@ -49,7 +49,7 @@ final class ZooKeeperProcess: StoreProcess {
 
     override var possessions: [String: Int] {
         [
-            "claims": store.claimCount, "requests": pendingCount,
+            "claims": store.claimCount, "reserved bytes": store.reservedBytes, "requests": pendingCount,
             // The watch of an election's observers stays until the next change.
             "watches": watchedPaths.count { !$0.contains("/leader") },
         ]

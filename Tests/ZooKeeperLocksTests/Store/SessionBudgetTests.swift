@@ -1,0 +1,79 @@
+import DistributedLocks
+import Testing
+
+@testable import ZooKeeperLocks
+
+@Suite struct SessionBudgetTests {
+    private let first = OwnerID(high: 0, low: 1)
+    private let second = OwnerID(high: 0, low: 2)
+
+    /// A budget of 100 bytes, in which the first owner is acquiring 40.
+    private func makeBudget() -> SessionBudget {
+        var budget = SessionBudget(limit: 100)
+        budget.attached()
+        _ = budget.beginAcquire(of: first, bytes: 40)
+        return budget
+    }
+
+    @Test(arguments: [(60, true, 100), (61, false, 40)])
+    func `Claims can reach the limit, and a refused one takes nothing`(_ bytes: Int, _ fits: Bool, _ used: Int) {
+        var budget = makeBudget()
+        let hasRoom = budget.beginAcquire(of: second, bytes: bytes)
+        #expect(hasRoom == fits)
+        #expect(budget.used == used)
+    }
+
+    @Test func `A repeated request counts once, until the last one has ended`() {
+        var budget = makeBudget()
+        _ = budget.beginAcquire(of: first, bytes: 40)
+        budget.endAcquire(of: first, mayHaveNodes: false)
+        #expect(budget.used == 40)
+        budget.endAcquire(of: first, mayHaveNodes: false)
+        #expect(budget.used == 0)
+    }
+
+    @Test func `The end of a session frees all but the waiters, which queue again`() {
+        var budget = makeBudget()
+        _ = budget.beginAcquire(of: second, bytes: 25)
+        budget.endAcquire(of: second, mayHaveNodes: true)
+        #expect(budget.used == 65)
+        budget.sessionEnded()
+        #expect(budget.used == 40)
+    }
+
+    @Test(arguments: [(false, 0), (true, 40)])
+    func `A waiter that gives up after an expiry counts only in a new session`(_ isAttached: Bool, _ used: Int) {
+        var budget = makeBudget()
+        budget.sessionEnded()
+        if isAttached { budget.attached() }
+        budget.endAcquire(of: first, mayHaveNodes: true)
+        #expect(budget.used == used)
+    }
+
+    @Test func `An upgrade counts twice until the mode is settled, however often it is tried`() {
+        var budget = makeBudget()
+        budget.endAcquire(of: first, mayHaveNodes: true)
+        let attempts = [budget.beginUpgrade(of: first), budget.beginUpgrade(of: first)]
+        #expect(attempts == [true, true])
+        #expect(budget.used == 80)
+        budget.modeSettled(of: first)
+        #expect(budget.used == 40)
+    }
+
+    @Test(arguments: ZooKeeperRecipe.allCases)
+    func `A writer reserves enough for the longest number, also as a reader`(_ recipe: ZooKeeperRecipe) {
+        let plan = ClaimPlan(
+            directory: "/ü",
+            semaphore: nil,
+            names: NodePrefixes(first, recipe: recipe),
+            data: [],
+            access: [],
+            directoryMode: .container
+        )
+        for kind in [ContenderNode.Kind.exclusive, .shared] {
+            let paths = NodePrefixes(first, recipe: recipe, kind: kind).prefixes.map { "/ä/ü/\($0)\(Int32.min)" }
+            let bytes = paths.reduce(0) { $0 + 4 + $1.utf8.count }
+            #expect(bytes <= plan.sessionBytes(below: "/ä"))
+        }
+    }
+}
