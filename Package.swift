@@ -360,18 +360,38 @@ if isCheck, Context.environment["DLOCK_SOAK"] != nil {
     ]
 }
 
-// Only scripts/seeds and scripts/optimized: some test targets alone, for a release build that they can import with `@testable`.
-if let roots = Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"]?.split(separator: ",").map(String.init) {
-    var (needed, index) = (roots, 0)
-    while index < needed.count {
-        for dependency in package.targets.first(where: { $0.name == needed[index] })?.dependencies ?? [] {
-            switch dependency {
-            case .byNameItem(let name, _), .targetItem(let name, _): if !needed.contains(name) { needed.append(name) }
-            default: break
-            }
-        }
+/// The names of these targets, and of all targets of this package that they depend on, directly or not.
+@MainActor func allTargets(below roots: [String]) -> [String] {
+    var names = roots
+    var index = 0
+    while index < names.count {
+        for name in directTargets(below: names[index]) where !names.contains(name) { names.append(name) }
         index += 1
     }
+    return names
+}
+
+@MainActor func directTargets(below name: String) -> [String] {
+    (package.targets.first { $0.name == name }?.dependencies ?? []).compactMap { dependency in
+        switch dependency {
+        case .byNameItem(let name, _), .targetItem(let name, _): name
+        default: nil
+        }
+    }
+}
+
+// The scripts compile whole modules. SwiftPM then recompiles a target only when a direct dependency has changed, and
+// would link stale code after a change further down.
+if isCheck {
+    for target in package.targets where target.type == .test {
+        let direct = directTargets(below: target.name)
+        target.dependencies += allTargets(below: direct).dropFirst(direct.count).map { .target(name: $0) }
+    }
+}
+
+// Only scripts/seeds and scripts/optimized: some test targets alone, for a release build that they can import with `@testable`.
+if let roots = Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"]?.split(separator: ",").map(String.init) {
+    let needed = allTargets(below: roots)
     package.targets.removeAll { !needed.contains($0.name) }
     package.products = []
     for target in package.targets {
