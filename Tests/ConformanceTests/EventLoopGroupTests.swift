@@ -20,9 +20,14 @@ import ZooKeeperLocks
         let store = try StoreRegistry(eventLoopGroup: group).store(at: url).open(Logger(label: "test"))
         let (locks, loop) = (LockService(store), group.next())
         #expect(await Task(executorPreference: store.executor) { loop.inEventLoop }.value)
+        var configuration = LockConfiguration()
+        configuration.allowsBodiesOnEventLoop = true
+        let fast = LockService(store, configuration: configuration)
         for (executor, isOnLoop) in [(store.executor, true), (nil, false), (globalConcurrentExecutor, false)] {
-            let body = Task(executorPreference: executor) { try await locks.withLock("a") { loop.inEventLoop } }
-            #expect(try await body.value == isOnLoop)
+            let usual = Task(executorPreference: executor) { try await locks.withLock("a") { loop.inEventLoop } }
+            #expect(try await !usual.value)
+            let allowed = Task(executorPreference: executor) { try await fast.withLock("a") { loop.inEventLoop } }
+            #expect(try await allowed.value == isOnLoop)
         }
         let lease = try await locks.lock("a").acquire()
         let waiter = Task { try await locks.lock("a").acquire() }

@@ -18,6 +18,7 @@ struct Benchmark: Sendable {
         let services = stores.map { store in
             var configuration = LockConfiguration()
             configuration.logger = .silent
+            configuration.allowsBodiesOnEventLoop = isBesideConnection
             return LockService(store, configuration: configuration)
         }
         let run = "dlock-bench-" + String(RandomSource.system.next(), radix: 36)

@@ -13,7 +13,8 @@ public struct LockConfiguration: Sendable {
     public var releaseTimeout: Duration = .seconds(5)
 
     /// The timeout for removing claims after a failed or cancelled acquire, and when the service closes. After a failed
-    /// acquire the removal continues in the background. 1 s by default.
+    /// acquire the removal continues in the background. Closing also waits for running bodies within this time. 1 s by
+    /// default.
     public var cleanupTimeout: Duration = .seconds(1)
 
     /// This process, as other clients see it in a status or while they wait. The host name and process id by default.
@@ -39,6 +40,13 @@ public struct LockConfiguration: Sendable {
     /// Added to each fencing token of the store; 0 by default. After a move from another store, set it to the highest
     /// token of that store, so that new tokens are higher. All programs that lock the same names need the same offset.
     public var tokenOffset: UInt64 = 0
+
+    /// Whether a body runs on the store's event loop when its caller does; off by default. That saves thread switches
+    /// under `withTaskExecutorPreference(store.executor)`.
+    ///
+    /// - Warning: A body that blocks there, or computes for long, stops all renewals of the store and its own
+    ///   cancellation. Another client can then get the lock while the body still runs.
+    public var allowsBodiesOnEventLoop = false
 
     /// The locks that are held around this process, the innermost last.
     package var outerHolds: [OuterHold] = []

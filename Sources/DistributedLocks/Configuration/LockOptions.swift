@@ -27,8 +27,9 @@ public struct LockOptions: Hashable, Sendable {
     /// ``DistributedLock/acquire(timeout:onQueued:)`` always acquires a new lease.
     ///
     /// Tasks that the body starts run under its lease too, and re-entrancy does not exclude them from each other: two
-    /// child tasks that both nest the lock *overlap*. Protect the state that they share with a `Mutex` or an actor. A
-    /// task that outlives the body (`Task { … }`) must not rely on re-entrancy, since the lease ends with the body.
+    /// child tasks that both nest the lock *overlap*. Protect the state that they share with a `Mutex` or an actor. The
+    /// lock is released when the last body under it has returned, which may be that of a task that outlives the outer
+    /// call. While a nested body runs, the lease cannot be released, downgraded or detached.
     public var reentrant: Bool
 
     /// The label that others see beside the host name and process id, up to ``StoreCapabilities/maximumLabelLength``

@@ -7,8 +7,9 @@ extension Lease {
     ///
     /// - Returns: The lease, to be renewed and released from any process.
     /// - Throws: ``LockError/unsupported(store:feature:)`` if locks of this store end with their process or session;
-    ///   the lease stays as it is. ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has ended
-    ///   already. After any other error, and after a cancellation, the lock has been released.
+    ///   ``LockError/invalid(_:)`` in the body of a pool, and while a re-entrant body runs under the lease. The lease
+    ///   stays as it is then. ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has ended already.
+    ///   After any other error, and after a cancellation, the lock has been released.
     public func detach() async throws -> DetachedLease {
         try await LeaseGroup(leases: [self]).detach()[0]
     }
@@ -41,6 +42,8 @@ extension LeaseKeeper {
     func beginDetaching(_ record: LeaseRecord) throws(LockError) {
         let change = handle(record) { machine, now in machine.detach(at: now) }
         if let reason = change.state.lossReason { throw .lost(record.name, reason) }
+        // A re-entrant body has joined since the check.
+        if change.state.isValid, let refusal = BodyForm.nested.error(of: .detach, on: record.name) { throw refusal }
         // Another call has released or detached the lease before.
         guard change.effects.contains(.announce) else { throw .released(record.name) }
     }
@@ -70,8 +73,7 @@ extension LeaseKeeper {
         if record.isBorrowed {
             store.detach(record.claim)
         } else {
-            let end = clock.now.advanced(by: configuration.cleanupTimeout)
-            await withdraw(record.claim, ttl: max(ttl, record.ttl), until: end)
+            await withdraw(record.claim, ttl: max(ttl, record.ttl), until: cleanupDeadline)
         }
         ended(record, .released)
     }

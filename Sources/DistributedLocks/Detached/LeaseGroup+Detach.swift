@@ -2,15 +2,19 @@ extension LeaseGroup {
     /// Leaves all locks held without this process, or none; see ``Lease/detach()``.
     ///
     /// - Returns: The leases, in the order of ``leases``.
-    /// - Throws: ``LockError/unsupported(store:feature:)``; the leases stay as they are. After any other error of
-    ///   ``Lease/detach()`` all locks have been released.
+    /// - Throws: ``LockError/unsupported(store:feature:)`` or ``LockError/invalid(_:)``; the leases stay as they are.
+    ///   After any other error of ``Lease/detach()`` all locks have been released.
     public func detach() async throws -> [DetachedLease] { try await detach(for: nil) }
 
     /// Leaves all locks held without this process for `ttl`, or none; see ``detach()`` and ``Lease/detach(ttl:)``.
     public func detach(ttl: Duration) async throws -> [DetachedLease] { try await detach(for: ttl) }
 
     private func detach(for ttl: Duration?) async throws -> [DetachedLease] {
-        for lease in leases { try lease.keeper.checkDetaching(ttl: ttl) }
+        for lease in leases {
+            try lease.keeper.checkDetaching(ttl: ttl)
+            let call: BodyForm.Call = ttl == nil || ttl == lease.record.ttl ? .detach : .detachWithNewTTL
+            if lease.state.isValid, let refusal = lease.record.refusal(of: call) { throw refusal }
+        }
         var begun = 0
         do {
             var validities: [Grant.Validity] = []

@@ -8,7 +8,7 @@ extension LockService {
     /// ``Lease/release()`` in the body: that only stops the renewals.
     ///
     /// Calls for one lease may be nested or concurrent; their bodies do not exclude each other. A body cannot change
-    /// the mode of the lease.
+    /// the mode of the lease, or detach it with another time to live.
     ///
     /// - Parameters:
     ///   - lease: The lease, from ``Lease/detach()``.
@@ -31,7 +31,7 @@ extension LockService {
         let group = try await borrow(leases).handedOut()
         let result: Result
         do {
-            result = try await ScopedHold(leases: group.leases, argument: group).run(body)
+            result = try await ScopedHold(leases: group.leases, argument: group, form: .borrower).run(body)
         } catch {
             _ = try? await renewAfterWork(leases)
             throw error

@@ -13,8 +13,7 @@ extension LockGroup {
         timeout: Duration? = nil,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
     ) async throws -> Result {
-        let (covering, rest) = covered()
-        return try await hold(rest.acquire(timeout: timeout), besides: covering).run(body)
+        try await hold { try await $0.acquire(timeout: timeout) }.run(body)
     }
 
     /// Runs `body` while holding all locks, which it waits for until an instant; see ``withLock(timeout:_:)``.
@@ -29,8 +28,7 @@ extension LockGroup {
         until deadline: LeaseClock.Instant,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
     ) async throws -> Result {
-        let (covering, rest) = covered()
-        return try await hold(rest.acquire(until: deadline), besides: covering).run(body)
+        try await hold { try await $0.acquire(until: deadline) }.run(body)
     }
 
     /// Runs `body` while holding all locks, if all of them are free.
@@ -41,9 +39,13 @@ extension LockGroup {
     public func withLockIfAvailable<Result: Sendable>(
         @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
     ) async throws -> Result? {
-        let (covering, rest) = covered()
-        guard let leases = try await rest.tryAcquire() else { return nil }
-        return try await hold(leases, besides: covering).run(body)
+        let hold: ScopedHold<LeaseGroup>
+        do {
+            hold = try await self.hold { try await $0.acquire(timeout: .zero) }
+        } catch LockError.busy {
+            return nil
+        }
+        return try await hold.run(body)
     }
 
     /// Runs `body` in the caller's own task while holding all locks; see
@@ -59,23 +61,27 @@ extension LockGroup {
         timeout: Duration? = nil,
         _ body: (LeaseGroup) async throws -> Result
     ) async throws -> Result {
-        let (covering, rest) = covered()
-        return try await hold(rest.acquire(timeout: timeout), besides: covering).runInCurrentTask(body)
+        try await hold { try await $0.acquire(timeout: timeout) }.runInCurrentTask(body)
     }
 
-    /// The leases of the present task that cover re-entrant locks of this group, and the locks that have to be
-    /// acquired.
-    private func covered() -> ([Lease], LockGroup) {
+    /// Joins the leases of the present task that cover re-entrant locks of this group, and acquires the other locks.
+    private func hold(acquiring acquire: (LockGroup) async throws -> LeaseGroup) async throws -> ScopedHold<LeaseGroup>
+    {
         var covering: [Lease] = []
         var rest: [DistributedLock] = []
         for lock in locks {
-            if lock.options.reentrant, let lease = HeldLeases.current.covering(lock) {
+            if lock.options.reentrant, let lease = HeldLeases.current.join(lock) {
                 covering.append(lease)
             } else {
                 rest.append(lock)
             }
         }
-        return (covering, LockGroup(inOrder: rest))
+        do {
+            return hold(try await acquire(LockGroup(inOrder: rest)), besides: covering)
+        } catch {
+            _ = await LeaseGroup(leases: covering).endBody()
+            throw error
+        }
     }
 
     /// Holds new leases for a body that also relies on those of an outer one.

@@ -7,10 +7,10 @@ extension Lease {
     /// background, and this method returns after ``LockConfiguration/releaseTimeout``; other readers wait until the
     /// store knows of the change.
     ///
-    /// - Throws: ``LockError/unsupported(store:feature:)`` if the store cannot do that, ``LockError/invalid(_:)`` for
-    ///   the permit of a semaphore, and in ``LockService/withLease(_:_:)``; ``LockError/lost(_:_:)`` or
-    ///   ``LockError/released(_:)`` if the lease has ended. `CancellationError` if the task is cancelled while another
-    ///   change of the same lease is in progress.
+    /// - Throws: ``LockError/unsupported(store:feature:)`` if the store cannot do that. ``LockError/invalid(_:)`` for
+    ///   the permit of a semaphore; in the body of `once`, a pool or ``LockService/withLease(_:_:)``; and while a
+    ///   re-entrant body runs under the lease. ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has
+    ///   ended. `CancellationError` if the task is cancelled while another change of the same lease is in progress.
     public func downgrade() async throws {
         try await keeper.downgrade(record)
         try checkHeld()
@@ -26,8 +26,9 @@ extension Lease {
     /// between.
     ///
     /// - Returns: Whether the lease is a write lock now.
-    /// - Throws: As ``downgrade()``. Another ``LockError`` or `CancellationError` if the outcome is not known: the
-    ///   lease is a read lock then. The store learns that in the background, and keeps other readers out until then.
+    /// - Throws: As ``downgrade()``, but a re-entrant body may upgrade. Another ``LockError`` or `CancellationError` if
+    ///   the outcome is not known: the lease is a read lock then. The store learns that in the background, and keeps
+    ///   other readers out until then.
     public func tryUpgrade() async throws -> Bool {
         let isWriter = try await keeper.tryUpgrade(record)
         try checkHeld()
@@ -41,7 +42,10 @@ extension LeaseKeeper {
         try checkModeChange(of: record, to: .shared)
         try await record.beginModeChange()
         guard record.claim.mode == .exclusive else { return record.endModeChange() }
-        record.setMode(.shared, record.token)
+        if let refusal = record.becomeReader() {
+            record.endModeChange()
+            throw refusal
+        }
         let end = clock.now.advanced(by: configuration.releaseTimeout)
         if let error = await value(of: settleAsReader(record, orElse: .exclusive), until: end) ?? nil { throw error }
     }
@@ -78,11 +82,8 @@ extension LeaseKeeper {
                 "\"\(record.claim.name)\" is held as a semaphore; only read and write locks can be upgraded or downgraded"
             )
         }
-        // The text of the detached lease would keep the former mode and token.
-        guard !record.isBorrowed || record.claim.mode == mode else {
-            throw .invalid(
-                "the mode of \"\(record.name)\" cannot change in withLease; attach the lease, change its mode, and detach it again"
-            )
+        if record.claim.mode != mode, let refusal = record.refusal(of: mode == .shared ? .downgrade : .upgrade) {
+            throw refusal
         }
         guard store.capabilities.changesModes else {
             throw .unsupported(store: store.label, feature: "upgrading or downgrading a lock")

@@ -98,15 +98,28 @@ public final class Lease: Sendable {
     ///
     /// A cancellation of the calling task does not stop the release. The call returns within
     /// ``LockConfiguration/releaseTimeout``.
+    ///
+    /// In the body of `once`, and while a re-entrant body runs under the lease, the lock stays held until the bodies
+    /// have returned. The call then logs a warning, and returns ``ReleaseResult/deferred``.
     @discardableResult
     public func release() async -> Lease.ReleaseResult {
+        if let refusal = record.refusal(of: .release) { return refuseRelease(refusal) }
         entry?.beginRelease()
         return await keeper.release(record)
     }
 
     /// Begins the release, without waiting for its result.
     func beginRelease() {
+        guard record.refusal(of: .release) == nil else { return }
         keeper.beginRelease(record)
+    }
+
+    /// A release cannot throw its refusal.
+    private func refuseRelease(_ refusal: LockError) -> Lease.ReleaseResult {
+        if let reason = state.lossReason { return .alreadyLost(reason) }
+        guard state.isValid else { return record.result ?? .deferred }
+        keeper.log.releaseRefused(record, refusal)
+        return .deferred
     }
 
     /// Called right before a user gets the lease.

@@ -47,12 +47,16 @@ final class LeaseKeeper: Sendable {
     /// Releases and clean-ups, which closing and draining wait for.
     let releases: BackgroundTasks
     let renewals: BackgroundTasks
+    /// Counts the acquires under way.
+    let requests = BackgroundTasks()
+    /// Ends the waits of a closed service whose store is still open.
+    let interruption: Interruption
+    let usage: StoreUsage
     let timers: TimerQueue<Timer>
     /// The pace of leases with the default time to live.
     private let standardPace: RenewalPace
     private let leases: Mutex<Leases>
     private let reference = Reference()
-    private let closed = Atomic(false)
 
     init(store: any LockStore, configuration: LockConfiguration) {
         self.store = store
@@ -62,6 +66,8 @@ final class LeaseKeeper: Sendable {
         standardPace = RenewalPace(ttl: configuration.ttl)
         releases = BackgroundTasks(executor: store.executor)
         renewals = BackgroundTasks(executor: store.executor)
+        interruption = Interruption(executor: configuration.taskExecutor)
+        usage = StoreUsage.of(store)
         log = LeaseLog(logger: configuration.logger)
         outages = OutagePolicy(store: store, random: configuration.random)
         claimReturn = ClaimReturn(
@@ -77,14 +83,19 @@ final class LeaseKeeper: Sendable {
         leases = Mutex(Leases(lastReturnEnd: store.clock.now))
         timers = TimerQueue(clock: store.clock, executor: store.executor)
         reference.target.withLock { $0.keeper = self }
+        usage.add(reference)
         timers.deliver(to: { [weak self] due in self?.timersFired(due) })
     }
 
     deinit {
+        usage.remove(reference)
         timers.close()
     }
 
-    var isClosed: Bool { closed.load(ordering: .sequentiallyConsistent) }
+    var isClosed: Bool { usage.isClosed }
+
+    /// The end of a clean-up that begins now.
+    var cleanupDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.cleanupTimeout) }
 
     /// Makes a lease of a grant, and keeps it.
     func adopt(
@@ -147,7 +158,12 @@ final class LeaseKeeper: Sendable {
 
     /// Releases a lease for its user. Bounded in time, and unaffected by cancellation.
     func release(_ record: LeaseRecord) async -> Lease.ReleaseResult {
-        let change = beginRelease(record)
+        await result(ofRelease: beginRelease(record), record)
+    }
+
+    /// Waits for the release that has begun with `change`.
+    @inline(always)
+    func result(ofRelease change: LeaseRecord.Change, _ record: LeaseRecord) async -> Lease.ReleaseResult {
         if let result = record.result(after: change) { return result }
         let end = change.now.advanced(by: configuration.releaseTimeout)
         var result = await record.result(until: end, timers)
@@ -167,7 +183,7 @@ final class LeaseKeeper: Sendable {
 
     /// The last reference to the lease is gone.
     func abandon(_ record: LeaseRecord) {
-        guard record.result == nil, record.state(at: clock.now).isValid else { return }
+        guard record.result == nil, record.state(at: clock.now).isValid, !record.hasBody else { return }
         log.abandoned(record)
         handle(record) { machine, now in machine.release(at: now) }
     }
@@ -189,17 +205,19 @@ final class LeaseKeeper: Sendable {
         try? await releases.idle.value()
     }
 
-    /// Ends every lease, and waits until the store has the claims back: no longer than
-    /// ``LockConfiguration/cleanupTimeout``, and no longer than the users of the claims.
-    func close() async {
-        closed.store(true, ordering: .sequentiallyConsistent)
+    /// Ends every lease. The claims of running bodies stay in the store.
+    func closeLeases() {
         for record in leases.withLock({ $0.table }).all {
             handle(record) { machine, now in machine.close(at: now) }
         }
+    }
+
+    /// Waits until the store has the claims back: no longer than until `limit`, and no longer than their users.
+    func awaitReleases(until limit: LeaseClock.Instant) async {
         // The timers stay open: they limit the waits of releases under way. A second call does not wait for the same
         // claims again.
         let end = leases.withLock { leases in
-            leases.lastReturnEnd = min(leases.lastReturnEnd, clock.now.advanced(by: configuration.cleanupTimeout))
+            leases.lastReturnEnd = min(leases.lastReturnEnd, limit)
             return leases.lastReturnEnd
         }
         _ = await value(of: releases.idle, until: end)

@@ -43,6 +43,10 @@ struct LeaseLog: Sendable {
         )
     }
 
+    func releaseRefused(_ record: LeaseRecord, _ error: LockError) {
+        logger.warning("The lock stays held until its bodies have returned", metadata: metadata(record, "error", error))
+    }
+
     func releaseUnconfirmed(_ record: LeaseRecord) {
         logger.warning(
             "The store has not confirmed a release; the lock may stay until its lease ends",

@@ -9,6 +9,8 @@
 ///    │        ──▶ lingering ── holdAtLeast reached ── give back ─────────────────▶ ended
 ///    ├── release or close, holdAtLeast not reached, the store can keep it
 ///    │        ── give back later ────────────────────────────────────────────────▶ ended
+///    ├── close or deadline, while a body runs
+///    │        ──▶ stopping ── the last body returns · holdAtMost ── give back ───▶ ended
 ///    └── release · close · deadline · holdAtMost · refused · store reports loss · detach ──▶ ended
 /// ```
 ///
@@ -17,11 +19,13 @@
 /// - *lingering*: the user has released the lease, and this process keeps the claim in the store until `holdAtLeast`;
 ///   renewals go on. Stores that can keep a claim by themselves are asked to do that instead, and the life ends at
 ///   once.
+/// - *stopping*: the lease is lost for its user, but a body has not returned yet. So the claim is not given back. After
+///   a close the renewals go on; after the deadline they do not.
 /// - *ended*: for one reason, for good. A renewal that is confirmed afterwards changes nothing.
 ///
 /// A lease that has not been handed to a user yet is given back at once, without regard to `holdAtLeast`.
 ///
-/// For its user a lease ends when it begins to linger: the end is announced once, and the state stays *released*.
+/// For its user a lease ends when it begins to linger or to stop: the end is announced once, and the state stays.
 ///
 /// The clock is checked whenever the state is read, so a late timer cannot make a lease look alive.
 struct LeaseMachine: ~Copyable, Sendable {
@@ -44,11 +48,12 @@ struct LeaseMachine: ~Copyable, Sendable {
     private enum Phase {
         case live
         case lingering(until: LeaseClock.Instant)
+        case stopping(LossReason)
         /// Released or lost, for good.
         case ended(LeaseState)
     }
 
-    private enum RenewalPlan {
+    private enum RenewalPlan: Equatable {
         case due(LeaseClock.Instant)
         case inFlight(overdue: LeaseClock.Instant)
     }
@@ -66,6 +71,8 @@ struct LeaseMachine: ~Copyable, Sendable {
     private let latestEnd: LeaseClock.Instant?
     /// Whether a user has got the lease, and may rely on it.
     private(set) var isHandedOut = false
+    /// How many bodies run under the lease: more than one if the lock is re-entrant.
+    private(set) var bodies = 0
 
     /// Begins the life of a lease that was granted at `start`.
     ///
@@ -97,6 +104,7 @@ struct LeaseMachine: ~Copyable, Sendable {
         switch phase {
         case .ended(let state): return state
         case .lingering: return .released
+        case .stopping(let reason): return .lost(reason)
         case .live: break
         }
         if let reason = expiry(at: now) { return .lost(reason) }
@@ -120,7 +128,11 @@ struct LeaseMachine: ~Copyable, Sendable {
 
     /// Whether nothing is renewed any more.
     var hasEnded: Bool {
-        if case .ended = phase { true } else { false }
+        switch phase {
+        case .ended: true
+        case .stopping(let reason): reason != .closed
+        case .live, .lingering: false
+        }
     }
 
     /// How much before ``nextWake`` the machine may be woken: renewals may be batched, deadlines are exact.
@@ -137,9 +149,10 @@ struct LeaseMachine: ~Copyable, Sendable {
         switch phase {
         case .ended: return nil
         case .lingering(let until): consider(until)
-        case .live: break
+        case .live, .stopping: break
         }
-        consider(end)
+        // Without renewals there is no deadline, or it has passed.
+        consider(plan == nil ? latestEnd : end)
         switch plan {
         case .due(let instant), .inFlight(let instant): consider(instant)
         case nil: break
@@ -152,9 +165,9 @@ struct LeaseMachine: ~Copyable, Sendable {
         switch phase {
         case .ended: return []
         case .lingering(let until) where until <= now: return finish(.released)
-        case .lingering, .live: break
+        case .lingering, .live, .stopping: break
         }
-        if let reason = expiry(at: now) { return finish(.lost(reason)) }
+        if let reason = expiry(at: now) { return expire(reason) }
         switch plan {
         case .due(let instant) where instant <= now.advanced(by: pace.slack):
             plan = .inFlight(overdue: now.advanced(by: pace.interval))
@@ -172,7 +185,7 @@ struct LeaseMachine: ~Copyable, Sendable {
         if case .ended = phase { return [] }
         if case .refused(let reason) = answer { return lossReported(reason, at: now) }
         // The timer may be late; an answer must not count for a lease that has expired by the clock.
-        if let reason = expiry(at: now) { return finish(.lost(reason)) }
+        if let reason = expiry(at: now) { return expire(reason) }
         switch answer {
         case .refused:
             return []
@@ -204,10 +217,27 @@ struct LeaseMachine: ~Copyable, Sendable {
         return late
     }
 
-    /// The user releases the lease. Nothing happens if it has ended already.
+    /// A body begins under the lease.
+    mutating func beginBody() {
+        bodies += 1
+    }
+
+    /// A body has returned. The last one releases the lease.
+    mutating func endBody(at now: LeaseClock.Instant) -> Effects {
+        bodies -= 1
+        return bodies == 0 ? release(at: now) : clockReached(now)
+    }
+
+    /// The user releases the lease. Nothing happens if it has ended already, or while a second body runs under it.
     mutating func release(at now: LeaseClock.Instant) -> Effects {
         let late = clockReached(now)
-        guard case .live = phase else { return late }
+        guard bodies <= 1 else { return late }
+        switch phase {
+        case .ended, .lingering: return late
+        // The loss may have been found just now.
+        case .stopping(let reason): return giveBack(after: reason, at: now).union(late.intersection(.announce))
+        case .live: break
+        }
         guard let earliestEnd, now < earliestEnd, isHandedOut else { return finish(.released) }
         if storeKeeps { return finish(.released, by: .giveBackLater) }
         phase = .lingering(until: earliestEnd)
@@ -215,24 +245,41 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// The user detaches the lease: it is neither renewed nor given back from now on. Nothing happens if it has ended
-    /// already.
+    /// already, or while a second body runs under it.
     mutating func detach(at now: LeaseClock.Instant) -> Effects {
         let late = clockReached(now)
-        guard case .live = phase else { return late }
+        guard case .live = phase, bodies <= 1 else { return late }
         return finish(.released, by: [])
     }
 
-    /// The service is closing: a held claim is given back; only a store that keeps claims by itself keeps it for
-    /// `holdAtLeast`.
+    /// The service is closing: a held claim is given back as soon as no body runs under it.
     mutating func close(at now: LeaseClock.Instant) -> Effects {
         let late = clockReached(now)
         switch phase {
-        case .ended: return late
+        case .ended, .stopping: return late
         case .lingering: return finish(.released)
         case .live: break
         }
-        guard storeKeeps, isHandedOut, let earliestEnd, now < earliestEnd else { return finish(.lost(.closed)) }
-        return finish(.lost(.closed), by: .giveBackLater)
+        guard bodies > 0 else { return giveBack(after: .closed, at: now) }
+        phase = .stopping(.closed)
+        return late.union(.announce)
+    }
+
+    /// Ends a lost lease. Only a store that keeps claims by itself keeps that of a closed service for `holdAtLeast`.
+    private mutating func giveBack(after reason: LossReason, at now: LeaseClock.Instant) -> Effects {
+        guard reason == .closed, storeKeeps, isHandedOut, let earliestEnd, now < earliestEnd, expiry(at: now) == nil
+        else { return finish(.lost(reason)) }
+        return finish(.lost(reason), by: .giveBackLater)
+    }
+
+    /// The lease has expired by the clock. The store may still hold the claim, which protects a body that is slow to
+    /// stop; only `holdAtMost` takes the lock from it.
+    private mutating func expire(_ reason: LossReason) -> Effects {
+        guard bodies > 0, reason != .heldTooLong, !isLingering else { return finish(.lost(reason)) }
+        plan = nil
+        guard case .live = phase else { return [] }
+        phase = .stopping(reason)
+        return .announce
     }
 
     private mutating func confirm(_ renewed: Grant.Validity, at now: LeaseClock.Instant) -> Effects {
@@ -261,16 +308,19 @@ struct LeaseMachine: ~Copyable, Sendable {
 
     private mutating func finish(_ state: LeaseState, by end: Effects = .giveBack) -> Effects {
         plan = nil
-        guard !isLingering else {
-            phase = .ended(.released)
-            return end
+        let effects = end.union(announcement)
+        switch phase {
+        case .lingering: phase = .ended(.released)
+        case .stopping(let reason): phase = .ended(.lost(reason))
+        case .live, .ended: phase = .ended(state)
         }
-        phase = .ended(state)
-        return end.union(.announce)
+        return effects
     }
 
     /// The effect of a change that only matters to a user who relies on the lease.
-    private var announcement: Effects { isLingering ? [] : .announce }
+    private var announcement: Effects {
+        if case .live = phase { .announce } else { [] }
+    }
 
     /// The reason for which the lease has expired at `now` by the clock alone; `nil` if it has not.
     private func expiry(at now: LeaseClock.Instant) -> LossReason? {

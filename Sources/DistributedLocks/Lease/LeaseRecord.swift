@@ -15,6 +15,7 @@ final class LeaseRecord: Sendable {
         var keeper: LeaseKeeper?
         var mode: LockMode
         var token: FencingToken
+        var form: BodyForm
         /// Opens when the present change of the mode has ended; `nil` if there is none.
         var modeChange: Latch<Void>?
         var renewals: BackgroundTasks?
@@ -27,6 +28,12 @@ final class LeaseRecord: Sendable {
         var releaser: (task: UnsafeContinuation<Lease.ReleaseResult?, Never>, end: LeaseClock.Instant)?
         /// The keeper's sweep comes before this instant, and sets the timer for anything later; `nil` after the sweep.
         var youngUntil: LeaseClock.Instant?
+
+        /// The error of a call that the bodies under the lease forbid; `nil` if it is allowed.
+        func refusal(of call: BodyForm.Call, on name: LockName) -> LockError? {
+            if let error = form.error(of: call, on: name) { return error }
+            return machine.bodies > 1 ? BodyForm.nested.error(of: call, on: name) : nil
+        }
 
         /// When the timer has to fire; `nil` if none is needed now.
         @inline(always) var wanted: LeaseClock.Instant? {
@@ -69,7 +76,10 @@ final class LeaseRecord: Sendable {
         self.start = start
         self.span = span
         reference = keeper
-        inner = Mutex(Inner(machine: machine, mode: grant.claim.mode, token: grant.token, youngUntil: youngUntil))
+        let form: BodyForm = request.isBorrowed ? .borrower : .owner
+        inner = Mutex(
+            Inner(machine: machine, mode: grant.claim.mode, token: grant.token, form: form, youngUntil: youngUntil)
+        )
     }
 
     /// The claim, in its present mode.
@@ -93,7 +103,8 @@ final class LeaseRecord: Sendable {
     /// The result of a release that has begun with `change`, if there is nothing to wait for.
     func result(after change: Change) -> Lease.ReleaseResult? {
         if case .lost(let reason) = change.state { return .alreadyLost(reason) }
-        return change.isLingering ? .deferred : result
+        // A lease that is still valid is kept for another body.
+        return change.isLingering || change.state.isValid ? .deferred : result
     }
 
     /// The error of the last renewal; `nil` if that was confirmed.
@@ -248,6 +259,35 @@ final class LeaseRecord: Sendable {
 }
 
 extension LeaseRecord {
+    /// Whether a body runs under the lease.
+    var hasBody: Bool { inner.withLock { $0.machine.bodies > 0 } }
+
+    /// The first body begins.
+    func beginBody(_ form: BodyForm) {
+        inner.withLock { inner in
+            inner.form = form
+            inner.machine.beginBody()
+        }
+    }
+
+    /// A re-entrant body begins, if the lease is valid and covers `mode`. `onJoin` is called in the same step.
+    func joinBody(in mode: LockMode, at now: LeaseClock.Instant, onJoin: () -> Void) -> Bool {
+        inner.withLock { inner in
+            guard inner.machine.bodies > 0, inner.machine.state(at: now).isValid else { return false }
+            guard inner.mode == mode || inner.mode == .exclusive else { return false }
+            inner.machine.beginBody()
+            onJoin()
+            return true
+        }
+    }
+
+    /// The error of a call that the bodies under the lease forbid; `nil` if it is allowed.
+    func refusal(of call: BodyForm.Call) -> LockError? {
+        inner.withLock { $0.refusal(of: call, on: name) }
+    }
+}
+
+extension LeaseRecord {
     /// The renewals in flight; `nil` before the first.
     var renewals: BackgroundTasks? { inner.withLock { $0.renewals } }
 
@@ -282,6 +322,19 @@ extension LeaseRecord {
     /// Ends the change that ``beginModeChange()`` has begun.
     func endModeChange() {
         inner.withLock { $0.modeChange.take() }?.open(())
+    }
+
+    /// The lease counts as a read lock from now on, unless a body forbids that. No body can join in between.
+    ///
+    /// - Returns: The refusal.
+    func becomeReader() -> LockError? {
+        let refusal = inner.withLock { inner in
+            let refusal = inner.refusal(of: .downgrade, on: name)
+            if refusal == nil { inner.mode = .shared }
+            return refusal
+        }
+        if refusal == nil { span?.changed(to: .shared, token: token) }
+        return refusal
     }
 
     /// Sets the mode and the token that the user relies on from now on.

@@ -21,7 +21,7 @@ extension DistributedLock {
         timeout: Duration? = nil,
         _ body: (Lease) async throws -> Result
     ) async throws -> Result {
-        if options.reentrant, let lease = HeldLeases.current.covering(self) {
+        if options.reentrant, let lease = HeldLeases.current.join(self) {
             return try await ScopedHold(covering: lease).runInCurrentTask(body)
         }
         return try await ScopedHold(acquire(timeout: timeout)).runInCurrentTask(body)

@@ -70,7 +70,7 @@ public struct DistributedLock: Sendable {
         timeout: Duration? = nil,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result {
-        if options.reentrant, let lease = HeldLeases.current.covering(self) {
+        if options.reentrant, let lease = HeldLeases.current.join(self) {
             return try await ScopedHold(covering: lease).run(body)
         }
         return try await ScopedHold(acquire(timeout: timeout)).run(body)
@@ -88,7 +88,7 @@ public struct DistributedLock: Sendable {
         until deadline: LeaseClock.Instant,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result {
-        if options.reentrant, let lease = HeldLeases.current.covering(self) {
+        if options.reentrant, let lease = HeldLeases.current.join(self) {
             return try await ScopedHold(covering: lease).run(body)
         }
         return try await ScopedHold(acquire(until: deadline)).run(body)
@@ -102,7 +102,7 @@ public struct DistributedLock: Sendable {
     public func withLockIfAvailable<Result: Sendable>(
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
     ) async throws -> Result? {
-        if options.reentrant, let lease = HeldLeases.current.covering(self) {
+        if options.reentrant, let lease = HeldLeases.current.join(self) {
             return try await ScopedHold(covering: lease).run(body)
         }
         guard let lease = try await tryAcquire() else { return nil }

@@ -13,11 +13,22 @@ struct HeldLeases: Sendable {
     var innermost: Lease? { leases.last { $0.state.isValid } }
 
     func adding(_ new: [Lease]) -> HeldLeases {
-        HeldLeases(leases: isEmpty ? new : valid + new)
+        HeldLeases(leases: isEmpty ? new : leases.filter { $0.record.hasBody || $0.state.isValid } + new)
+    }
+
+    /// Whether the task belongs to a body that still runs under a lease of this store.
+    func hasBody(in usage: StoreUsage) -> Bool {
+        leases.contains { $0.keeper.usage === usage && $0.record.hasBody }
+    }
+
+    /// Begins a re-entrant body under the lease that covers `lock`; it has to end in ``Lease/endBody()``.
+    func join(_ lock: DistributedLock) -> Lease? {
+        guard let lease = covering(lock), lease.joinBody(in: lock.mode) else { return nil }
+        return lease
     }
 
     /// The lease that covers a request for `lock`.
-    func covering(_ lock: DistributedLock) -> Lease? {
+    private func covering(_ lock: DistributedLock) -> Lease? {
         live(lock).last { $0.mode == lock.mode || $0.mode == .exclusive }
     }
 

@@ -83,12 +83,14 @@ extension LockService {
         start: LeaseClock.Instant,
         _ watch: DeadlockWatch?
     ) async throws -> Lease {
+        keeper.requests.begin()
+        defer { keeper.requests.end() }
         let acquisition: Acquisition
         do {
             if let watch {
-                acquisition = try await watch.running { [store] in try await store.acquire(request) }
+                acquisition = try await watch.running { try await self.send(request) }
             } else {
-                acquisition = try await store.acquire(request)
+                acquisition = try await send(request)
             }
             if Task.isCancelled { throw CancellationError() }
         } catch {
@@ -96,6 +98,7 @@ extension LockService {
             if error is CancellationError, !Task.isCancelled, let contention = watch?.reason {
                 throw LockError.busy(lock.name, contention.observed(at: configuration.wallClock.now))
             }
+            if error is CancellationError, !Task.isCancelled { try checkOpen() }
             if case LockError.timedOut(_, _, let contention) = error {
                 throw conflict(contention, lock, request.waitLimit, since: start, watch)
             }
@@ -111,6 +114,13 @@ extension LockService {
             return adopt(grant, request: request, options: lock.options, at: now)
         case .unavailable(let contention): throw conflict(contention, lock, request.waitLimit, since: start, watch)
         }
+    }
+
+    /// Asks the store, in a way that closing can interrupt.
+    @inline(always)
+    private func send(_ request: LockRequest) async throws -> Acquisition {
+        if isStoreInterruptible || request.waitLimit == .none { return try await store.acquire(request) }
+        return try await request.interruption.running { [store] in try await store.acquire(request) }
     }
 
     /// The error of a request that was not granted within its limit.
@@ -164,13 +174,15 @@ extension LockService {
         var holder = configuration.holder
         holder.waitingSince = configuration.wallClock.now
         if let label = lock.options.label { holder.label = label }
-        return LockRequest(
+        var request = LockRequest(
             claim: LockClaim(name: lock.name, mode: lock.mode, owner: owner),
             holder: holder,
             ttl: lock.options.ttl ?? configuration.ttl,
             waitLimit: waitLimit,
             onQueued: onQueued
         )
+        request.interruption = keeper.interruption
+        return request
     }
 
     /// The action for a request that has to wait: it begins the watch for deadlocks, and reports the dated contention.

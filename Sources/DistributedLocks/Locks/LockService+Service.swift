@@ -1,22 +1,33 @@
 public import ServiceLifecycle
 
 extension LockService: Service {
-    /// Does nothing until graceful shutdown begins, or the task is cancelled; then closes the service.
+    /// Does nothing until graceful shutdown begins, or the task is cancelled; then closes the service. Returns when
+    /// the last body has returned, and the store is closed; see ``close()``.
     ///
     /// List it in the service group before the services that use its locks: a group shuts down in reverse order.
     public func run() async throws {
         try? await gracefulShutdown()
         await close()
+        // A group that runs inside a body would wait for itself.
+        guard !HeldLeases.current.hasBody(in: keeper.usage) else { return }
+        let end = keeper.usage.end
+        _ = await end.value(for: end.enter())
     }
 
-    /// Runs a wait that graceful shutdown cancels.
+    /// Runs a wait that graceful shutdown cancels, and that closing ends.
     func untilShutdown<Value: Sendable>(_ wait: @escaping @Sendable () async throws -> Value) async throws -> Value {
         guard !Task.isCancelled, !Task.isShuttingDownGracefully else { throw CancellationError() }
         let task = Task.begun(on: configuration.taskExecutor, wait)
-        return try await withGracefulShutdownHandler {
-            try await task.resultPassingCancellation.get()
-        } onGracefulShutdown: {
-            task.cancel()
+        let listener = keeper.interruption.listen { task.cancel() }
+        defer { keeper.interruption.stopListening(listener) }
+        do {
+            return try await withGracefulShutdownHandler {
+                try await task.resultPassingCancellation.get()
+            } onGracefulShutdown: {
+                task.cancel()
+            }
+        } catch is CancellationError where keeper.isClosed && !Task.isCancelled && !Task.isShuttingDownGracefully {
+            throw LockError.closed(store: store.label)
         }
     }
 }

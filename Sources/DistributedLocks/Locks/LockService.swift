@@ -16,6 +16,7 @@ public final class LockService: Sendable {
     let keeper: LeaseKeeper
     let spans: LockSpans?
     let hasAllModes: Bool
+    let isStoreInterruptible: Bool
     let turns = TaskTurns()
 
     /// Makes a service on `store`.
@@ -26,6 +27,7 @@ public final class LockService: Sendable {
         self.configuration = configuration
         spans = LockSpans(store: store.label, tracer: configuration.tracer)
         hasAllModes = store.capabilities.modes.isSuperset(of: LockMode.Kind.allCases)
+        isStoreInterruptible = store is any Interruptible
         keeper = LeaseKeeper(store: store, configuration: configuration)
     }
 
@@ -105,17 +107,19 @@ public final class LockService: Sendable {
         await keeper.drain()
     }
 
-    /// Ends the service. Held leases are lost (``LossReason/closed``) and released; waits and later requests end with
-    /// ``LockError/closed(store:)``. Waits for the store, for up to ``LockConfiguration/cleanupTimeout`` and a second;
-    /// for a DNS lookup under way, one more second.
+    /// Ends the service. Held leases are lost (``LossReason/closed``), and their bodies are cancelled. Waits and later
+    /// requests for locks end with ``LockError/closed(store:)``. Waits for the bodies and the store, for up to
+    /// ``LockConfiguration/cleanupTimeout`` and a second; for a DNS lookup under way, one more second.
     ///
-    /// A healthy store keeps no claim afterwards, even of a request in flight. Detached leases stay held.
+    /// The lock of a body is released only when that body has returned, and is renewed until then. If that takes longer
+    /// than this call, or if the body is the caller, the store stays open; the call that ran the last body closes it.
+    /// Leases from `acquire()` are released at once. Other services on the same store object close too.
+    ///
+    /// A healthy store keeps no other claim afterwards, even of a request in flight. Detached leases stay held.
     ///
     /// A name whose ``LockOptions/holdAtLeast`` has not passed stays locked for the rest of that time if the store can
     /// keep it (``StoreCapabilities/releasesLater``). Otherwise it is released now: call ``drain()`` first there.
     public func close() async {
-        await keeper.close()
-        await store.close()
-        keeper.storeClosed()
+        await keeper.usage.close(by: keeper, waitsForBodies: !HeldLeases.current.hasBody(in: keeper.usage))
     }
 }

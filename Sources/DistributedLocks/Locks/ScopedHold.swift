@@ -1,16 +1,19 @@
 import ServiceContextModule
 
-/// Runs one body under leases. The body is cancelled when a lease is lost; the leases are released in every case.
+/// Runs one body under leases. The body is cancelled when a lease is lost. Each lease is released when the last body
+/// under it has returned, and not before.
 struct ScopedHold<Argument: Sendable> {
     let leases: [Lease]
     /// The argument of the body: the lease, or the group of leases.
     let argument: Argument
-    /// The leases of an outer body, on which a re-entrant one relies too. They are not released here.
+    var form = BodyForm.owner
+    /// The leases of an outer body that this re-entrant one has joined (``HeldLeases/join(_:)``).
     var covering: [Lease] = []
 
     func run<Result: Sendable>(
         _ body: sending @escaping @isolated(any) (Argument) async throws -> Result
     ) async throws -> Result {
+        for lease in leases { lease.beginBody(form) }
         let held = HeldLeases.current.adding(leases)
         let (context, argument, all) = (context, argument, all)
         // A task of its own, so that a loss can cancel the body but not the caller. It does not begin on the caller's
@@ -47,7 +50,8 @@ struct ScopedHold<Argument: Sendable> {
 
     /// Runs `body` in the caller's task and on its actor. A loss does not cancel it.
     func runInCurrentTask<Result>(_ body: (Argument) async throws -> Result) async throws -> Result {
-        try await releasing { try await runInContext(body) }
+        for lease in leases { lease.beginBody(form) }
+        return try await releasing { try await runInContext(body) }
     }
 
     private func runInContext<Result>(
@@ -86,39 +90,20 @@ struct ScopedHold<Argument: Sendable> {
     /// The context of the innermost lock's span; `nil` without tracing.
     private var context: ServiceContext? { leases.last?.record.span?.context }
 
-    /// Releases the leases.
+    /// Ends the body, and so releases the leases that no other body runs under.
     ///
     /// - Returns: The loss of a lease on which the body relied.
     @inline(always)
     private func release() async -> LockError? {
-        if leases.count == 1, covering.isEmpty {
-            let (lease, state) = (leases[0], leases[0].state)
-            return Self.loss(of: lease, in: state, await lease.release())
-        }
-        return await releaseGroup()
-    }
-
-    private func releaseGroup() async -> LockError? {
-        let outerLoss = covering.lazy.compactMap { Self.loss(of: $0, in: $0.state, .released) }.first
-        let states = leases.map { $0.state }
-        let results = await LeaseGroup(leases: leases).release()
-        return outerLoss
-            ?? leases.indices.lazy.compactMap { Self.loss(of: leases[$0], in: states[$0], results[$0]) }.first
-    }
-
-    /// The loss of a lease, by its state before the release and the result of that.
-    private static func loss(of lease: Lease, in state: LeaseState, _ result: Lease.ReleaseResult) -> LockError? {
-        if let reason = state.lossReason { return .lost(lease.name, reason) }
-        // Releasing the lease inside the body is the body's own decision.
-        if case .alreadyLost(let reason) = result, state != .released { return .lost(lease.name, reason) }
-        return nil
+        if leases.count == 1, covering.isEmpty { return await leases[0].endBody().finish() }
+        return await all.endBody()
     }
 }
 
 extension ScopedHold<Lease> {
     /// For one lease.
-    init(_ lease: Lease) {
-        self.init(leases: [lease], argument: lease)
+    init(_ lease: Lease, form: BodyForm = .owner) {
+        self.init(leases: [lease], argument: lease, form: form)
     }
 
     /// For a re-entrant body under the lease of an outer one.
@@ -128,10 +113,11 @@ extension ScopedHold<Lease> {
 }
 
 extension LeaseKeeper {
-    /// A new task inherits no executor. A body runs on the store's only if its caller has chosen that.
+    /// A new task inherits no executor. A body runs on the store's only if the service allows that, and its caller runs
+    /// there.
     fileprivate var bodyExecutor: (any TaskExecutor)? {
-        guard let preferred = withUnsafeCurrentTask(body: { $0?.unownedTaskExecutor }), let executor = store.executor,
-            executor.asUnownedTaskExecutor() == preferred
+        guard configuration.allowsBodiesOnEventLoop, let executor = store.executor,
+            withUnsafeCurrentTask(body: { $0?.unownedTaskExecutor }) == executor.asUnownedTaskExecutor()
         else { return configuration.taskExecutor }
         return executor
     }

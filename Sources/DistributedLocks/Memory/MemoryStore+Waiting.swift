@@ -43,7 +43,7 @@ extension MemoryStore {
     func wait(in slot: WaitSlot<Grant>, _ request: LockRequest) async throws -> Acquisition {
         let ticket = request.waitLimit.deadline.map { timers.schedule(.deadline(request.claim), at: $0) }
         defer { timers.cancel(ticket) }
-        switch try await slot.value() {
+        switch try await request.interruption.value(of: slot) {
         case .granted(let grant): return .granted(grant)
         case .again: return try await acquire(request)
         case .outOfTime(let contention): return .unavailable(contention)

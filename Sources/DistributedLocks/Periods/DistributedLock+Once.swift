@@ -14,7 +14,7 @@ extension DistributedLock {
     ///
     /// The body runs like that of ``withLock(timeout:_:)``: it is cancelled when the lease is lost, and the lock is
     /// released in every case. The lock is never re-entrant here: a task that holds it already gets
-    /// ``OnceResult/busy(_:)``.
+    /// ``OnceResult/busy(_:)``. The body can neither release nor downgrade it, since the run is recorded under it.
     ///
     /// - Parameters:
     ///   - period: How long each period is, from a millisecond to five years. It may be changed: a new period had its
@@ -124,7 +124,7 @@ extension DistributedLock {
         } catch LockError.timedOut(_, _, let contention) {
             return .busy(contention)
         }
-        return try await ScopedHold(lease).run { lease in
+        return try await ScopedHold(lease, form: .job).run { lease in
             let due: OnceMarker.DueRun
             switch try await marker.look(under: lease) {
             case .done(let earlier): return .alreadyDone(earlier)

@@ -146,8 +146,8 @@ package struct OnceMarker: Sendable {
         var note = due.note
         note.run.end = OnceRun.End(time: UnixTime(microseconds: time), code: code)
         let reason: LockError
-        // Without the lock, only a mark that must be there is worth a request.
-        let isWritable = guarantee == .atLeastOnce || lease.state.isValid
+        // Without the lock, only a mark that must be there is worth a request. Closing keeps the lock for its body.
+        let isWritable = guarantee == .atLeastOnce || [nil, .closed].contains(lease.state.lossReason)
         switch isWritable ? await writeInAnyCase(note.bytes, keptFor: lifetime(of: note), lease) : .success(false) {
         case .success(true?): return nil
         case .success(false?): reason = loss(of: lease)

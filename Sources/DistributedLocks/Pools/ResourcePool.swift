@@ -86,7 +86,8 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
         }
         return ScopedHold(
             leases: all.leases,
-            argument: (resources(named: held.map(\.name)), LeaseGroup(leases: leases))
+            argument: (resources(named: held.map(\.name)), LeaseGroup(leases: leases)),
+            form: .pool
         )
     }
 

@@ -14,6 +14,8 @@ public struct LockRequest: Sendable {
     /// Whether the work under the lock begins some time after the grant, as that of a command does. A store may take a
     /// moment longer then to make sure of the grant.
     package var beginsLater = false
+    /// Raised when the service closes, and keeps the store open for its bodies; see ``Interruptible``.
+    package var interruption = Interruption.never
     /// Whether the claim is that of a detached lease.
     var isAttached = false
     /// Whether it also stays in the store when its lease ends in this process.

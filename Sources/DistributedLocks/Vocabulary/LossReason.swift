@@ -17,7 +17,8 @@ public enum LossReason: Hashable, Sendable {
     case sessionEnded
     /// The store no longer has the ``DetachedLease``: it has expired, or has been released.
     case ended
-    /// The store, or the lock service, was closed while the lease was held.
+    /// The store, or the lock service, was closed while the lease was held. A closed service keeps the lock of a body
+    /// until that has returned.
     case closed
 
     /// Whether the lease has ended because no renewal was confirmed.

@@ -66,7 +66,11 @@ package final class Latch<Value: Sendable>: Sendable {
     ///
     /// - Throws: `CancellationError` as soon as the task is cancelled.
     package func value() async throws -> Value {
-        let waiter = enter()
+        try await valueUnlessCancelled(for: enter())
+    }
+
+    /// The same for a waiter that has been registered; it also throws if that is made to give up.
+    func valueUnlessCancelled(for waiter: Int) async throws -> Value {
         let value = await withTaskCancellationHandler {
             await self.value(for: waiter)
         } onCancel: {

@@ -1,7 +1,8 @@
 public import DistributedLocks
 import NetworkSupport
+import Synchronization
 
-extension KubernetesStore {
+extension KubernetesStore: Interruptible {
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         // A plugin may take longer than a request. Connecting reports its error.
@@ -16,8 +17,8 @@ private final class LeaseAcquire: QueueRequest {
     private let store: KubernetesStore
     private let claimant: Claimant
     private let mayWait: Bool
-    private var mayBeWritten = false
-    private var wasQueued = false
+    private let mayBeWritten = Atomic(false)
+    private let wasQueued = Atomic(false)
 
     private var api: APIClient { store.api }
 
@@ -31,7 +32,8 @@ private final class LeaseAcquire: QueueRequest {
     var lastAnswer: LeaseClock.Instant? {
         let health = api.health
         guard let last = health.server?.received, health.lastOutage ?? last <= last else { return nil }
-        return wasQueued || last.duration(to: api.clock.now) < .seconds(3) ? api.clock.now : last
+        let isAnswering = wasQueued.load(ordering: .relaxed) || last.duration(to: api.clock.now) < .seconds(3)
+        return isAnswering ? api.clock.now : last
     }
 
     func connect(_ wait: ConnectionWait) async throws { try await api.connect(wait) }
@@ -50,12 +52,12 @@ private final class LeaseAcquire: QueueRequest {
             let ((answer, blocker), sent) = try await change.value(until: deadline, api.timers)
             switch answer {
             case nil:
-                mayBeWritten = mayBeWritten || change.mayBeWritten
+                if change.mayBeWritten { mayBeWritten.store(true, ordering: .relaxed) }
                 return .declined(queuedAt: 0)
             case .granted(let token): return .granted(ServerGrant(token: token, confirmed: sent))
             case .queued(let place, let ahead):
                 guard mayWait else { return .busy(Contention(holders: blocker.holders, ahead: ahead)) }
-                wasQueued = true
+                wasQueued.store(true, ordering: .relaxed)
                 defer { store.monitor.beginWait(claimant.claim) }
                 return .queued(
                     store.waiters.admit(claimant.queued(at: place), behind: blocker, ahead: ahead, sent: sent)
@@ -63,7 +65,8 @@ private final class LeaseAcquire: QueueRequest {
             }
         } catch {
             // After a timeout or a cancellation the write may be in flight.
-            mayBeWritten = mayBeWritten || change.mayBeWritten || (error as? LockError)?.isOutage ?? true
+            let isUncertain = change.mayBeWritten || (error as? LockError)?.isOutage ?? true
+            if isUncertain { mayBeWritten.store(true, ordering: .relaxed) }
             throw error
         }
     }
@@ -97,7 +100,7 @@ private final class LeaseAcquire: QueueRequest {
         let isOutage = error as? RequestFailure == .overdue || (error as? LockError)?.isOutage == true
         return QueueRefusal(
             isOutage && api.health.hasBeenConnected ? .afterPause(warns: true) : .never,
-            isCertain: !mayBeWritten
+            isCertain: !mayBeWritten.load(ordering: .relaxed)
         )
     }
 

@@ -6,6 +6,7 @@ import Synchronization
 private struct AcquireRetries {
     /// What the wait limit of the caller means for each step.
     let effort: AcquireEffort
+    let interruption: Interruption
     var backoff: Backoff
     /// The error of the last attempt.
     var refusal: (any Error)?
@@ -18,7 +19,7 @@ extension QueueClient {
     package func acquire(_ lock: LockRequest, by request: some QueueRequest) async throws -> Acquisition {
         try begin(UnsettledClaim(claim: lock.claim, isAcquiring: true))
         let effort = AcquireEffort(lock.waitLimit, now: clock.now, requestTimeout: requestTimeout)
-        var retries = AcquireRetries(effort: effort, backoff: Backoff(random: random))
+        var retries = AcquireRetries(effort: effort, interruption: lock.interruption, backoff: Backoff(random: random))
         do {
             let acquisition = try await acquire(lock, by: request, &retries)
             end(lock.claim.owner, isSettled: true)
@@ -40,7 +41,10 @@ extension QueueClient {
             let answer: QueueAnswer
             let wasUntouched = retries.isUntouched
             do {
-                if !request.isConnected { try await request.connect(effort.connectionWait(at: clock.now)) }
+                if !request.isConnected {
+                    let wait = effort.connectionWait(at: clock.now)
+                    try await lock.interruption.running { try await request.connect(wait) }
+                }
                 // Closing skips the servers that it has no connection to.
                 guard !isClosed else { throw RequestFailure.closed }
                 retries.isUntouched = false
@@ -104,6 +108,7 @@ extension QueueClient {
         retries.refusal = cause
         let (effort, reason) = (retries.effort, request.translate(cause))
         if isClosed { throw LockError.closed(store: label) }
+        try retries.interruption.check()
         switch request.classify(error).retry {
         case .never: throw reason
         case .untilAnswered: if !effort.mayRepeat(at: clock.now) { throw reason }
@@ -147,7 +152,7 @@ extension QueueClient {
         let ticket = lock.waitLimit.deadline.map { timers.schedule(at: $0) { slot.open(.outOfTime(Contention())) } }
         defer { timers.cancel(ticket) }
         do {
-            switch try await slot.value() {
+            switch try await lock.interruption.value(of: slot) {
             // If most of the lease has passed already, the server has to confirm it first.
             case .granted(let grant) where clock.now >= grant.confirmed.advanced(by: lock.ttl * 4 / 5): return .again
             case .outOfTime: return .outOfTime(try await withdraw(lock, request, effort))

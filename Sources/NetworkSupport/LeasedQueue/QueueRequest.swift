@@ -3,7 +3,7 @@ package import DistributedLocks
 /// The requests of one acquire, as a store sends them; see ``QueueClient/acquire(_:by:)``.
 ///
 /// A request names its owner, so a second copy changes nothing. Errors are those of the store's driver.
-package protocol QueueRequest: AnyObject {
+package protocol QueueRequest: AnyObject, Sendable {
     /// Whether there is a connection to the server of the lock at this moment.
     var isConnected: Bool { get }
     /// When that connection has last delivered an answer; `nil` without one.

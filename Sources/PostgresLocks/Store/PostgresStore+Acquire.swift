@@ -2,7 +2,7 @@ public import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-extension PostgresStore {
+extension PostgresStore: Interruptible {
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
@@ -12,7 +12,7 @@ extension PostgresStore {
 }
 
 /// One call of ``PostgresStore/acquire(_:)``.
-private final class PostgresAcquire: QueueRequest, Sendable {
+private final class PostgresAcquire: QueueRequest {
     private let store: PostgresStore
     private let waitLimit: WaitLimit
     private let claimant: Claimant

@@ -67,7 +67,7 @@ private struct AcquireRequest: RoutedRequest {
 }
 
 /// One call of ``RedisStore/acquire(_:)``.
-private final class RedisAcquire: QueueRequest, Sendable {
+private final class RedisAcquire: QueueRequest {
     let store: RedisStore
     let keys: LockKeys
     let claimant: Claimant
@@ -154,7 +154,7 @@ private final class RedisAcquire: QueueRequest, Sendable {
     func translate(_ error: any Error) -> any Error { store.translate(error, in: keys.slot) }
 }
 
-extension RedisStore {
+extension RedisStore: Interruptible {
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()

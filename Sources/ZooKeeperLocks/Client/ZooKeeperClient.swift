@@ -57,6 +57,9 @@ final class ZooKeeperClient: Sendable {
     /// Whether there has ever been a connection.
     var hasBeenAttached: Bool { gate.hasBeenConnected }
 
+    /// Whether a request can be sent at this moment.
+    var isConnected: Bool { gate.isConnected }
+
     /// Why there is no connection, or why the last one ended; `nil` once a connection has served.
     var lastError: LockError? { gate.lastError }
 

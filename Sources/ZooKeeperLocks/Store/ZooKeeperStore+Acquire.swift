@@ -1,7 +1,7 @@
 public import DistributedLocks
 import NetworkSupport
 
-extension ZooKeeperStore {
+extension ZooKeeperStore: Interruptible {
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
@@ -193,7 +193,7 @@ extension ZooKeeperStore {
         while true {
             guard attempt.effort.mayRepeat(at: clock.now) else { throw overdue(attempt) }
             do {
-                try await client.attached(attempt.effort.connectionWait(at: clock.now))
+                try await awaitConnection(for: attempt)
                 let deadline = attempt.effort.replyDeadline(at: clock.now)
                 return try await client.send(requests, until: deadline) {
                     // This holds for a claim with known nodes too: new nodes are made only after the old ones have
@@ -206,6 +206,15 @@ extension ZooKeeperStore {
                 throw translate(error)
             }
         }
+    }
+
+    /// Throws if the service has closed, so that no retry outlasts it.
+    private func awaitConnection(for attempt: AcquireAttempt) async throws {
+        let interruption = attempt.request.interruption
+        try interruption.check()
+        guard !client.isConnected else { return }
+        let wait = attempt.effort.connectionWait(at: clock.now)
+        try await interruption.running { [client] in try await client.attached(wait) }
     }
 
     /// Waits for the next thing that ends a wait.
@@ -228,6 +237,8 @@ extension ZooKeeperStore {
         defer { for ticket in tickets { timers.cancel(ticket) } }
         claims.beginWait(of: attempt.request.claim, ends, knowing: connection)
         defer { claims.endWait(of: attempt.request.claim.owner) }
+        let listener = attempt.request.interruption.listen { ends.yield(.failed(CancellationError())) }
+        defer { attempt.request.interruption.stopListening(listener) }
         var iterator = watches.stream.makeAsyncIterator()
         guard let end = await iterator.next() else { throw CancellationError() }
         return end

@@ -57,7 +57,8 @@ import Testing
             try line.inject(.refusal(.denied(store: "s", reason: "no")), into: .renew)
         }
         let closed = await step(leases, seconds: 100)
-        await locks.keeper.close()
+        // Closing the store would close it for the other process too.
+        locks.keeper.closeLeases()
         await #expect(throws: LockError.self) { try await closed.value }
         #expect(line.callCount(of: .release) == 0)
         #expect(try await other.list().count == 2)

@@ -235,6 +235,60 @@ import Testing
             "closed after the deadline: that was a loss",
             Step(31, .close, over, .lost(.expired))
         ),
+        Life(
+            "closed under a body: lost at once, but renewed until the body returns",
+            Step(0, .beginBody, [], .held),
+            Step(1, .close, .announce, .lost(.closed)),
+            Step(10, .clock, .renew, .lost(.closed)),
+            Step(10.1, .confirmed(until: 40), [], .lost(.closed)),
+            Step(20.1, .clock, .renew, .lost(.closed)),
+            Step(20.2, .unknown, [], .lost(.closed)),
+            Step(20.3, .close, [], .lost(.closed)),
+            Step(20.4, .endBody, .giveBack, .lost(.closed))
+        ),
+        Life(
+            "closed under a body, and then released by force: nothing to give back",
+            Step(0, .beginBody, [], .held),
+            Step(1, .close, .announce, .lost(.closed)),
+            Step(2, .loss(.revoked), .gone, .lost(.closed)),
+            Step(3, .endBody, [], .lost(.closed))
+        ),
+        Life(
+            "closed under a body: holdAtLeast counts when the body returns",
+            of: MachineDriver(atLeast: .seconds(20), storeKeeps: true),
+            Step(0, .beginBody, [], .held),
+            Step(1, .close, .announce, .lost(.closed)),
+            Step(2, .endBody, .giveBackLater, .lost(.closed))
+        ),
+        Life(
+            "closed under a body: holdAtMost still takes the lock",
+            of: MachineDriver(atMost: .seconds(5)),
+            Step(0, .beginBody, [], .held),
+            Step(1, .close, .announce, .lost(.closed)),
+            Step(5, .clock, .giveBack, .lost(.closed)),
+            Step(6, .endBody, [], .lost(.closed))
+        ),
+        Life(
+            "expired under a body: not renewed, and given back only when the body returns",
+            Step(0, .beginBody, [], .held),
+            Step(30, .clock, .announce, .lost(.expired)),
+            Step(31, .confirmed(until: 60), [], .lost(.expired)),
+            Step(50, .clock, [], .lost(.expired)),
+            Step(51, .endBody, .giveBack, .lost(.expired))
+        ),
+        Life(
+            "expired under a body, and found when it returns",
+            Step(0, .beginBody, [], .held),
+            Step(30, .endBody, over, .lost(.expired))
+        ),
+        Life(
+            "two bodies: only the end of the last one releases",
+            Step(0, .beginBody, [], .held),
+            Step(0, .beginBody, [], .held),
+            Step(1, .release, [], .held),
+            Step(2, .endBody, [], .held),
+            Step(3, .endBody, over, .released)
+        ),
     ]
 
     @Test(arguments: lives)

@@ -28,6 +28,8 @@ enum MachineEvent: Hashable {
     case handOut
     case release
     case close
+    case beginBody
+    case endBody
 }
 
 /// Holds one machine, since a value that cannot be copied does not fit into an expectation.
@@ -66,6 +68,7 @@ final class MachineDriver {
     @discardableResult
     func feed(_ event: MachineEvent, at now: LeaseClock.Instant) -> LeaseMachine.Effects {
         let error = LockError.unreachable(store: "s", reason: "r")
+        if event == .beginBody { machine.beginBody() }
         return switch event {
         case .clock: machine.clockReached(now)
         case .confirmed(let until): machine.renewalAnswered(.confirmed(.until(.at(until))), at: now)
@@ -76,6 +79,8 @@ final class MachineDriver {
         case .handOut: machine.handOut(at: now)
         case .release: machine.release(at: now)
         case .close: machine.close(at: now)
+        case .beginBody: []
+        case .endBody: machine.endBody(at: now)
         }
     }
 }

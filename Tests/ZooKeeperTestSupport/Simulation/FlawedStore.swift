@@ -4,7 +4,7 @@ import Synchronization
 @testable import ZooKeeperLocks
 
 /// A store with a flaw, between the real one and the service.
-final class FlawedStore: LockStore {
+final class FlawedStore: Interruptible {
     private let store: ZooKeeperStore
     private let flaw: ZooKeeperFlaw
     private let lastTokens = Mutex<[LockName: FencingToken]>([:])

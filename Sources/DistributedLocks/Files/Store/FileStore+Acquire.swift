@@ -1,4 +1,4 @@
-extension FileStore {
+extension FileStore: Interruptible {
     /// How long a waiter tries to queue again after its directory was removed.
     private static let returnTimeout = Duration.seconds(10)
 
@@ -14,7 +14,7 @@ extension FileStore {
         var isRetry = false
         var losses = 0
         while true {
-            let session = isRetry ? try await sessionAfterLoss(request.waitLimit) : try session()
+            let session = isRetry ? try await sessionAfterLoss(request) : try session()
             guard let session else { return .unavailable(Contention()) }
             try session.thread.ensureRunning(for: session)
             var ticket: TimerQueue<SessionTimer>.Ticket?
@@ -41,6 +41,7 @@ extension FileStore {
             case .barred(let contention):
                 if !hasReported { request.onQueued?(contention) }
                 hasReported = true
+                try request.interruption.check()
                 guard try await pause(request.waitLimit) else { return .unavailable(contention) }
             case .waiting(let slot, let contention):
                 if !hasReported, let contention {
@@ -75,11 +76,13 @@ extension FileStore {
                 return .waiting(slot, nil)
             }
             beforeWaiting()
-            return .waiting(slot, try await queued?.value())
+            guard let queued else { return .waiting(slot, nil) }
+            return .waiting(slot, try await request.interruption.value(of: queued))
         }
         do {
             let arrival = WorkQueue.Arrival(request: request, isRetry: isRetry, slot: slot, queued: nil)
-            let result = try await section(guardTimeout(of: request, session)) { () throws(LockError) in
+            let result = try await section(guardTimeout(of: request, session), unless: request.interruption) {
+                () throws(LockError) in
                 try session.enter([arrival], of: name)
             }
             guard case .done(let answers) = result else { return nil }
@@ -123,7 +126,7 @@ extension FileStore {
     ) async throws -> Acquisition? {
         let start = ContinuousClock.now
         do {
-            switch try await slot.value() {
+            switch try await request.interruption.value(of: slot) {
             case .granted(let held):
                 // The session's thread may have been parked, so that no watch has covered the file.
                 if start.duration(to: .now) > Housekeeping.beat {
@@ -144,9 +147,11 @@ extension FileStore {
     /// The session that replaces one without its files, which may go on disappearing for a moment.
     ///
     /// - Returns: `nil` if the wait limit has passed.
-    private func sessionAfterLoss(_ waitLimit: WaitLimit) async throws -> FileSession? {
+    private func sessionAfterLoss(_ request: LockRequest) async throws -> FileSession? {
+        let waitLimit = request.waitLimit
         let start = clock.now
         while true {
+            try request.interruption.check()
             let failure: LockError
             do throws(LockError) {
                 return try session()

@@ -59,12 +59,14 @@ extension FileStore {
     /// - Throws: The error of `attempt`, the error of the timeout, or `CancellationError`.
     func section<Result: Sendable>(
         _ timeout: GuardTimeout,
+        unless interruption: Interruption = .never,
         _ attempt: () throws(LockError) -> FileSession.Section<Result>
     ) async throws -> FileSession.Section<Result> {
         var backoff: GuardBackoff?
         while true {
             let section = try attempt()
             guard case .busy = section else { return section }
+            try interruption.check()
             var next = backoff ?? GuardBackoff(clock: clock, random: settings.random)
             guard try await next.pause(timeout) else { return .busy }
             backoff = next
