@@ -29,7 +29,13 @@ struct WorkloadProbe {
                 let pause = Bool.random(using: &random) ? 2_000 : 600_000
                 try? await Task.sleep(for: .microseconds(Int.random(in: 0...pause, using: &random)))
             }
-            if Task.isCancelled { workload.shutDown() } else { await workload.close() }
+            if Task.isCancelled {
+                workload.shutDown()
+            } else if Bool.random(using: &random) {
+                await workload.failServiceGroup()
+            } else {
+                await workload.close()
+            }
             try await Task { while !workload.pending.isEmpty { try await Task.sleep(for: .milliseconds(50)) } }.value
             await workload.close()
         }

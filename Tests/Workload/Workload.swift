@@ -1,5 +1,7 @@
 package import DistributedLocks
 import DistributedLocksTesting
+import Logging
+import ServiceLifecycle
 import Synchronization
 
 /// Concurrent tasks that call the API of one service at random. Schedules, simulations and chaos runs drive it, and
@@ -58,6 +60,14 @@ package final class Workload: Sendable {
     /// The calls that have not ended.
     package var pending: [String] { state.withLock { $0.calls }.map(\.call.description) }
 
+    /// Those of them that a closed service has to end at once.
+    package var pendingWithoutExcuse: [String] {
+        state.withLock { $0.calls }.filter { !$0.call.endsSlowly }.map(\.call.description)
+    }
+
+    /// Whether a call that has worked under a lease has not ended.
+    package var hasWork: Bool { state.withLock { $0.calls }.contains { $0.call.hasWorked } }
+
     var isClosing: Bool { state.withLock { $0.isClosing } }
 
     /// Starts a call, cancels one, or shuts one down gracefully. At most `limit` calls run at a time.
@@ -82,6 +92,15 @@ package final class Workload: Sendable {
         state.withLock { $0.isClosing = true }
         await service.close()
     }
+
+    /// Runs the service and its calls in a service group in which another service fails. That cancels all of them.
+    package func failServiceGroup() async {
+        state.withLock { $0.isClosing = true }
+        let logger = Logger(label: process) { _ in SwiftLogNoOpLogHandler() }
+        try? await ServiceGroup(services: [service, FailingService(workload: self)], logger: logger).run()
+    }
+
+    fileprivate func cancelCalls() { for running in state.withLock({ $0.calls }) { running.task.cancel() } }
 
     /// After ``close()`` on a healthy store: reports the claims that another service still sees.
     package func checkClaims(from observer: LockService) async throws {
@@ -113,5 +132,15 @@ package final class Workload: Sendable {
             }
             state.calls.append((call, task))
         }
+    }
+}
+
+/// Stands for the services that make the calls, and for one that fails.
+private struct FailingService: Service {
+    let workload: Workload
+
+    func run() async throws {
+        workload.cancelCalls()
+        throw WorkloadCall.BodyFailure()
     }
 }

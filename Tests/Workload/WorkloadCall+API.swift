@@ -42,14 +42,14 @@ extension WorkloadCall {
 
     func hold(_ lock: DistributedLock) async throws {
         switch draw(5) {
-        case 0: try await lock.withLockInCurrentTask(timeout: timeout) { try await body([$0], .checkHeld) }
-        case 1: try await lock.withLockIfAvailable { try await self.body([$0]) }
+        case 0: try await lock.withLockInCurrentTask(timeout: timeout) { try await lastBody([$0], .checkHeld) }
+        case 1: try await lock.withLockIfAvailable { try await self.lastBody([$0]) }
         case 2:
             let lease = try await lock.acquire(timeout: timeout)
             // After an error the lease is dropped, which releases it.
-            try await body([lease], .checkHeld)
+            try await body([lease], .unscoped)
             await lease.release()
-        default: try await lock.withLock(timeout: timeout) { try await self.body([$0]) }
+        default: try await lock.withLock(timeout: timeout) { try await self.lastBody([$0]) }
         }
     }
 
@@ -70,7 +70,7 @@ extension WorkloadCall {
         case 0: try await group.withLockInCurrentTask(timeout: timeout) { try await body($0.leases, .checkHeld) }
         case 1: try await command(group.acquireForLater(timeout: timeout))
         case 2: try await hold(group.locks[1])
-        default: try await group.withLock(timeout: timeout) { try await self.body($0.leases) }
+        default: try await group.withLock(timeout: timeout) { try await self.lastBody($0.leases) }
         }
     }
 
@@ -78,20 +78,8 @@ extension WorkloadCall {
     func command(_ held: LeaseGroup) async throws {
         starting(under: held.leases)
         _ = held.handOut()
-        try await work(held.leases, .checkHeld)
+        try await work(held.leases, .unscoped)
         await held.release()
-    }
-
-    private func nest() async throws {
-        let group = try service.lock(all: kind.names, options: LockOptions(reentrant: true))
-        guard draw(4) > 0 else { return try await hold(group.locks[1]) }
-        try await group.locks[0].withLockInCurrentTask(timeout: timeout) { outer in
-            try await body([outer], .checkHeld)
-            guard draw(3) > 0 else {
-                return try await group.withLock(timeout: timeout) { try await self.body($0.leases) }
-            }
-            try await group.locks[Int(draw(2))].withLock(timeout: timeout) { try await self.body([$0]) }
-        }
     }
 
     private func elect() async throws {
@@ -103,7 +91,7 @@ extension WorkloadCall {
             return
         }
         try await election.lead { [self] leadership in
-            try await body([leadership.lease])
+            try await lastBody([leadership.lease])
             if draw(4) == 0 { await leadership.resign() }
         }
     }
@@ -113,7 +101,7 @@ extension WorkloadCall {
         let guarantee: OnceGuarantee = period % 3 == 2 ? .atLeastOnce : .atMostOnce
         try await service.lock(name).once(in: "\(period)", guarantee: guarantee, timeout: timeout) { [self] lease in
             if guarantee == .atMostOnce { workload.record(.ran(slot: "\(period)", asked...workload.now())) }
-            try await body([lease])
+            try await lastBody([lease])
         }
     }
 
@@ -139,8 +127,7 @@ extension WorkloadCall {
         case 1: try await forcing([name]) { try await service.release(lease) }
         // A detach that fails releases the lock.
         case 2: try await forcing([name]) { _ = try await service.attach(lease).detach() }
-        case 3: try await service.withLease(lease) { try? await $0.downgrade() }
-        default: try await service.withLease(lease) { try await self.body([$0]) }
+        default: try await service.withLease(lease) { try await self.borrowedBody($0) }
         }
     }
 }

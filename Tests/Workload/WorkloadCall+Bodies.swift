@@ -1,14 +1,19 @@
 import DistributedLocks
 
 extension WorkloadCall {
-    /// How a body learns of a loss.
+    /// How work learns of a loss.
     enum Protection {
+        /// A body in a task of its own.
         case cancellation
+        /// A body in the caller's task.
         case checkHeld
+        /// No body: the caller releases the lease, and closing the service does so at once.
+        case unscoped
     }
 
     /// The first statement of a body or a command.
     func starting(under leases: [Lease]) {
+        noteWork()
         guard workload.settings.executor != nil, let lost = firstLost(of: leases) else { return }
         violate("a body starts although \(lost.name) is lost")
     }
@@ -18,27 +23,51 @@ extension WorkloadCall {
         try await work(leases, protection)
     }
 
-    /// Relies on the leases for a while, sometimes through several renewals.
+    /// Relies on the leases for a while, sometimes through several renewals, and sometimes beyond its cancellation.
     func work(_ leases: [Lease], _ protection: Protection = .cancellation) async throws {
-        let (clock, term, start) = (service.clock, workload.settings.lease, workload.now())
-        let end = clock.now.advanced(by: random.jitter(upTo: draw(8) == 0 ? term * 2 : term / 8))
-        var claims = leases.map { (name: $0.name.text, mode: $0.mode, owner: $0.owner) }
-        // The holder of a resource also excludes a drain of its pool.
-        if kind == .pool, claims[0].name != kind.names[0] { claims.append((kind.names[0], .shared, claims[0].owner)) }
-        let ids = claims.map { _ in workload.nextID() }
-        while true {
-            // Before the check: a lease that is valid then was valid at this time.
-            let time = start...workload.now()
-            try await check(leases, protection)
-            for (id, (name, mode, owner)) in zip(ids, claims) {
-                workload.record(
-                    .held(id: id, .init(name, mode: mode.word, owner: "\(owner)", asked: asked, time: time))
-                )
+        let reliance = Reliance(on: leases, by: self)
+        let end = clock.now.advanced(by: workTime())
+        do {
+            while true {
+                // Before the check: a lease that is valid then was valid at this time.
+                let time = workload.now()
+                try await check(leases, protection)
+                reliance.report(until: time)
+                guard clock.now < end else { break }
+                try await clock.sleep(until: nextCheck(before: end))
             }
-            guard clock.now < end else { break }
-            try await clock.sleep(until: min(end, clock.now.advanced(by: term / 8)))
+        } catch  where protection != .unscoped && !(error is BodyFailure) && draw(2) == 0 {
+            await ignoreCancellation(reliance)
+            throw error
         }
         if draw(16) == 0 { throw BodyFailure() }
+    }
+
+    /// A step that cannot be cancelled, such as a rollback. Only a loss in the store may take the locks from it.
+    private func ignoreCancellation(_ reliance: Reliance) async {
+        noteSlowEnd()
+        let end = clock.now.advanced(by: workTime())
+        while true {
+            let time = workload.now()
+            guard reliance.isKept else { return }
+            reliance.report(until: time)
+            guard clock.now < end else { return }
+            let next = nextCheck(before: end)
+            await Task(executorPreference: workload.settings.executor) { [clock] in
+                _ = try? await clock.sleep(until: next)
+            }.value
+        }
+    }
+
+    private var clock: LeaseClock { service.clock }
+
+    private func workTime() -> Duration {
+        let term = workload.settings.lease
+        return random.jitter(upTo: draw(8) == 0 ? term * 2 : term / 8)
+    }
+
+    private func nextCheck(before end: LeaseClock.Instant) -> LeaseClock.Instant {
+        min(end, clock.now.advanced(by: workload.settings.lease / 8))
     }
 
     private func check(_ leases: [Lease], _ protection: Protection) async throws {
@@ -49,14 +78,14 @@ extension WorkloadCall {
         try Task.checkCancellation()
         guard let lost = firstLost(of: leases) else { return }
         // In steps: one pause of the process must not use up the time.
-        for _ in 0..<10 { try await service.clock.sleep(for: workload.settings.cancellationDelay / 10) }
+        for _ in 0..<10 { try await clock.sleep(for: workload.settings.cancellationDelay / 10) }
         violate("\(lost.name) is lost, and its body is not cancelled")
         throw BodyFailure()
     }
 
     /// Does not read `Lease.state`, which would do the work of a missing timer.
     private func firstLost(of leases: [Lease]) -> Lease? {
-        leases.first { $0.state(at: service.clock.now).lossReason != nil }
+        leases.first { $0.state(at: clock.now).lossReason != nil }
     }
 
     /// Runs a release that may hit running bodies. Without an answer it may take effect at any later time.

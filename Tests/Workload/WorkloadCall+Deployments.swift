@@ -11,7 +11,7 @@ extension WorkloadCall {
             if held.leases.allSatisfy({ $0.state(at: service.clock.now).isValid }) {
                 workload.record(.started(number: number, isRerun: policy == .rerun, time))
             }
-            try await body(held.leases)
+            try await lastBody(held.leases)
         }
     }
 

@@ -8,7 +8,7 @@ extension WorkloadCall {
         let pool = try service.pool("gpu", of: list).picking(draw(2) == 0 ? .first : .random)
         switch draw(12) {
         case 0, 1: try await hold(service.lock("gpu"))
-        case 2: try await pool.withResourceInCurrentTask(timeout: timeout) { try await body([$1], .checkHeld) }
+        case 2: try await pool.withResourceInCurrentTask(timeout: timeout) { try await lastBody([$1], .checkHeld) }
         case 3 where workload.capabilities.detachesLeases:
             let leases = try await pool.reserve(count: count, ttl: workload.settings.lease, timeout: timeout).leases
             workload.noteDetached(leases)
@@ -20,7 +20,7 @@ extension WorkloadCall {
                     violate("\(resources) are not \(count) of \(list)")
                 }
                 if draw(2) == 0 { for lease in held.leases { lease.onContention {} } }
-                try await body(held.leases)
+                try await lastBody(held.leases)
             }
         default: try await command(acquire(count, of: list))
         }

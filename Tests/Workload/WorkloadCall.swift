@@ -28,6 +28,13 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
 
     struct BodyFailure: Error {}
 
+    private struct Progress {
+        var hasWorked = false
+        var endsSlowly = false
+        /// The leases that bodies have detached.
+        var detached: [DetachedLease] = []
+    }
+
     let kind: Kind
     let workload: Workload
     let random: RandomSource
@@ -35,6 +42,7 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
     let asked: Int64
     private let id: String
     private let shutdown = Mutex<(isWanted: Bool, trigger: GracefulShutdownTestTrigger?)>((false, nil))
+    private let progress = Mutex(Progress())
 
     init(_ kind: Kind, in workload: Workload, _ random: RandomSource) {
         (self.kind, self.workload, self.random) = (kind, workload, random)
@@ -52,6 +60,22 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
 
     func violate(_ text: String) { workload.record(.violation("\(self): \(text)")) }
 
+    /// Whether work under a lease has begun.
+    var hasWorked: Bool { progress.withLock { $0.hasWorked } }
+
+    /// Whether a body has ignored its cancellation.
+    var endsSlowly: Bool { progress.withLock { $0.endsSlowly } }
+
+    func noteWork() { progress.withLock { $0.hasWorked = true } }
+
+    func noteSlowEnd() { progress.withLock { $0.endsSlowly = true } }
+
+    /// The call continues under this lease after its body.
+    func noteDetached(_ lease: DetachedLease) {
+        workload.noteDetached([lease])
+        progress.withLock { $0.detached.append(lease) }
+    }
+
     func shutDown() {
         shutdown.withLock { state in
             state.isWanted = true
@@ -66,6 +90,7 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
             let start = service.clock.now
             do {
                 try await perform()
+                for lease in progress.withLock({ $0.detached }) { try await finishWork(under: lease) }
                 workload.record(.ended(kind, outcome: "returned"))
             } catch {
                 let (outcome, isPossible) = judge(error, after: start.duration(to: service.clock.now))

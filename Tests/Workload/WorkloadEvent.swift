@@ -6,7 +6,7 @@
 
 /// What a ``Workload`` reports. Times are nanoseconds of a clock that all its processes share.
 package enum WorkloadEvent: Codable, Sendable {
-    /// A time in which a body relied on a name: it was not cancelled, and its lease was valid.
+    /// A time in which a body ran under a name, cancelled or not, and the store had to keep its claim.
     package struct Hold: Codable, Sendable {
         package var name: String
         /// The word of a `LockMode`.
@@ -16,6 +16,8 @@ package enum WorkloadEvent: Codable, Sendable {
         /// When the call began.
         package var asked: Int64
         package var time: ClosedRange<Int64>
+        /// Whether the service was closed. The lease counts as lost then, and so cannot report a forced release.
+        package var isAfterClose = false
 
         package init(_ name: String, mode: String, owner: String, asked: Int64, time: ClosedRange<Int64>) {
             (self.name, self.mode, self.owner, self.asked, self.time) = (name, mode, owner, asked, time)

@@ -26,6 +26,13 @@ import Workload
         #expect(try violations(force, hold("1", 4...9), hold("2", 5...9), .lost(name: "a", 4...9)) == 2)
     }
 
+    @Test func `Closing excuses no overlap, and hides a forced release from its bodies`() throws {
+        var closed = WorkloadEvent.Hold("a", mode: "x", owner: "1", asked: 0, time: 0...99)
+        closed.isAfterClose = true
+        #expect(try violations(.held(id: "1", closed), hold("2", 4...30)) == 1)
+        #expect(try violations(.held(id: "1", closed), hold("2", 4...30), .forced(id: "f", names: ["a"], 2...3)) == 0)
+    }
+
     @Test func `Only a rerun or lost data lets a lower number follow`() throws {
         let five = WorkloadEvent.started(number: 5, isRerun: false, 0...3)
         let four = WorkloadEvent.started(number: 4, isRerun: false, 4...9)

@@ -38,22 +38,30 @@ struct SimulatedWorkload {
         let messages = simulation.chance(50) ? 1 : 8
         process.schedule(simulation.time(.zero...simulation.settings.latency * messages)) {
             guard !process.isStoreClosed else { return }
-            process.closeStore()
+            process.closeStore(byFailure: simulation.chance(50))
             simulation.addProcess()
         }
     }
 
-    /// A process has closed its service: soon after, nothing of it may be left.
+    /// A process has closed its service: soon after, only bodies that ignore their cancellation may be left.
     func closed(_ process: StoreProcess) {
         guard simulation.hasWorkload, simulation.isHealthy, !simulation.hasEnded else { return }
+        checkRemains(of: process)
+        simulation.after(Leaders.interval + lease / 4) {
+            guard let call = process.workload.pendingWithoutExcuse.first else { return }
+            simulation.violate("\(call) outlasts its service")
+        }
+    }
+
+    /// Soon after the last body has returned, nothing of a closed process may be left.
+    private func checkRemains(of process: StoreProcess) {
+        let hasWork = process.workload.hasWork
         simulation.after(lease / 10) {
+            guard !hasWork else { return checkRemains(of: process) }
             if process.workload.pending.isEmpty, process.usersHaveEnded, process.backgroundWork > 0 {
                 simulation.violate("c\(process.number) is closed, and a task or timer is left")
             }
             simulation.living.first?.checkClaims(of: process.workload)
-        }
-        simulation.after(Leaders.interval + lease / 4) {
-            if let call = process.workload.pending.first { simulation.violate("\(call) outlasts its service") }
         }
     }
 }

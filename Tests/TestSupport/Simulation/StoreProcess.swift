@@ -170,14 +170,14 @@ open class StoreProcess: NetworkProcess {
         }
     }
 
-    /// The user is done with the store.
-    package func closeStore() {
+    /// The user is done with the store, or a service group that runs it fails.
+    package func closeStore(byFailure: Bool = false) {
         guard !isStoreClosed else { return }
         note("closes")
         isStoreClosed = true
         let process = NIOLoopBound(self, eventLoop: eventLoop)
         Task(executorPreference: threads) { [workload] in
-            await workload.close()
+            if byFailure { await workload.failServiceGroup() } else { await workload.close() }
             process.value.isClosed = true
             SimulatedWorkload(simulation: process.value.simulation).closed(process.value)
         }

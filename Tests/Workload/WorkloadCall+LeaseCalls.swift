@@ -1,0 +1,46 @@
+import DistributedLocks
+
+// Bodies that call the methods of their own lease. Each call may be refused; what it does instead must be safe.
+extension WorkloadCall {
+    /// A body after which its call no longer relies on the leases. It may release, change or detach one of them.
+    func lastBody(_ leases: [Lease], _ protection: Protection = .cancellation) async throws {
+        try await body(leases, protection)
+        guard draw(3) == 0 else { return }
+        let lease = random.shuffled(leases)[0]
+        if let detached = try await callAnyMethod(of: lease) { noteDetached(detached) }
+        guard lease.state(at: service.clock.now) != .released else { return }
+        try await work(leases, protection)
+    }
+
+    /// A body of `withLease`. Its caller releases the detached lease.
+    func borrowedBody(_ lease: Lease) async throws {
+        try await body([lease])
+        guard draw(3) == 0 else { return }
+        _ = try await callAnyMethod(of: lease)
+    }
+
+    /// What a call does with a lease that its body has detached.
+    func finishWork(under lease: DetachedLease) async throws {
+        // A leader that has detached its lease campaigns again, and so waits until that has expired.
+        guard kind != .election else { return }
+        if kind == .pool, lease.name.text != kind.names[0] {
+            violate("\(lease.name) is detached without its entry, so a drain can run beside its holder")
+        }
+        try await service.withLease(lease) { try await self.body([$0]) }
+        try await service.release(lease)
+    }
+
+    private func callAnyMethod(of lease: Lease) async throws -> DetachedLease? {
+        do {
+            switch draw(4) {
+            case 0: await lease.release()
+            case 1: try await lease.downgrade()
+            case 2: _ = try await lease.tryUpgrade()
+            default: return try await lease.detach(ttl: workload.settings.lease * (1 + draw(2)))
+            }
+        } catch LockError.invalid, LockError.unsupported {
+            // Refused: the lease is as it was.
+        }
+        return nil
+    }
+}
