@@ -82,7 +82,7 @@ package struct BodyChecker: Sendable {
         dataLosses.contains { $0.overlaps(hold.asked...now) }
             || forces(of: hold.name).contains { force in
                 let removal = force.upperBound == .max ? now : max(now, force.upperBound)
-                let isInTime = hold.isAfterClose || hold.time.upperBound - removal <= forceDelay
+                let isInTime = hold.hasEnded || hold.time.upperBound - removal <= forceDelay
                 return force.overlaps(hold.asked...now) && isInTime
             }
     }

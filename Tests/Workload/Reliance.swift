@@ -27,7 +27,7 @@ struct Reliance {
         start = call.workload.now()
     }
 
-    /// Whether the store still has to keep all claims. Closing the service does not end that.
+    /// Whether the store still has to keep all claims. Neither closing nor a failed detach ends that.
     var isKept: Bool { claims.allSatisfy { isKept($0.lease) } }
 
     /// Reports that the work has relied on its claims until `time`.
@@ -40,16 +40,20 @@ struct Reliance {
                 asked: call.asked,
                 time: start...time
             )
-            hold.isAfterClose = claim.lease.state(at: call.service.clock.now) == .lost(.closed)
+            hold.hasEnded = !claim.lease.state(at: call.service.clock.now).isValid
             workload.record(.held(id: claim.id, hold))
         }
     }
 
     private func isKept(_ lease: Lease) -> Bool {
         let now = call.service.clock.now
-        guard let reason = lease.state(at: now).lossReason else { return true }
-        guard reason == .closed else { return false }
-        if lease.validUntil.map({ now < $0 }) ?? true { return true }
+        let state = lease.state(at: now)
+        guard !state.isValid else { return true }
+        let isInTime = lease.validUntil.map { now < $0 } ?? true
+        // A detach has failed.
+        guard state != .released else { return isInTime }
+        guard state == .lost(.closed) else { return false }
+        guard !isInTime else { return true }
         // The renewals have stopped, which needs a cause. A resource may have ended with its entry, under another name.
         if workload.settings.isHealthy, call.kind != .holdLimits, call.kind != .pool {
             workload.record(.lost(name: lease.name.text, call.asked...workload.now()))

@@ -127,7 +127,7 @@ extension WorkloadCall {
         case 1: try await forcing([name]) { try await service.release(lease) }
         // A detach that fails releases the lock.
         case 2: try await forcing([name]) { _ = try await service.attach(lease).detach() }
-        default: try await service.withLease(lease) { try await self.borrowedBody($0) }
+        default: try await service.withLease(lease) { try await self.borrowedBody($0, ttl: lease.ttl) }
         }
     }
 }

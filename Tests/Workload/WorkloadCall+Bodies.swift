@@ -44,7 +44,7 @@ extension WorkloadCall {
     }
 
     /// A step that cannot be cancelled, such as a rollback. Only a loss in the store may take the locks from it.
-    private func ignoreCancellation(_ reliance: Reliance) async {
+    func ignoreCancellation(_ reliance: Reliance) async {
         noteSlowEnd()
         let end = clock.now.advanced(by: workTime())
         while true {

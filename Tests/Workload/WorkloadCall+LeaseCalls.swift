@@ -7,16 +7,25 @@ extension WorkloadCall {
         try await body(leases, protection)
         guard draw(3) == 0 else { return }
         let lease = random.shuffled(leases)[0]
-        if let detached = try await callAnyMethod(of: lease) { noteDetached(detached) }
+        do {
+            if let detached = try await callAnyMethod(of: lease) { noteDetached(detached) }
+        } catch {
+            await ignoreCancellation(Reliance(on: leases, by: self))
+            throw error
+        }
         guard lease.state(at: service.clock.now) != .released else { return }
         try await work(leases, protection)
     }
 
     /// A body of `withLease`. Its caller releases the detached lease.
-    func borrowedBody(_ lease: Lease) async throws {
+    func borrowedBody(_ lease: Lease, ttl: Duration) async throws {
         try await body([lease])
         guard draw(3) == 0 else { return }
-        _ = try await callAnyMethod(of: lease)
+        let detached = try await callAnyMethod(of: lease)
+        if lease.mode != .exclusive { violate("withLease has changed the mode of its lease") }
+        if let detached, detached.ttl != ttl { violate("withLease ends the time to live of \(detached) early") }
+        guard lease.state(at: service.clock.now) != .released else { return }
+        try await work([lease])
     }
 
     /// What a call does with a lease that its body has detached.

@@ -16,8 +16,8 @@ package enum WorkloadEvent: Codable, Sendable {
         /// When the call began.
         package var asked: Int64
         package var time: ClosedRange<Int64>
-        /// Whether the service was closed. The lease counts as lost then, and so cannot report a forced release.
-        package var isAfterClose = false
+        /// Whether the lease had ended for its user, as after a close. It cannot report a forced release then.
+        package var hasEnded = false
 
         package init(_ name: String, mode: String, owner: String, asked: Int64, time: ClosedRange<Int64>) {
             (self.name, self.mode, self.owner, self.asked, self.time) = (name, mode, owner, asked, time)

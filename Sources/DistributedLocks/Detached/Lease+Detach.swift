@@ -9,7 +9,8 @@ extension Lease {
     /// - Throws: ``LockError/unsupported(store:feature:)`` if locks of this store end with their process or session;
     ///   ``LockError/invalid(_:)`` in the body of a pool, and while a re-entrant body runs under the lease. The lease
     ///   stays as it is then. ``LockError/lost(_:_:)`` or ``LockError/released(_:)`` if the lease has ended already.
-    ///   After any other error, and after a cancellation, the lock has been released.
+    ///   After any other error, and after a cancellation, the lock has been released; in a body it is released when
+    ///   that returns.
     public func detach() async throws -> DetachedLease {
         try await LeaseGroup(leases: [self]).detach()[0]
     }
@@ -67,9 +68,15 @@ extension LeaseKeeper {
         }
     }
 
-    /// Releases a lease whose detach has failed, also in a cancelled task.
+    /// Releases a lease whose detach has failed, also in a cancelled task. That of a body is released when it returns.
     func abortDetaching(_ record: LeaseRecord, ttl: Duration) async {
         guard record.result == nil else { return }
+        var isLeftToBody = false
+        handle(record) { machine, _ in
+            isLeftToBody = machine.detachFailed()
+            return []
+        }
+        guard !isLeftToBody else { return }
         if record.isBorrowed {
             store.detach(record.claim)
         } else {

@@ -3,7 +3,8 @@ extension LeaseGroup {
     ///
     /// - Returns: The leases, in the order of ``leases``.
     /// - Throws: ``LockError/unsupported(store:feature:)`` or ``LockError/invalid(_:)``; the leases stay as they are.
-    ///   After any other error of ``Lease/detach()`` all locks have been released.
+    ///   After any other error of ``Lease/detach()`` all locks have been released; in a body they are released when
+    ///   that returns.
     public func detach() async throws -> [DetachedLease] { try await detach(for: nil) }
 
     /// Leaves all locks held without this process for `ttl`, or none; see ``detach()`` and ``Lease/detach(ttl:)``.
@@ -35,7 +36,7 @@ extension LeaseGroup {
                 try part[0].keeper.leaveInStore(part.map(\.record.claim))
             }
         } catch {
-            await LeaseGroup(leases: leases[begun...].filter(\.state.isValid)).release()
+            await LeaseGroup(leases: leases[begun...].filter { $0.state.isValid && !$0.record.hasBody }).release()
             for lease in leases[..<begun] {
                 await lease.keeper.abortDetaching(lease.record, ttl: ttl ?? lease.record.ttl)
             }

@@ -9,7 +9,7 @@
 ///    │        ──▶ lingering ── holdAtLeast reached ── give back ─────────────────▶ ended
 ///    ├── release or close, holdAtLeast not reached, the store can keep it
 ///    │        ── give back later ────────────────────────────────────────────────▶ ended
-///    ├── close or deadline, while a body runs
+///    ├── close · deadline · failed detach, while a body runs
 ///    │        ──▶ stopping ── the last body returns · holdAtMost ── give back ───▶ ended
 ///    └── release · close · deadline · holdAtMost · refused · store reports loss · detach ──▶ ended
 /// ```
@@ -19,8 +19,8 @@
 /// - *lingering*: the user has released the lease, and this process keeps the claim in the store until `holdAtLeast`;
 ///   renewals go on. Stores that can keep a claim by themselves are asked to do that instead, and the life ends at
 ///   once.
-/// - *stopping*: the lease is lost for its user, but a body has not returned yet. So the claim is not given back. After
-///   a close the renewals go on; after the deadline they do not.
+/// - *stopping*: the lease has ended for its user, but a body has not returned yet. So the claim is not given back.
+///   Only after a close do the renewals go on.
 /// - *ended*: for one reason, for good. A renewal that is confirmed afterwards changes nothing.
 ///
 /// A lease that has not been handed to a user yet is given back at once, without regard to `holdAtLeast`.
@@ -48,7 +48,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     private enum Phase {
         case live
         case lingering(until: LeaseClock.Instant)
-        case stopping(LossReason)
+        case stopping(LeaseState)
         /// Released or lost, for good.
         case ended(LeaseState)
     }
@@ -102,9 +102,8 @@ struct LeaseMachine: ~Copyable, Sendable {
     /// The state for the user at `now`.
     @inline(always) func state(at now: LeaseClock.Instant) -> LeaseState {
         switch phase {
-        case .ended(let state): return state
+        case .ended(let state), .stopping(let state): return state
         case .lingering: return .released
-        case .stopping(let reason): return .lost(reason)
         case .live: break
         }
         if let reason = expiry(at: now) { return .lost(reason) }
@@ -130,7 +129,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     var hasEnded: Bool {
         switch phase {
         case .ended: true
-        case .stopping(let reason): reason != .closed
+        case .stopping(let state): state != .lost(.closed)
         case .live, .lingering: false
         }
     }
@@ -235,7 +234,7 @@ struct LeaseMachine: ~Copyable, Sendable {
         switch phase {
         case .ended, .lingering: return late
         // The loss may have been found just now.
-        case .stopping(let reason): return giveBack(after: reason, at: now).union(late.intersection(.announce))
+        case .stopping(let state): return giveBack(in: state, at: now).union(late.intersection(.announce))
         case .live: break
         }
         guard let earliestEnd, now < earliestEnd, isHandedOut else { return finish(.released) }
@@ -252,6 +251,15 @@ struct LeaseMachine: ~Copyable, Sendable {
         return finish(.released, by: [])
     }
 
+    /// A detach has failed after ``detach(at:)``, so the claim has to be given back after all.
+    ///
+    /// - Returns: Whether that happens when a body returns. If not, the caller has to do it.
+    mutating func detachFailed() -> Bool {
+        guard bodies > 0, case .ended(.released) = phase else { return false }
+        phase = .stopping(.released)
+        return true
+    }
+
     /// The service is closing: a held claim is given back as soon as no body runs under it.
     mutating func close(at now: LeaseClock.Instant) -> Effects {
         let late = clockReached(now)
@@ -260,16 +268,16 @@ struct LeaseMachine: ~Copyable, Sendable {
         case .lingering: return finish(.released)
         case .live: break
         }
-        guard bodies > 0 else { return giveBack(after: .closed, at: now) }
-        phase = .stopping(.closed)
+        guard bodies > 0 else { return giveBack(in: .lost(.closed), at: now) }
+        phase = .stopping(.lost(.closed))
         return late.union(.announce)
     }
 
-    /// Ends a lost lease. Only a store that keeps claims by itself keeps that of a closed service for `holdAtLeast`.
-    private mutating func giveBack(after reason: LossReason, at now: LeaseClock.Instant) -> Effects {
-        guard reason == .closed, storeKeeps, isHandedOut, let earliestEnd, now < earliestEnd, expiry(at: now) == nil
-        else { return finish(.lost(reason)) }
-        return finish(.lost(reason), by: .giveBackLater)
+    /// Ends a lease that its user has not released. After a close, a store that can do so keeps it for `holdAtLeast`.
+    private mutating func giveBack(in state: LeaseState, at now: LeaseClock.Instant) -> Effects {
+        let isHeld = state == .lost(.closed) && isHandedOut && expiry(at: now) == nil
+        guard isHeld, storeKeeps, let earliestEnd, now < earliestEnd else { return finish(state) }
+        return finish(state, by: .giveBackLater)
     }
 
     /// The lease has expired by the clock. The store may still hold the claim, which protects a body that is slow to
@@ -278,7 +286,7 @@ struct LeaseMachine: ~Copyable, Sendable {
         guard bodies > 0, reason != .heldTooLong, !isLingering else { return finish(.lost(reason)) }
         plan = nil
         guard case .live = phase else { return [] }
-        phase = .stopping(reason)
+        phase = .stopping(.lost(reason))
         return .announce
     }
 
@@ -311,7 +319,7 @@ struct LeaseMachine: ~Copyable, Sendable {
         let effects = end.union(announcement)
         switch phase {
         case .lingering: phase = .ended(.released)
-        case .stopping(let reason): phase = .ended(.lost(reason))
+        case .stopping(let first): phase = .ended(first)
         case .live, .ended: phase = .ended(state)
         }
         return effects

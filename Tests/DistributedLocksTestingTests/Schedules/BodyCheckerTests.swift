@@ -28,7 +28,7 @@ import Workload
 
     @Test func `Closing excuses no overlap, and hides a forced release from its bodies`() throws {
         var closed = WorkloadEvent.Hold("a", mode: "x", owner: "1", asked: 0, time: 0...99)
-        closed.isAfterClose = true
+        closed.hasEnded = true
         #expect(try violations(.held(id: "1", closed), hold("2", 4...30)) == 1)
         #expect(try violations(.held(id: "1", closed), hold("2", 4...30), .forced(id: "f", names: ["a"], 2...3)) == 0)
     }

@@ -117,6 +117,19 @@ import Testing
         #expect(try await locks.list().isEmpty)
     }
 
+    @Test func `A detach that fails in a body keeps all locks until that has returned`() async throws {
+        try await locks.lock(all: ["a", "b"]).withLock { leases in
+            let detaching = Task {
+                withUnsafeCurrentTask { $0?.cancel() }
+                return try await leases.detach(ttl: .seconds(3_600))
+            }
+            await #expect(throws: CancellationError.self) { try await detaching.value }
+            let held = try await locks.list()
+            #expect(held.count == 2)
+        }
+        #expect(try await locks.list().isEmpty)
+    }
+
     @Test func `A borrower can detach its lease only with the same time to live`() async throws {
         let detached = try await locks.lock("a").acquire().detach(ttl: .seconds(10))
         let again = try await locks.withLease(detached) { lease in

@@ -168,4 +168,19 @@ import Testing
         await #expect(throws: LockError.lost(try LockName("a"), .expired)) { try await body.value }
         #expect(await clock.settle { scene.store.released.count == 1 })
     }
+
+    @Test func `A body whose session has outlived its lease does not wait for its own claim`() async throws {
+        let scene = ServiceScene(lifetime: .session(timeout: .seconds(30)))
+        scene.store.onAcquire { request in
+            .granted(Grant(claim: request.claim, token: FencingToken(rawValue: 1), validity: .until(.at(30))))
+        }
+        let lock = try scene.lock(options: LockOptions(reentrant: true))
+        await #expect(throws: LockError.lost(lock.name, .expired)) {
+            try await lock.withLockInCurrentTask { _ in
+                scene.clock.jump(to: .at(31))
+                try await lock.withLock { _ in }
+            }
+        }
+        #expect(scene.store.acquired.count == 1)
+    }
 }
