@@ -45,3 +45,7 @@ const unsigned char *const dlock_meta_sql = (const unsigned char[]){
 const unsigned char *const dlock_tables_3_sql = (const unsigned char[]){
 #embed "../PostgresLocks/Schema/SQL/tables-3.sql" suffix(, 0)
 };
+
+const unsigned char *const dlock_tables_4_sql = (const unsigned char[]){
+#embed "../PostgresLocks/Schema/SQL/tables-4.sql" suffix(, 0)
+};

@@ -10,7 +10,10 @@ import Testing
 
     /// An upgrade leaves a schema of the same version alone. So other SQL needs a new version.
     @Test func `The SQL of a version never changes, except for comments and layout`() throws {
-        let digests = [3: "f0be08d1d1eea03cb369c9604b8c30f303cc927130d1ce7afc48066d0e518c35"]
+        let digests = [
+            3: "f0be08d1d1eea03cb369c9604b8c30f303cc927130d1ce7afc48066d0e518c35",
+            4: "fb39bd137e109b006c4a46496907d8188c8cdbe8b735d240312f6635c4107be0",
+        ]
         #expect(try digest(PostgresSchema().sql) == digests[PostgresSchema.version])
     }
 
@@ -19,6 +22,7 @@ import Testing
         let digests = [
             1: "8a8f09033bae8949fd29c53dffb619313ae009963fb6d177ef97d48133bf1e43",
             3: "441ebd8e6fa065a1932c5f112783f5a79ce181a733a3fb2ec9ea0e97327198ce",
+            4: "369cc0f383e5b15157e31018fe7acffd40b0c58a4bb2782aadabbcd0b522836c",
         ]
         #expect(SchemaScript().steps.mapValues(digest) == digests)
     }

@@ -47,8 +47,18 @@ struct TestSchema: Sendable {
 
     func install() async throws { try await connect().run(SchemaScript().sql(for: .client)) }
 
-    /// Installs the schema that 0.2.0 has released.
-    func installVersion1() async throws { try await connect().run(StoredData.text("4e0df35/postgres/schema.sql")) }
+    /// Version 1 is that of 0.2.0, and version 3 that of 0.3.0.
+    static func releasedSQL(version: Int) throws -> String {
+        try StoredData.text("\(version == 1 ? "4e0df35" : "8d17889")/postgres/schema.sql")
+    }
+
+    func installVersion1(as user: String = "app") async throws {
+        try await connect(as: user).run(Self.releasedSQL(version: 1))
+    }
+
+    func installVersion3(as user: String = "app") async throws {
+        try await connect(as: user).run(Self.releasedSQL(version: 3))
+    }
 
     /// What `dlock schema --apply` does.
     func apply(as user: String = "app", at address: String? = nil, subscribersAreReady: Bool = false) async throws {

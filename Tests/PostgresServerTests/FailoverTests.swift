@@ -62,8 +62,10 @@ import Testing
                 let (lease, waiter) = (
                     try await first.lock("a", options: Self.long).acquire(), try await second.lock("a").queue()
                 )
+                let mark = try await primary.schema.sql("SELECT dlock.tables()")
                 try await primary.crash()
                 try await standby.schema.sql("SELECT pg_promote()")
+                #expect(try await standby.schema.sql("SELECT dlock.tables()") == mark)
                 try await first.waitForConnection()
                 #expect(try await standby.schema.connect().begin(under: lease))
                 #expect(await lease.release() == .released)
@@ -84,6 +86,33 @@ import Testing
                 #expect(try await second.lock("a").waitForTurn() > lease.fencingToken)
                 #expect(try await !standby.schema.connect().begin(under: lease))
                 try await waitUntil("the loss") { lease.loss == .removed }
+            }
+        }
+    }
+
+    /// The same as after a snapshot or a recovery to a point in time: the files are older, and have the same numbers.
+    @Test(arguments: [false, true])
+    func `A waiter waits out the lease of a grant that a failover has lost`(afterHeartbeat: Bool) async throws {
+        try await withPair(isSynchronous: false) { primary, standby, link in
+            let url = primary.schema.url(at: "\(primary.address),\(standby.address)")
+            try await primary.schema.withServices(at: url) { first, second in
+                link.end()
+                let lease = try await first.lock("a", options: LockOptions(ttl: .seconds(500))).acquire()
+                let waiter = try await second.lock("a").queue()
+                if afterHeartbeat {
+                    // The second one follows the answer to the first.
+                    let twoHeartbeats = "SELECT expires - since > 22e6 FROM dlock.claims WHERE NOT held"
+                    try await primary.schema.waitFor(["t"], from: twoHeartbeats)
+                }
+                try await primary.crash()
+                try await standby.schema.sql("SELECT pg_promote()")
+                try await standby.schema.waitFor(
+                    ["holds|t", "waits|"],
+                    from: "SELECT state, expires > now() + '5 min' FROM dlock.locks"
+                )
+                try await waitUntil("the loss", within: .seconds(60)) { lease.loss == .removed }
+                #expect(try await first.forceRelease("a").count == 1)
+                try await waiter.turn(after: lease)
             }
         }
     }

@@ -76,6 +76,70 @@ import Testing
         }
     }
 
+    /// The copy has the holder's token, and a lease that has ended since. So only the mark of the tables tells.
+    @Test(arguments: PostgresKind.allCases)
+    func `A waiter waits out the lease when a copy replaces the database`(_ kind: PostgresKind) async throws {
+        try await TestPostgres.with(kind) { server in
+            let schema = server.schema
+            try await schema.install()
+            let holder = #""name":"a","owner":"\#(OwnerID(from: .system))""#
+            try await schema.sql(#"CALL dlock.run('[{"op":"acquire",\#(holder),"ms":1}]')"#)
+            let url = schema.url(as: "admin").replacing("/shop?", with: "/template1?")
+            let admin = try await SQLConnection(PostgresConfiguration(url: url))
+            try await admin.run("CREATE DATABASE copy TEMPLATE shop OWNER app")
+            try await schema.sql("UPDATE dlock.claims SET expires = dlock.now() + 500e6")
+            try await schema.withServices { first, second in
+                let waiter = try await second.lock("a").queue()
+                try await admin.run("ALTER DATABASE shop ALLOW_CONNECTIONS false")
+                try await admin.run(
+                    """
+                    SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE datname = 'shop';
+                    ALTER DATABASE shop RENAME TO old; ALTER DATABASE copy RENAME TO shop
+                    """
+                )
+                try await schema.waitFor(
+                    ["holds|t", "waits|"],
+                    from: "SELECT state, expires > now() + '5 min' FROM dlock.locks"
+                )
+                #expect(try await first.forceRelease("a").count == 1)
+                #expect(try await waiter.value.release() == .released)
+            }
+        }
+    }
+
+    /// What a waiter gets that has seen a holder, was removed as dead, and returns after the holder's release.
+    private func returningWaiter(to schema: TestSchema, tables: String) async throws -> String {
+        let waiter = #"{"owner":"\#(OwnerID(from: .system))","ms":30000,"place":1,"tables":\#(tables),"lease":500000}"#
+        let answer = try await schema.sql(#"CALL dlock.run('[{"op":"heartbeat","name":"a","waiters":[\#(waiter)]}]')"#)
+        return answer[0].contains("=") ? "granted" : "queued"
+    }
+
+    @Test(arguments: [
+        ("VACUUM FULL dlock.claims", "granted"), ("CLUSTER dlock.claims USING claims_pkey", "granted"),
+        ("TRUNCATE dlock.claims", "queued"),
+    ])
+    func `Only a loss of the claims makes a returning waiter wait`(_ action: String, _ result: String) async throws {
+        let schema = try await TestSchema.new()
+        try await schema.install()
+        let store = try PostgresStore(schema.url())
+        try await closing(LockService(store)) { service in
+            try await service.lock("a").expectFree()
+            let tables = try #require(store.client.installed?.tables)
+            try await schema.sql(action)
+            #expect(try await returningWaiter(to: schema, tables: "\(tables)") == result)
+        }
+    }
+
+    @Test(arguments: [(false, "granted"), (true, "queued")])
+    func `The mark of version 3 counts after an upgrade`(isTruncated: Bool, _ result: String) async throws {
+        let schema = try await TestSchema.new()
+        try await schema.installVersion3()
+        let tables = try await schema.sql("SELECT dlock.tables()")[0]
+        try await schema.upgrade()
+        if isTruncated { try await schema.sql("TRUNCATE dlock.claims") }
+        #expect(try await returningWaiter(to: schema, tables: tables) == result)
+    }
+
     @Test func `A restored claim lasts as long as the longest lease that a waiter has seen`() async throws {
         let schema = try await TestSchema.new()
         try await schema.withServices { first, second in

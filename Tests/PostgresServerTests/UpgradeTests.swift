@@ -8,11 +8,11 @@ import Testing
 @testable import PostgresLocks
 @testable import PostgresServerSupport
 
-/// From the schema of 0.2.0. `scripts/versions 4e0df35` adds that version's client.
+/// From the schemas of 0.2.0 and 0.3.0. `scripts/versions` adds their clients.
 @Suite struct UpgradeTests {
-    private func oldSchema(_ kind: PostgresKind = .system) async throws -> TestSchema {
+    private func oldSchema(_ kind: PostgresKind = .system, version: Int = 1) async throws -> TestSchema {
         let schema = try await TestSchema.new(kind)
-        try await schema.installVersion1()
+        try await schema.connect().run(TestSchema.releasedSQL(version: version))
         return schema
     }
 
@@ -34,27 +34,35 @@ import Testing
         return rows.map { $0.replacingOccurrences(of: schema.name, with: "dlock") }
     }
 
-    @Test(arguments: PostgresKind.allCases)
-    func `Concurrent upgrades by an administrator give what the owner would install`(_ kind: PostgresKind) async throws
+    @Test(arguments: PostgresKind.allCases, [1, 3])
+    func `Concurrent upgrades by an administrator give what the owner would install`(_ kind: PostgresKind, from: Int)
+        async throws
     {
-        let (old, new) = (try await oldSchema(kind), try await TestSchema.new(kind))
+        let (old, new) = (try await oldSchema(kind, version: from), try await TestSchema.new(kind))
         try await new.install()
         let expected = try await catalog(of: new)
         #expect(try await catalog(of: old) != expected)
         try await withThrowingDiscardingTaskGroup { group in
             for _ in 0..<3 { group.addTask { try await old.upgrade(as: "admin") } }
         }
-        // The deployments of 0.2.0 may keep running their SQL.
+        // Older deployments may keep running their SQL.
         try await old.installVersion1()
+        try await old.installVersion3()
         #expect(try await catalog(of: old) == expected)
         #expect(try await version(of: old) == PostgresSchema.version)
     }
 
-    @Test func `Clients use an old schema without changing it, and the doctor advises the upgrade`() async throws {
-        let schema = try await oldSchema()
+    @Test(arguments: [1, 3])
+    func `Clients use an old schema without changing it, and the doctor warns of it`(version: Int) async throws {
+        let schema = try await oldSchema(version: version)
         let before = try await catalog(of: schema)
         let findings = try await StoreKind.postgres.diagnose(schema.url())
-        findings.expect(.ok, "schema", saying: "version 1, owned by app; upgrade it with 'dlock schema --apply'")
+        findings.expect(
+            .warning,
+            "schema",
+            saying: "version \(version), owned by app; this version has a security hole"
+        )
+        #expect(findings.remedy("schema").contains("dlock schema --apply"))
         findings.expect(.ok, "trial")
         // As a client does that has lost the race to install.
         try await schema.install()
@@ -84,9 +92,11 @@ import Testing
         }
     }
 
-    @Test(arguments: PostgresKind.allCases)
-    func `A holder, its open guard and its waiters last through an upgrade`(_ kind: PostgresKind) async throws {
-        let schema = try await oldSchema(kind)
+    @Test(arguments: PostgresKind.allCases, [1, 3])
+    func `A holder, its open guard and its waiters last through an upgrade`(_ kind: PostgresKind, from: Int)
+        async throws
+    {
+        let schema = try await oldSchema(kind, version: from)
         try await schema.withServices { first, second in
             let lease = try await first.lock("a", options: LockOptions(ttl: .seconds(300))).acquire()
             let database = try await schema.connect()
@@ -100,8 +110,9 @@ import Testing
         }
     }
 
-    @Test func `A guarded counter loses no update during an upgrade through a pooler`() async throws {
-        let schema = try await oldSchema()
+    @Test(arguments: [1, 3])
+    func `A guarded counter loses no update during an upgrade through a pooler`(from: Int) async throws {
+        let schema = try await oldSchema(version: from)
         func waitForCommits() async throws {
             let goal = try await schema.sql("SELECT n + 3 FROM dlock.counter")[0]
             try await waitUntil("commits", within: .seconds(60)) {

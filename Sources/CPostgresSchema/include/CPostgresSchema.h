@@ -13,3 +13,4 @@ extern const unsigned char *const _Nonnull dlock_sweep_sql;
 extern const unsigned char *const _Nonnull dlock_tables_1_sql;
 extern const unsigned char *const _Nonnull dlock_meta_sql;
 extern const unsigned char *const _Nonnull dlock_tables_3_sql;
+extern const unsigned char *const _Nonnull dlock_tables_4_sql;

@@ -36,7 +36,8 @@ struct Handshake: Sendable {
 
     private func listen(on server: ServerState, presence: Int64) async throws {
         // Keepalives free the connection of a machine that has vanished.
-        var setup = """
+        var setup = Statement.safePath
+        setup += """
             SET idle_session_timeout = 0; SET tcp_keepalives_idle = 60; SET tcp_keepalives_interval = 10;
             SELECT pg_advisory_lock(\(presence)), set_config('dlock.client', '\(client)', true);
             """

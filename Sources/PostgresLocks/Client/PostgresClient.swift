@@ -60,12 +60,12 @@ final class PostgresClient: Sendable {
 
     /// Notes where a waiter stands, unless its wait has ended.
     @discardableResult
-    func note(_ owner: OwnerID, ahead: Int, behind lease: Duration?) -> QueuePosition? {
+    func note(_ owner: OwnerID, ahead: Int, behind holders: SeenHolders?) -> QueuePosition? {
         let (now, tables) = (clock.now, installed?.tables)
         return positions.withLock { positions in
             positions[owner]?.note(ahead: ahead, at: now)
             positions[owner]?.tables = tables
-            positions[owner]?.lease = lease
+            positions[owner]?.holders = holders
             return positions[owner]
         }
     }
@@ -137,7 +137,7 @@ extension PostgresClient: HeartbeatSending {
                 let position = positions.withLock { $0[claimant.claim.owner] }
                 return Request(acquire: claimant, mayWait: true, sent: sent).seen(
                     in: position?.tables,
-                    behind: position?.lease
+                    behind: position?.holders
                 )
             }
             let request = Request(heartbeat: heartbeat.name, waiters).seen(in: session.procedure.installed?.tables ?? 0)
@@ -149,7 +149,7 @@ extension PostgresClient: HeartbeatSending {
                 heartbeat.answered(answer, for: claimants, sent: sent)
                 let waiting = zip(claimants, answer.places).compactMap { claimant, place -> QueuePosition? in
                     guard case .queued(let ahead) = place else { return nil }
-                    return note(claimant.claim.owner, ahead: ahead, behind: seen?.longestLease)
+                    return note(claimant.claim.owner, ahead: ahead, behind: seen?.holders)
                 }
                 if let first = waiting.first { onEvent(.confirmed(first)) }
                 return nil

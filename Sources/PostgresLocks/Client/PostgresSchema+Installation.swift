@@ -53,6 +53,7 @@ extension ServerState {
     {
         try await refuseStatementReplication()
         let script = schema.adapt(SchemaScript().sql(for: caller, subscribersAreReady: subscribersAreReady))
+        // The script sets its own search path, and leaves the session's to event triggers.
         // An older snapshot would miss the installation that this one has waited for.
         try await connection.rows(.limited("SET TRANSACTION ISOLATION LEVEL READ COMMITTED;\n" + script, to: limit))
     }

@@ -7,7 +7,7 @@ import Synchronization
 final class Procedure: Sendable {
     struct Installed {
         let version: Int
-        /// See ``ServerState/tables``.
+        /// The mark of `dlock.tables()`, which changes when the tables are replaced.
         var tables: Int64
     }
 
@@ -27,10 +27,14 @@ final class Procedure: Sendable {
     func note(tables: Int64) { state.withLock { $0?.tables = tables } }
 
     func prepare(_ server: ServerState) async throws {
-        let version = try await server.checkSchema(sendingAlso: caller.preparation)
+        let installed = try await server.checkSchema(sendingAlso: caller.preparation)
+        // The older `dlock.run` uses the path of the session. A pooler could pass the setting to the application.
+        if installed.version < PostgresSchema.oldestSafeVersion, !caller.polls, !server.isPooled {
+            try await server.connection.rows(.simple("SET search_path = pg_catalog, pg_temp"))
+        }
         // From now on the server refuses what is still on its way on earlier connections.
         if caller.isReconnect { try await server.connection.rows(caller.statement([Request(.reconnect)])) }
-        state.withLock { $0 = Installed(version: version, tables: server.tables) }
+        state.withLock { $0 = installed }
     }
 
     /// Runs one batch at a time. It is called on the event loop, and completes there.

@@ -9,10 +9,9 @@ struct QueuePosition: Sendable {
     private(set) var ahead = Int.max
     /// When it has last moved up.
     private(set) var moved = LeaseClock.Instant(offset: .zero)
-    /// See ``ServerState/tables``.
+    /// See ``Procedure/Installed/tables``.
     var tables: Int64?
-    /// What was left of the holders' longest lease.
-    var lease: Duration?
+    var holders: SeenHolders?
 
     init(_ claim: LockClaim, deadline: LeaseClock.Instant?) { (self.claim, self.deadline) = (claim, deadline) }
 

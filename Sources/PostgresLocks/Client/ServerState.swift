@@ -11,7 +11,7 @@ struct ServerState: Sendable {
     /// - Throws: `ConnectionFailure` for a server that cannot hold locks, or the error of a statement.
     init(on connection: ConnectionHandle, _ schema: PostgresSchema, timeout: Duration) async throws {
         (self.connection, self.schema, self.timeout) = (connection, schema, timeout)
-        values = try await connection.values(.limited(schema.adapt(Self.sql), to: timeout))
+        values = try await connection.values(.query(schema.adapt(Self.sql), within: timeout))
         guard version >= 14 else {
             throw ConnectionFailure(.failed, "it is PostgreSQL \(version); locks need version 14 or later")
         }
@@ -24,38 +24,39 @@ struct ServerState: Sendable {
     var version: Int64 { number("version") / 10_000 }
     var time: UnixTime { UnixTime(microseconds: number("time")) }
     var isInstalled: Bool { values["installed"] == "true" }
-    /// The value of `dlock.tables()`.
-    var tables: Int64 { number("tables") }
     /// Whether a pooler or proxy has announced another process than the one that answers.
     var isPooled: Bool { values["process"] != connection.process?.description }
 
     func polls(_ pooler: PostgresConfiguration.Pooler) -> Bool { pooler == .auto ? isPooled : pooler == .transaction }
 
     /// A query that is written for the schema `dlock`.
-    func query(_ sql: String) -> Statement { .limited(schema.adapt(sql), to: timeout) }
+    func query(_ sql: String) -> Statement { .query(schema.adapt(sql), within: timeout) }
 
     /// The first value of such a query.
     func value(_ sql: String) async throws -> String? { try await connection.rows(query(sql)).first?.first ?? nil }
 
-    /// Checks that this client may use the installed schema, and returns its version.
+    /// Checks that this client may use the installed schema.
     ///
     /// - Parameter next: A statement that shares the round trip.
-    /// - Returns: The version.
+    /// - Returns: Its version and its mark.
     /// - Throws: `ConnectionFailure`, or the error of a statement.
     @discardableResult
-    func checkSchema(sendingAlso next: Statement? = nil) async throws -> Int {
+    func checkSchema(sendingAlso next: Statement? = nil) async throws -> Procedure.Installed {
         // Its locks would not exclude the publisher's, and a duplicate key would stop the replication.
         if values["has-subscriptions"] == "true", let name = try await value(Self.subscription) {
             let remedy = "lock on the publisher, disable the subscription, or use another lock-schema"
             throw ConnectionFailure(.passing, "the subscription \(excerpt(name)) writes to the schema; \(remedy)")
         }
-        let statements = [query("SELECT version, oldest_client FROM dlock.meta"), next].compactMap(\.self)
+        // Every version accepts the number of the claims' file in place of the mark.
+        let file = number("file")
+        let mark = values["has-mark"] == "true" ? "dlock.tables()" : "\(file)"
+        let statements = [query("SELECT version, oldest_client, \(mark) FROM dlock.meta"), next].compactMap(\.self)
         guard let row = try await connection.rows(statements).first else {
-            if let version = try await schemaVersion(), version >= 3 { return version }
+            if let version = try await schemaVersion(), version >= 3 { return .init(version: version, tables: file) }
             throw ConnectionFailure(.failed, "the table \(schema.name).meta is empty; run 'dlock schema --apply'")
         }
         let numbers = row.compactMap { $0.flatMap { Int($0) } }
-        guard numbers.count == 2 else { throw MalformedAnswer() }
+        guard numbers.count == 3 else { throw MalformedAnswer() }
         guard numbers[1] <= PostgresSchema.version else {
             let found = "the schema \(schema.name) has version \(numbers[0]), which is too new for this client"
             throw ConnectionFailure(
@@ -63,7 +64,7 @@ struct ServerState: Sendable {
                 "\(found) (version \(PostgresSchema.version)); upgrade dlock or the library"
             )
         }
-        return numbers[0]
+        return .init(version: numbers[0], tables: Int64(numbers[2]))
     }
 
     /// Refuses a Pgpool-II that sends each statement to all nodes. Behind any other proxy the server logs a syntax
@@ -80,13 +81,16 @@ struct ServerState: Sendable {
     private func number(_ name: String) -> Int64 { values[name].flatMap { Int64($0) } ?? 0 }
 
     private static let sql = """
-        WITH t AS (SELECT relname, relfilenode FROM pg_class WHERE relname IN ('meta', 'claims')
-                      AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = 'dlock'))
+        WITH s AS (SELECT oid FROM pg_namespace WHERE nspname = 'dlock'),
+             t AS (SELECT relname, relfilenode FROM pg_class
+                    WHERE relname IN ('meta', 'claims') AND relnamespace = (TABLE s))
         VALUES ('version', current_setting('server_version_num')), ('process', pg_backend_pid()::text),
                ('read-only', current_setting('transaction_read_only')), ('port', current_setting('port')),
                ('time', (date_part('epoch', clock_timestamp()) * 1e6)::bigint::text),
                ('installed', EXISTS (SELECT FROM t WHERE relname = 'meta')::text),
-               ('tables', (SELECT relfilenode FROM t WHERE relname = 'claims')::text),
+               ('file', (SELECT relfilenode FROM t WHERE relname = 'claims')::text),
+               ('has-mark', EXISTS (SELECT FROM pg_proc WHERE proname = 'tables' AND pronamespace = (TABLE s)
+                                       AND has_function_privilege(oid, 'EXECUTE'))::text),
                ('has-subscriptions', (pg_relation_size('pg_subscription_rel') > 0
                                       AND has_table_privilege('pg_subscription_rel', 'SELECT')
                                       AND has_column_privilege('pg_subscription', 'subname', 'SELECT'))::text)

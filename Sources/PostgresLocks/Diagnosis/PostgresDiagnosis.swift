@@ -77,7 +77,7 @@ struct PostgresDiagnosis {
         return try await AdminConnection.with(configuration, on: platform) { second in
             var processes: [ReplyAssembler.Rows] = []
             for server in [first, second, first, first] {
-                processes.append(try await server.connection.rows(.simple("SELECT pg_backend_pid()")))
+                processes.append(try await server.connection.rows(.simple("SELECT pg_catalog.pg_backend_pid()")))
             }
             return processes[0] == processes[1] || processes[2...].contains { $0 != processes[0] }
         }

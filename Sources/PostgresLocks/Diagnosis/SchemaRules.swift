@@ -52,10 +52,21 @@ struct SchemaRules {
                 "If it belongs to another program, change lock-schema. Otherwise, \(PostgresSchema.repairAdvice)."
             return [Self.check.unfit("\(schema.name) lacks \(missing.joined(separator: ", "))", remedy: remedy)]
         }
-        // No warning: the exit code of the doctor must not change with an upgrade of dlock.
-        let advice = version < PostgresSchema.version ? "; upgrade it with 'dlock schema --apply'" : ""
-        let found = "\(schema.name), version \(version), owned by \(excerpt(values["owner"] ?? ""))\(advice)"
-        return [Self.check.ok(found), rights, privileges, publication(isInstalled: true)]
+        return [finding(for: version), rights, privileges, publication(isInstalled: true)]
+    }
+
+    private func finding(for version: Int) -> Finding {
+        let found = "\(schema.name), version \(version), owned by \(excerpt(values["owner"] ?? ""))"
+        guard version < PostgresSchema.oldestSafeVersion else { return Self.check.ok(found) }
+        let check = Finding.Check(
+            Self.check.name,
+            why: "Before version \(PostgresSchema.oldestSafeVersion), a role that may lock can run its own code "
+                + "as the owner of the routines."
+        )
+        return check.warning(
+            "\(found); this version has a security hole",
+            remedy: "Upgrade it with 'dlock schema --apply', as that owner. Holders and older clients keep working."
+        )
     }
 
     private var absence: Finding {

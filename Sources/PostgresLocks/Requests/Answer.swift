@@ -4,10 +4,10 @@ import NetworkSupport
 /// One line of the result of `dlock.run`. docs/postgres-schema.md lists them.
 enum Answer: Sendable {
     case granted(FencingToken)
-    case queued(place: Int64, ahead: Int, Blocker, longestLease: Duration?)
+    case queued(place: Int64, ahead: Int, Blocker, SeenHolders)
     indirect case busy(Contention)
     case limit(Int)
-    case places(HeartbeatAnswer, seen: (tables: Int64, longestLease: Duration)?)
+    case places(HeartbeatAnswer, seen: (tables: Int64, holders: SeenHolders)?)
     indirect case withdrawn(Contention)
     case changed(FencingToken)
     case forced([Holder])
@@ -28,16 +28,11 @@ enum Answer: Sendable {
             let (place, check, ahead): (Int64, _, Int32) = try (words.number(), words.check(), words.number())
             let holders = try words.participants()
             let blocker = Blocker(handsOver: true, remaining: check, holders: holders.map { $0.holder })
-            self = .queued(
-                place: place,
-                ahead: Int(ahead),
-                blocker,
-                longestLease: holders.compactMap { $0.remaining }.max()
-            )
+            self = .queued(place: place, ahead: Int(ahead), blocker, SeenHolders(holders))
         case "busy": self = .busy(try words.contention())
         case "limit": self = .limit(try words.number())
         case "places":
-            self = try .places(words.heartbeat(), seen: words.isEmpty ? nil : (words.number(), words.check()))
+            self = try .places(words.heartbeat(), seen: words.isEmpty ? nil : (words.number(), words.seenHolders()))
         case "withdrawn": self = .withdrawn(try words.contention())
         case "changed": self = .changed(try words.token())
         case "forced": self = .forced(try words.participants().map(\.holder))

@@ -46,6 +46,8 @@ struct Request: Sendable {
     init(heartbeat name: LockName, _ waiters: [Request]) {
         self.init(.heartbeat, name)
         add("waiters", Self.array(waiters))
+        // Asks for the last token of the name.
+        add("token", 0)
     }
 
     init(change claim: LockClaim, to mode: LockMode) {
@@ -72,11 +74,12 @@ struct Request: Sendable {
         add("note", bytes: note)
     }
 
-    /// Adds the tables in which the client last saw its claim, and the lease of the holder ahead of it.
-    func seen(in tables: Int64?, behind lease: Duration? = nil) -> Request {
+    /// Adds the tables in which the client last saw its claim, and the holders ahead of it.
+    func seen(in tables: Int64?, behind holders: SeenHolders? = nil) -> Request {
         var request = self
         request.add("tables", tables)
-        request.add("lease", lease.map { max($0, .zero).expiryMilliseconds })
+        request.add("lease", holders?.longestLease.map { max($0, .zero).expiryMilliseconds })
+        request.add("token", holders?.token.map { Int64(clamping: $0.rawValue) })
         return request
     }
 

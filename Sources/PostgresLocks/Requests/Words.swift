@@ -61,6 +61,12 @@ struct Words {
         return HeartbeatAnswer(blocker: blocker, places: places)
     }
 
+    /// The end of the answer to a heartbeat. Version 3 of the schema has no token there.
+    mutating func seenHolders() throws(MalformedAnswer) -> SeenHolders {
+        let lease = try check()
+        return SeenHolders(longestLease: lease, token: isEmpty ? nil : try token())
+    }
+
     /// The claims up to the next word that is none.
     mutating func participants() throws(MalformedAnswer) -> [LockStatus.Participant] {
         var participants: [LockStatus.Participant] = []

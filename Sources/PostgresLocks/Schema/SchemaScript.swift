@@ -23,7 +23,7 @@ struct SchemaScript {
 
     var version = PostgresSchema.version
     /// The changes of tables and types, by the version that has made them. Each runs once.
-    var steps = [1: String(cString: dlock_tables_1_sql), 3: String(cString: dlock_tables_3_sql)]
+    var steps = [1: dlock_tables_1_sql, 3: dlock_tables_3_sql, 4: dlock_tables_4_sql].mapValues { String(cString: $0) }
     /// Routines and views. Each upgrade replaces all of them.
     var routines = [
         dlock_queue_sql, dlock_status_sql, dlock_requests_sql, dlock_batch_sql, dlock_sweep_sql, dlock_run_sql,

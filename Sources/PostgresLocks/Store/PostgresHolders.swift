@@ -10,7 +10,7 @@ final class PostgresHolders: Sendable {
     private let client: PostgresClient
     private let tasks: BackgroundTasks
     private let logger: Logger
-    /// The tables at the last grant; see ``ServerState/tables``.
+    /// The tables at the last grant; see ``Procedure/Installed/tables``.
     private let tables = Mutex<Int64?>(nil)
     /// Each holder has the reason that its loss would have.
     private let table = Mutex(ClaimTable<Void, Never, LossReason>())

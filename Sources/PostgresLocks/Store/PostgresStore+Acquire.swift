@@ -34,10 +34,10 @@ private final class PostgresAcquire: QueueRequest {
         let sent = store.clock.now
         let request = Request(acquire: claimant.queued(at: attempt.queuedAt), mayWait: waitLimit != .none, sent: sent)
         let reply = try await store.client.send(request, until: deadline) { [self] in
-            guard case .queued(let place, let ahead, let blocker, let lease) = $0 else { return nil }
+            guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return nil }
             let claim = claimant.claim
             store.client.positions.withLock { $0[claim.owner] = QueuePosition(claim, deadline: waitLimit.deadline) }
-            store.client.note(claim.owner, ahead: ahead, behind: lease)
+            store.client.note(claim.owner, ahead: ahead, behind: holders)
             return store.waiters.admit(claimant.queued(at: place), behind: blocker, ahead: ahead, sent: sent)
         }
         switch reply.answer {

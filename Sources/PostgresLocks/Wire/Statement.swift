@@ -10,6 +10,12 @@ enum Statement: Sendable {
     case prepare(name: String, String)
     case execute(name: String, [String?])
 
+    /// Keeps the functions, operators and types of other roles out of the rest of a transaction (CVE-2018-1058).
+    static let safePath = "SET LOCAL search_path = pg_catalog, pg_temp;\n"
+
+    /// A query that is ``limited(_:to:)``, and has the ``safePath``.
+    static func query(_ sql: String, within limit: Duration) -> Statement { .limited(safePath + sql, to: limit) }
+
     /// SQL with a timeout in the server, which would otherwise keep waiting for a client that has given up.
     ///
     /// The setting ends with the transaction, so a pooler passes it to no other client. The comment keeps Pgpool-II

@@ -4,13 +4,13 @@
 -- The requests whose name occurs once, so that their order does not matter.
 CREATE OR REPLACE FUNCTION dlock.independent(batch dlock.request[], wanted text) RETURNS SETOF int
 LANGUAGE sql IMMUTABLE AS $$
-    SELECT min(ordinality)::int FROM unnest(batch) WITH ORDINALITY GROUP BY name
-    HAVING count(*) = 1 AND bool_and(op = wanted)
+    SELECT pg_catalog.min(ordinality)::int FROM pg_catalog.unnest(batch) WITH ORDINALITY GROUP BY name
+    HAVING pg_catalog.count(*) OPERATOR(pg_catalog.=) 1 AND pg_catalog.bool_and(op OPERATOR(pg_catalog.=) wanted)
 $$;
 
 -- Grants known names that have no holder, waiter or watcher.
 CREATE OR REPLACE FUNCTION dlock.acquire_free(batch dlock.request[], t bigint) RETURNS TABLE (i int, answer text)
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RETURN QUERY
     WITH free AS MATERIALIZED (
@@ -34,7 +34,8 @@ BEGIN
 END $$;
 
 -- Releases the caller's holders that have no waiter, watcher or guard, and whose release need not be durable.
-CREATE OR REPLACE FUNCTION dlock.release_alone(batch dlock.request[], t bigint) RETURNS SETOF int LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.release_alone(batch dlock.request[], t bigint) RETURNS SETOF int
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RETURN QUERY
     WITH ended AS MATERIALIZED (

@@ -2,7 +2,7 @@
 --
 -- This is one statement. It installs the schema, or upgrades an older one, and needs no superuser and no extension.
 -- Run it in a transaction of its own: during an upgrade, lock requests wait for its commit.
--- The role that installs the schema owns it. Another role needs:
+-- The role that installs the schema owns it, and should have no other rights. Another role needs:
 --
 --   GRANT USAGE ON SCHEMA dlock TO app;
 --   GRANT EXECUTE ON ALL ROUTINES IN SCHEMA dlock TO app;
@@ -22,18 +22,20 @@ DECLARE
     -- Logical replication stops at a table or column that a subscriber lacks. So subscribers get this version first.
     subscribers_are_ready constant boolean := @subscribers_are_ready;
     -- A script only warns of an obstacle, so that it can run at each deployment. A client never upgrades.
-    caller constant text := '@caller';
-    caller_role constant text := pg_catalog.current_setting('role');
-    caller_timeout constant text := pg_catalog.current_setting('lock_timeout');
-    schema_id oid;
-    owner_id oid;
+    caller constant pg_catalog.text := '@caller';
+    caller_role constant pg_catalog.text := pg_catalog.current_setting('role');
+    caller_timeout constant pg_catalog.text := pg_catalog.current_setting('lock_timeout');
+    caller_path constant pg_catalog.text := pg_catalog.current_setting('search_path');
+    schema_id pg_catalog.oid;
+    owner_id pg_catalog.oid;
     installed int := 0;
-    publication text;
-    obstacle text;
-    known_routines oid[];
-    new_routine regprocedure;
+    publication pg_catalog.text;
+    obstacle pg_catalog.text;
+    known_routines pg_catalog.oid[];
+    new_routine pg_catalog.regprocedure;
 BEGIN
 
+PERFORM pg_catalog.set_config('search_path', 'pg_catalog, pg_temp', true);
 PERFORM pg_catalog.set_config('lock_timeout', '10s', true);
 PERFORM pg_catalog.pg_advisory_xact_lock(1684827952, 0);
 
@@ -96,6 +98,16 @@ ELSIF caller <> 'script' AND caller_role = 'none' AND pg_catalog.current_setting
     END;
 END IF;
 
+-- The application's event triggers may need the caller's path. Other roles may control that, so it comes last, and
+-- what follows takes nothing from it:
+--
+--   * A type, and an operator or function with exactly the types of its arguments, is found in pg_catalog first.
+--     Other functions are qualified. Views and the bodies with RETURN are bound now.
+--   * Each other body sets its own path, or qualifies every name.
+--   * The types of variables are always qualified. Any role can have a routine compiled under its own path, with
+--     plpgsql_validator, and the session then keeps these types.
+PERFORM set_config('search_path', concat_ws(', ', 'pg_catalog', nullif(btrim(caller_path), ''), 'pg_temp'), true);
+
 IF schema_id IS NULL THEN
     CREATE SCHEMA dlock;
     SELECT oid INTO schema_id FROM pg_catalog.pg_namespace WHERE nspname = 'dlock';
@@ -117,6 +129,7 @@ END changes;
 PERFORM pg_catalog.set_config('role', caller_role, true)
   WHERE pg_catalog.current_setting('role') <> caller_role;
 PERFORM pg_catalog.set_config('lock_timeout', caller_timeout, true);
+PERFORM pg_catalog.set_config('search_path', caller_path, true);
 
 END
 $install$;

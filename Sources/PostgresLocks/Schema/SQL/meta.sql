@@ -3,12 +3,14 @@
 CREATE OR REPLACE FUNCTION dlock.restore_meta() RETURNS void LANGUAGE sql AS
 $$ INSERT INTO dlock.meta VALUES (true, @version, 1, 0, NULL) ON CONFLICT (one) DO NOTHING $$;
 
--- Restores the row after a TRUNCATE. Merges a second one, from a publisher or a dump, which would be a duplicate key.
+-- Restores the row after a TRUNCATE, and records the time. Merges a second row, from a publisher or a dump, which
+-- would be a duplicate key.
 CREATE OR REPLACE FUNCTION dlock.keep_meta() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF TG_OP = 'TRUNCATE' THEN
         PERFORM dlock.restore_meta();
+        UPDATE dlock.meta SET truncated = dlock.now() WHERE one;
     ELSE
         UPDATE dlock.meta SET swept_token = greatest(swept_token, NEW.swept_token) WHERE one;
         IF NOT FOUND THEN RETURN NEW; END IF;
@@ -17,6 +19,7 @@ BEGIN
 END $$;
 
 CREATE OR REPLACE TRIGGER truncated AFTER TRUNCATE ON dlock.meta EXECUTE FUNCTION dlock.keep_meta();
+CREATE OR REPLACE TRIGGER truncated AFTER TRUNCATE ON dlock.claims EXECUTE FUNCTION dlock.keep_meta();
 CREATE OR REPLACE TRIGGER copied BEFORE INSERT ON dlock.meta FOR EACH ROW EXECUTE FUNCTION dlock.keep_meta();
 ALTER TABLE dlock.meta ENABLE ALWAYS TRIGGER copied;
 

@@ -1,35 +1,34 @@
 -- THE QUEUE OF A NAME. The caller holds the advisory lock of the name.
 
-CREATE OR REPLACE FUNCTION dlock.now() RETURNS bigint LANGUAGE sql AS
-$$ SELECT (pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1e6::float8)::bigint $$;
+CREATE OR REPLACE FUNCTION dlock.now() RETURNS bigint LANGUAGE sql
+RETURN (pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1e6::float8)::bigint;
 
 -- The time between the heartbeats of a waiter.
-CREATE OR REPLACE FUNCTION dlock.beat(ttl bigint) RETURNS bigint LANGUAGE sql IMMUTABLE AS
-$$ SELECT least(greatest(ttl / 3, 100000), 5000000) $$;
+CREATE OR REPLACE FUNCTION dlock.beat(ttl bigint) RETURNS bigint LANGUAGE sql IMMUTABLE
+RETURN least(greatest(ttl / 3, 100000), 5000000);
 
 -- Whether a waiter sends its heartbeats, and still has its connection.
 CREATE OR REPLACE FUNCTION dlock.alive(r dlock.request, expires bigint, client bigint, presence bigint) RETURNS boolean
-LANGUAGE sql AS $$
-    SELECT CASE WHEN expires <= r.now THEN false
-                WHEN presence IS NULL OR client = r.client THEN true
-                WHEN pg_try_advisory_lock_shared(presence) THEN NOT pg_advisory_unlock_shared(presence)
-                ELSE true END
-$$;
+LANGUAGE sql
+RETURN CASE WHEN expires <= r.now THEN false
+            WHEN presence IS NULL OR client = r.client THEN true
+            WHEN pg_catalog.pg_try_advisory_lock_shared(presence)
+                THEN NOT pg_catalog.pg_advisory_unlock_shared(presence)
+            ELSE true END;
 
-CREATE OR REPLACE FUNCTION dlock.admits(q dlock.queue, mode bigint) RETURNS boolean LANGUAGE sql IMMUTABLE AS
-$$ SELECT q.holders = 0 OR (q.mode = mode AND (mode = -1 OR q.holders < mode)) $$;
+CREATE OR REPLACE FUNCTION dlock.admits(q dlock.queue, mode bigint) RETURNS boolean LANGUAGE sql IMMUTABLE
+RETURN q.holders = 0 OR (q.mode = mode AND (mode = -1 OR q.holders < mode));
 
 -- When the first waiter has to check, since no message will come: nothing announces an expiry, or a guard's end.
 CREATE OR REPLACE FUNCTION dlock.next_check(r dlock.request, q dlock.queue, mode bigint) RETURNS bigint
-LANGUAGE sql IMMUTABLE AS $$
-    SELECT CASE WHEN q.pinned IS NOT NULL THEN r.now + least(greatest((r.now - q.pinned) / 4, 5000), 250000)
-                WHEN mode = q.mode THEN q.first_end
-                ELSE coalesce(q.last_end, r.now) END
-$$;
+LANGUAGE sql IMMUTABLE
+RETURN CASE WHEN q.pinned IS NOT NULL THEN r.now + least(greatest((r.now - q.pinned) / 4, 5000), 250000)
+            WHEN mode = q.mode THEN q.first_end
+            ELSE coalesce(q.last_end, r.now) END;
 
 -- Returns a message as mail for the end of the step, or stores it for a client that polls.
 CREATE OR REPLACE FUNCTION dlock.tell(r dlock.request, receiver bigint, presence bigint, words text) RETURNS text[]
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF presence IS NOT NULL OR receiver = r.client THEN
         RETURN ARRAY[concat(receiver, ' ', words)];
@@ -42,15 +41,17 @@ END $$;
 -- The holders of a name: by their tokens if those are known.
 CREATE OR REPLACE FUNCTION dlock.holding(lock_name bytea, oldest bigint, tokens bigint[]) RETURNS SETOF dlock.claims
 LANGUAGE sql STABLE AS $$
-    SELECT c.* FROM unnest(tokens) t,
-           LATERAL (SELECT * FROM dlock.claims WHERE name = lock_name AND held AND rank = t LIMIT 1) c
+    SELECT c.* FROM pg_catalog.unnest(tokens) t,
+           LATERAL (SELECT * FROM dlock.claims
+                     WHERE name OPERATOR(pg_catalog.=) lock_name AND held AND rank OPERATOR(pg_catalog.=) t LIMIT 1) c
      UNION ALL
-    SELECT * FROM dlock.claims WHERE name = lock_name AND held AND rank >= oldest AND tokens IS NULL
+    SELECT * FROM dlock.claims
+     WHERE name OPERATOR(pg_catalog.=) lock_name AND held AND rank OPERATOR(pg_catalog.>=) oldest AND tokens IS NULL
 $$;
 
 -- Reads the name, its holders, and the places of at most so many waiters.
 CREATE OR REPLACE FUNCTION dlock.read(lock_name bytea, now bigint, most bigint) RETURNS dlock.queue
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue;
     has_claims boolean;
@@ -99,14 +100,15 @@ BEGIN
     RETURN q;
 END $$;
 
-CREATE OR REPLACE FUNCTION dlock.is_outdated(q dlock.queue, now bigint) RETURNS boolean LANGUAGE sql IMMUTABLE AS
-$$ SELECT q.first_end <= now OR q.mode = -2 $$;
+CREATE OR REPLACE FUNCTION dlock.is_outdated(q dlock.queue, now bigint) RETURNS boolean LANGUAGE sql IMMUTABLE
+RETURN q.first_end <= now OR q.mode = -2;
 
 -- Removes expired holders, and completes a downgrade.
 -- It never waits for a guard: a guarded holder is skipped, and stays in the way.
-CREATE OR REPLACE FUNCTION dlock.expire(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.expire(r dlock.request, q dlock.queue) RETURNS dlock.queue
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    c record;
+    c pg_catalog.record;
     changed boolean;
 BEGIN
     FOR c IN SELECT owner, expires FROM dlock.claims
@@ -126,7 +128,8 @@ BEGIN
     RETURN q;
 END $$;
 
-CREATE OR REPLACE FUNCTION dlock.load(r dlock.request) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.load(r dlock.request) RETURNS dlock.queue
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue := dlock.read(r.name, r.now, 1);
 BEGIN
@@ -136,7 +139,7 @@ END $$;
 
 -- Counts one more holder, and draws its token. The caller writes the claim.
 CREATE OR REPLACE FUNCTION dlock.admit(q dlock.queue, mode bigint, now bigint, ends bigint) RETURNS dlock.queue
-LANGUAGE plpgsql IMMUTABLE AS $$
+LANGUAGE plpgsql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     q.token := greatest(q.token + 1, now);
     IF q.holders = 0 THEN q.oldest := q.token; END IF;
@@ -154,9 +157,10 @@ BEGIN
 END $$;
 
 -- Adds the claim of a request as a waiter, at r.place. Returns null if it is there already.
-CREATE OR REPLACE FUNCTION dlock.enqueue(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.enqueue(r dlock.request, q dlock.queue) RETURNS dlock.queue
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    holder uuid;
+    holder pg_catalog.uuid;
 BEGIN
     INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
                               client, presence, nonce, host, pid, label, asked)
@@ -179,7 +183,8 @@ BEGIN
 END $$;
 
 -- A claim has asked again. A waiter that was removed, or lost in a crash, gets its former place.
-CREATE OR REPLACE FUNCTION dlock.confirm(r dlock.request, q dlock.queue) RETURNS dlock.queue LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.confirm(r dlock.request, q dlock.queue) RETURNS dlock.queue
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     is_held boolean;
 BEGIN
@@ -199,9 +204,9 @@ END $$;
 -- Removes dead waiters at the front, and hands the name to those that can run, at most 256 in one request.
 -- With `moved`, a waiter has left, so another one may be the first.
 CREATE OR REPLACE FUNCTION dlock.serve(r dlock.request, q dlock.queue, moved boolean) RETURNS dlock.queue
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    w record;
+    w pg_catalog.record;
     grants int := 0;
     ends bigint;
 BEGIN
@@ -241,9 +246,9 @@ END $$;
 
 -- Ends a request: notifies the watchers, and writes the row of the name.
 CREATE OR REPLACE FUNCTION dlock.save(r dlock.request, q dlock.queue, answer text) RETURNS dlock.outcome
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    w record;
+    w pg_catalog.record;
 BEGIN
     IF q.changed AND q.watched THEN
         FOR w IN DELETE FROM dlock.watchers WHERE name = r.name RETURNING client, presence LOOP
@@ -265,7 +270,7 @@ END $$;
 
 -- Ends a request that has changed a holder.
 CREATE OR REPLACE FUNCTION dlock.hand_over(r dlock.request, answer text, durable boolean) RETURNS dlock.outcome
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue := dlock.load(r);
 BEGIN

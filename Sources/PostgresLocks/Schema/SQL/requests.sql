@@ -3,9 +3,9 @@
 
 -- An acquire whose claim the server has, or once had.
 CREATE OR REPLACE FUNCTION dlock.acquire_again(r dlock.request, q dlock.queue) RETURNS dlock.outcome
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    c record;
+    c pg_catalog.record;
 BEGIN
     q := dlock.serve(r, dlock.confirm(r, q), false);
     SELECT held, rank, expires INTO c FROM dlock.claims WHERE owner = r.owner;
@@ -15,11 +15,12 @@ BEGIN
         ELSE 'busy ' || dlock.contention(r, q, c.rank) END);
 END $$;
 
-CREATE OR REPLACE FUNCTION dlock.acquire(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.acquire(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue := dlock.read(r.name, r.now, 256);
     longer dlock.queue;
-    holders text;
+    holders pg_catalog.text;
     o dlock.outcome;
 BEGIN
     -- Behind a live exclusive holder no waiter can be served, and the insert detects a retry.
@@ -63,14 +64,31 @@ BEGIN
     RETURN o;
 END $$;
 
--- Changes when the claims are truncated, dropped or restored, and by VACUUM FULL.
-CREATE OR REPLACE FUNCTION dlock.tables() RETURNS bigint LANGUAGE sql STABLE AS
-$$ SELECT pg_relation_filenode('dlock.claims')::bigint $$;
+-- A mark that changes when the claims are truncated, dropped or restored, and in a copy of the database.
+-- VACUUM FULL, a failover and an upgrade of the schema keep it.
+CREATE OR REPLACE FUNCTION dlock.tables() RETURNS bigint
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    claims constant pg_catalog.oid := 'dlock.claims'::regclass;
+    -- From the path of the table's file, since a server may hide pg_database.
+    database constant pg_catalog.text := split_part(pg_relation_filepath(claims), '/', -2);
+    last_truncation constant bigint := coalesce((SELECT truncated FROM dlock.meta WHERE one), 0);
+BEGIN
+    RETURN hashtextextended(concat_ws(' ', database, claims, last_truncation) COLLATE "C", 0) & 9223372036854775807;
+END $$;
 
--- The waiter w has seen a holder in tables that were replaced. That holder runs until it notices its loss, so a
+-- Whether a client has seen other tables. Until version 3 the mark was the number of the table's file. Clients of
+-- 0.3.0 still begin with that, and so do those that were connected during the upgrade.
+CREATE OR REPLACE FUNCTION dlock.is_replaced(seen bigint, mark bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    RETURN seen NOT IN (mark, pg_relation_filenode('dlock.claims')::bigint);
+END $$;
+
+-- The waiter w has seen a holder that the server has forgotten. That holder runs until it notices its loss, so a
 -- placeholder keeps the name for the lease that the waiter last saw, at most ten minutes.
 CREATE OR REPLACE FUNCTION dlock.replace_holder(w dlock.request, q dlock.queue) RETURNS dlock.queue
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     lease bigint := least(w.lease, 600000) * 1000;
 BEGIN
@@ -91,20 +109,26 @@ BEGIN
 END $$;
 
 -- Confirms r.waiters. Answers with the time to the next check, and for each waiter: how many are ahead, or = and
--- its token. With r.tables it adds what the next heartbeat needs for dlock.replace_holder.
-CREATE OR REPLACE FUNCTION dlock.heartbeat(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+-- its token. With r.tables and r.token it adds what the next heartbeat needs for dlock.replace_holder.
+CREATE OR REPLACE FUNCTION dlock.heartbeat(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue := dlock.load(r);
-    waiters jsonb := r.waiters;
+    mark constant bigint := dlock.tables();
+    last_token constant bigint := q.token;
+    waiters pg_catalog.jsonb := r.waiters;
     w dlock.request;
-    owners uuid[];
+    owners pg_catalog.uuid[];
     places bigint[];
-    answer text;
+    answer pg_catalog.text;
 BEGIN
     r.waiters := NULL;
     FOR i IN 0 .. jsonb_array_length(waiters) - 1 LOOP
         w := dlock.parse(r, waiters -> i);
-        IF w.lease > 0 AND w.tables <> dlock.tables() THEN q := dlock.replace_holder(w, q); END IF;
+        -- A snapshot of the server keeps the mark. But the last token of a name only falls if a grant was lost.
+        IF w.lease > 0 AND (dlock.is_replaced(w.tables, mark) OR w.token > last_token) THEN
+            q := dlock.replace_holder(w, q);
+        END IF;
         q := dlock.confirm(w, q);
         owners := owners || w.owner;
         r.place := greatest(r.place, w.place);
@@ -119,14 +143,16 @@ BEGIN
           INTO answer FROM dlock.claims WHERE owner = w.owner;
     END LOOP;
     IF r.tables IS NOT NULL THEN
-        answer := concat_ws(' ', answer, 'seen', dlock.tables(), greatest(q.last_end - r.now, 0));
+        answer := concat_ws(' ', answer, 'seen', mark, greatest(q.last_end - r.now, 0),
+                            CASE WHEN r.token IS NOT NULL THEN q.token END);
     END IF;
     RETURN dlock.save(r, q, answer);
 END $$;
 
 -- Ends a release, and first tells the holder's client if that is not the caller: a step may still run there.
 CREATE OR REPLACE FUNCTION dlock.hand_over_from(r dlock.request, client bigint, presence bigint, answer text,
-                                                durable boolean) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+                                                durable boolean) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     o dlock.outcome := dlock.hand_over(r, answer, durable);
 BEGIN
@@ -137,9 +163,10 @@ BEGIN
 END $$;
 
 -- Releases a holder, at once or after r.ms, or withdraws a waiter.
-CREATE OR REPLACE FUNCTION dlock.release(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.release(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    c record;
+    c pg_catalog.record;
     q dlock.queue;
     o dlock.outcome;
 BEGIN
@@ -188,7 +215,8 @@ BEGIN
 END $$;
 
 -- Extends a lease by r.ms, or only checks it. From now on its messages go to the caller, if that is a client.
-CREATE OR REPLACE FUNCTION dlock.renew(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.renew(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     is_alone boolean;
     front bigint;
@@ -204,7 +232,7 @@ BEGIN
     IF NOT FOUND THEN
         -- A new primary may know the holder as a waiter, and would grant it a lock that it never releases.
         DELETE FROM dlock.claims WHERE owner = r.owner AND (name = r.name AND NOT held) IS TRUE;
-        IF r.tables <> dlock.tables() THEN o.answer := 'replaced'; END IF;
+        IF dlock.is_replaced(r.tables, dlock.tables()) THEN o.answer := 'replaced'; END IF;
     ELSIF NOT is_alone THEN
         SELECT n.front INTO front FROM dlock.names n WHERE name = r.name ORDER BY era DESC LIMIT 1;
         PERFORM FROM dlock.claims
@@ -215,9 +243,10 @@ BEGIN
 END $$;
 
 -- Turns the writer into a reader, or the only reader into the writer.
-CREATE OR REPLACE FUNCTION dlock.change_mode(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.change_mode(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    c record;
+    c pg_catalog.record;
     q dlock.queue;
     o dlock.outcome;
 BEGIN
@@ -240,12 +269,13 @@ BEGIN
 END $$;
 
 -- Ends all holders, or the one with r.owner or r.token.
-CREATE OR REPLACE FUNCTION dlock.force(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.force(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue := dlock.read(r.name, r.now, 1);
     c dlock.claims;
-    taken text[];
-    mail text[];
+    taken pg_catalog.text[];
+    mail pg_catalog.text[];
     o dlock.outcome;
 BEGIN
     FOR c IN SELECT * FROM dlock.claims WHERE name = r.name AND held AND rank >= q.oldest AND expires > r.now
@@ -263,7 +293,8 @@ BEGIN
     RETURN o;
 END $$;
 
-CREATE OR REPLACE FUNCTION dlock.write_note(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.write_note(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     INSERT INTO dlock.notes
     SELECT r.name, r.note, r.now + r.ms * 1000 FROM dlock.claims

@@ -1,11 +1,11 @@
 -- THE ENTRANCE
 
-CREATE OR REPLACE FUNCTION dlock.hash(name bytea) RETURNS int LANGUAGE sql IMMUTABLE AS
-$$ SELECT hashtext(encode(name, 'hex') COLLATE "C") $$;
+CREATE OR REPLACE FUNCTION dlock.hash(name bytea) RETURNS int LANGUAGE sql IMMUTABLE
+RETURN pg_catalog.hashtext(pg_catalog.encode(name, 'hex') COLLATE "C");
 
 -- Checks the bounds here, since a table prepares its constraints anew for each statement.
 CREATE OR REPLACE FUNCTION dlock.parse(defaults dlock.request, fields jsonb) RETURNS dlock.request
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     r dlock.request := jsonb_populate_record(defaults, fields);
 BEGIN
@@ -17,14 +17,14 @@ BEGIN
 END $$;
 
 -- Whether this server process has served another client, as behind a pooler in transaction mode.
-CREATE OR REPLACE FUNCTION dlock.is_shared(client bigint) RETURNS boolean LANGUAGE sql AS $$
-    SELECT set_config('dlock_seen.client',
-                      CASE WHEN current_setting('dlock_seen.client', true) NOT IN ('', client::text) THEN 'several'
-                           ELSE client::text END, false) = 'several'
-$$;
+CREATE OR REPLACE FUNCTION dlock.is_shared(client bigint) RETURNS boolean LANGUAGE sql
+RETURN pg_catalog.set_config('dlock_seen.client',
+    CASE WHEN pg_catalog.current_setting('dlock_seen.client', true) NOT IN ('', client::text) THEN 'several'
+         ELSE client::text END, false) = 'several';
 
 -- The connections in use and their limit: of the server, the database or the role, whichever is the fullest.
-CREATE OR REPLACE FUNCTION dlock.connections() RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.connections() RETURNS text
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RETURN (WITH backends AS (SELECT datid, usesysid FROM pg_stat_get_activity(NULL)
                                WHERE datid IS NOT NULL AND usesysid IS NOT NULL),
@@ -43,7 +43,8 @@ EXCEPTION WHEN insufficient_privilege THEN
 END $$;
 
 -- The requests that need no queue.
-CREATE OR REPLACE FUNCTION dlock.other(r dlock.request, epoch bigint) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.other(r dlock.request, epoch bigint) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     o dlock.outcome;
 BEGIN
@@ -94,9 +95,9 @@ DECLARE
     o dlock.outcome;
     total dlock.outcome;
     litter int := size;
-    lines text[];
-    message text;
-    ignored text;  -- an assignment is several times faster than PERFORM
+    lines pg_catalog.text[];
+    message pg_catalog.text;
+    ignored pg_catalog.text;  -- an assignment is several times faster than PERFORM
 BEGIN
     IF size NOT BETWEEN 1 AND 64 OR current_setting('transaction_isolation') <> 'read committed' THEN
         RAISE 'dlock: call dlock.run, with 1 to 64 requests' USING ERRCODE = 'DL002';
@@ -173,16 +174,20 @@ END $$;
 -- Runs a batch of requests, and answers with a line for each.
 --
 -- It commits by itself, so a stalled client never keeps a name's advisory lock. Messages leave after the commit, so
--- the global lock of NOTIFY never waits for a disk.
+-- the global lock of NOTIFY never waits for a disk. A procedure that commits cannot have its own search path, so
+-- this one qualifies every name.
 CREATE OR REPLACE PROCEDURE dlock.run(requests jsonb, client bigint DEFAULT NULL, epoch bigint DEFAULT 0,
                                       presence bigint DEFAULT NULL, INOUT answers text DEFAULT NULL)
 LANGUAGE plpgsql AS $$
 DECLARE
     o dlock.outcome;
-    message text;
-    ignored text;
+    timeout interval;
+    elapsed interval;
+    message pg_catalog.text;
+    receiver pg_catalog.text;
+    ignored pg_catalog.text;
 BEGIN
-    IF current_setting('transaction_isolation') <> 'read committed' THEN
+    IF pg_catalog.current_setting('transaction_isolation') OPERATOR(pg_catalog.<>) 'read committed' THEN
         COMMIT;
         SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
     END IF;
@@ -192,11 +197,15 @@ BEGIN
     IF o.mail IS NULL THEN RETURN; END IF;
 
     -- A statement timeout ends the wait for a synchronous standby with a warning, which only the caller sees.
-    IF clock_timestamp() - statement_timestamp() >= nullif(current_setting('statement_timeout'), '0')::interval THEN
+    timeout := pg_catalog.current_setting('statement_timeout')::interval;
+    elapsed := pg_catalog.clock_timestamp() OPERATOR(pg_catalog.-) pg_catalog.statement_timestamp();
+    IF timeout OPERATOR(pg_catalog.>) '0' AND elapsed OPERATOR(pg_catalog.>=) timeout THEN
         RAISE 'dlock: the commit may not have reached the standby' USING ERRCODE = 'statement_completion_unknown';
     END IF;
-    ignored := set_config('synchronous_commit', 'off', true);
+    ignored := pg_catalog.set_config('synchronous_commit', 'off', true);
     FOREACH message IN ARRAY o.mail LOOP
-        ignored := pg_notify('dlock_' || split_part(message, ' ', 1), substr(message, strpos(message, ' ') + 1));
+        receiver := pg_catalog.split_part(message, ' ', 1);
+        message := pg_catalog.substr(message, pg_catalog.length(receiver) OPERATOR(pg_catalog.+) 2);
+        ignored := pg_catalog.pg_notify(pg_catalog.concat('dlock_', receiver), message);
     END LOOP;
 END $$;

@@ -1,16 +1,15 @@
 -- REQUESTS THAT READ
 
-CREATE OR REPLACE FUNCTION dlock.guarded(owner uuid) RETURNS boolean LANGUAGE sql AS $$
-    SELECT CASE WHEN pg_try_advisory_lock(1684827954, uuid_hash(owner))
-                THEN NOT pg_advisory_unlock(1684827954, uuid_hash(owner)) ELSE true END
-$$;
+CREATE OR REPLACE FUNCTION dlock.guarded(owner uuid) RETURNS boolean LANGUAGE sql
+RETURN CASE WHEN pg_catalog.pg_try_advisory_lock(1684827954, pg_catalog.uuid_hash(owner))
+            THEN NOT pg_catalog.pg_advisory_unlock(1684827954, pg_catalog.uuid_hash(owner)) ELSE true END;
 
 -- A claim as one word: owner,mode,token,milliseconds left,held since,host,pid,label,asked. A hyphen is null.
 -- With `guards`, a holder that only its guard keeps also has the server process of that transaction.
 CREATE OR REPLACE FUNCTION dlock.describe(c dlock.claims, now bigint, guards boolean) RETURNS text
-LANGUAGE plpgsql STABLE AS $$
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    lease text;
+    lease pg_catalog.text;
     process int;
 BEGIN
     IF NOT c.held THEN
@@ -29,7 +28,8 @@ BEGIN
         coalesce(c.asked::text, '-'), process);
 END $$;
 
-CREATE OR REPLACE FUNCTION dlock.holders(r dlock.request, q dlock.queue, most int) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.holders(r dlock.request, q dlock.queue, most int) RETURNS text
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RETURN nullif(array_to_string(ARRAY(
         SELECT dlock.describe(c, r.now, r.guards) FROM dlock.holding(r.name, q.oldest, q.tokens) c
@@ -38,7 +38,7 @@ END $$;
 
 -- The places of the waiters ahead of a place, at most 256.
 CREATE OR REPLACE FUNCTION dlock.places(r dlock.request, q dlock.queue, place bigint) RETURNS bigint[]
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF NOT q.waiting THEN RETURN '{}'; END IF;
     RETURN ARRAY(SELECT rank FROM dlock.claims WHERE name = r.name AND NOT held AND rank >= q.front
@@ -47,10 +47,11 @@ END $$;
 
 -- How many waiters are ahead of a place, and some of the holders.
 CREATE OR REPLACE FUNCTION dlock.contention(r dlock.request, q dlock.queue, place bigint) RETURNS text LANGUAGE sql AS
-$$ SELECT concat_ws(' ', cardinality(dlock.places(r, q, place)), dlock.holders(r, q, 16)) $$;
+$$ SELECT pg_catalog.concat_ws(' ', pg_catalog.cardinality(dlock.places(r, q, place)), dlock.holders(r, q, 16)) $$;
 
 -- The holders of a name, then its waiters, at most 10,000 of each. One snapshot, so that a hand-over hides no claim.
-CREATE OR REPLACE FUNCTION dlock.status(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.status(r dlock.request) RETURNS text
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RETURN (SELECT nullif(array_to_string(
                 ARRAY(SELECT dlock.describe(c, r.now, r.guards) FROM dlock.claims c
@@ -64,7 +65,8 @@ BEGIN
 END $$;
 
 -- The status, and one message at the next change of the holders within r.ms.
-CREATE OR REPLACE FUNCTION dlock.watch(r dlock.request) RETURNS dlock.outcome LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.watch(r dlock.request) RETURNS dlock.outcome
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue := dlock.read(r.name, r.now, 1);
 BEGIN
@@ -77,9 +79,10 @@ BEGIN
 END $$;
 
 -- A page of the names after r.name, each followed by its status. The last page is empty.
-CREATE OR REPLACE FUNCTION dlock.list(r dlock.request) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.list(r dlock.request) RETURNS text
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    page text := 'list';
+    page pg_catalog.text := 'list';
 BEGIN
     WHILE octet_length(page) < 50000 LOOP
         SELECT name INTO r.name FROM dlock.claims WHERE name > coalesce(r.name, '') ORDER BY name LIMIT 1;

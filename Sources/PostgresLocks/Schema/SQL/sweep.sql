@@ -1,6 +1,7 @@
 -- THE SWEEP. It visits the next 256 names, and removes those that are idle. It waits for nothing.
 
-CREATE OR REPLACE FUNCTION dlock.sweep() RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION dlock.sweep() RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     t bigint := dlock.now();
     m dlock.meta;
