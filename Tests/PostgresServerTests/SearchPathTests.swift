@@ -46,12 +46,12 @@ import Testing
             }
             try await callEverything(in: server.schema, on: server.schema.connect(as: "admin"))
             try await administer(server.schema)
-            try await expectOwnPaths(server.schema, shadows)
 
             let reports = server.log.split(separator: "\n").filter { $0.contains(Shadows.report) }
             #expect(reports.isEmpty, "\(reports.prefix(10))")
             try await intruder.run("SELECT 1 + 1")
             #expect(server.log.contains("\(Shadows.report) as app: +"), "the shadows are in effect")
+            try await expectOwnPaths(server.schema, shadows)
         }
     }
 
