@@ -11,7 +11,10 @@ public func sendNightlyReport(
     let result = try await locks.lock("report/nightly").once(each: .day) { _ in try await send() }
     return switch result {
     case .ran: "sent"
-    case .alreadyDone(let run): run.isUnderWay ? "being sent, by \(run)" : "sent already, by \(run)"
+    case .alreadyDone(let run) where run.isUnderWay: "being sent, by \(run)"
+    case .alreadyDone(let run) where run.end?.code == 0: "sent already, by \(run)"
+    // The day has had its run, but that has thrown, or its machine has died.
+    case .alreadyDone(let run): "may not have been sent: the run by \(run) has not succeeded"
     case .busy(let contention): "being sent, by \(contention.holders)"
     }
 }

@@ -41,7 +41,8 @@ spec:
           containers:
             - name: report
               image: registry.example.org/report
-              command: [dlock, run, --no-wait, --conflict-exit-code, "0", report, --, ./report.sh]
+              # A busy lock must not count as success: a retry can find it still held by the pod that has failed.
+              command: [dlock, run, --wait, 30m, report, --, ./report.sh]
               env:
                 - name: DLOCK_STORE
                   value: "kubernetes:"

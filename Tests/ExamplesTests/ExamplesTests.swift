@@ -40,6 +40,16 @@ import Testing
         #expect((1...2).contains(sent.value))
     }
 
+    @Test func `A report that has failed is not called sent`() async throws {
+        struct Failure: Error {}
+        let noon = WallClock { UnixTime(microseconds: 43_200_000_000) }
+        let (failed, sent) = (LockService(MemoryStore(wallClock: noon)), LockService(MemoryStore(wallClock: noon)))
+        await #expect(throws: Failure.self) { try await sendNightlyReport(failed) { throw Failure() } }
+        #expect(try await sendNightlyReport(failed) {}.hasPrefix("may not have been sent"))
+        #expect(try await sendNightlyReport(sent) {} == "sent")
+        #expect(try await sendNightlyReport(sent) {}.hasPrefix("sent already"))
+    }
+
     @Test func `A worker refuses the orders of a former leader`() async throws {
         let (worker, orders) = (Worker(), AsyncStream.makeStream(of: Order.self))
         let schedulers = machines.prefix(2).enumerated().map { number, locks in

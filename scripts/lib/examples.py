@@ -64,12 +64,18 @@ class Deployments(Case):
         """Whether a command has run its program under a lock."""
         return re.search(r"ran with \d+", self.succeed(*words)) is not None
 
-    def test_cronjob_runs_unless_the_lock_is_held(self) -> None:
+    def test_a_retry_of_the_cronjob_waits_for_the_lock_of_the_failed_pod(self) -> None:
         self.succeed(TOOLS / "kubernetes-validate", "--strict", EXAMPLES / "kubernetes/cronjob.yaml")
         command = load("kubernetes/cronjob.yaml")["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]["command"]
         self.assertTrue(self.runs(*command))
         self.redis.ask("SET", "report", "another")
-        self.assertFalse(self.runs(*command))
+        self.script("report.sh", "touch finished")
+        retry = self.start(*command)
+        wait_until("waiter", lambda: retry.poll() is not None or self.count("report", "waiters") == 1)
+        self.assertIsNone(retry.poll())
+        self.redis.ask("DEL", "report")
+        self.assertEqual(retry.wait(60), 0)
+        self.assertTrue((self.folder / "finished").exists())
 
     def test_a_pod_that_is_no_leader_is_ready_and_alive(self) -> None:
         self.succeed(TOOLS / "kubernetes-validate", "--strict", EXAMPLES / "kubernetes/leader.yaml")
