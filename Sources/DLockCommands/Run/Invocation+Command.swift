@@ -6,6 +6,7 @@ import SystemCLibrary
 /// in the option `-c`.
 extension Invocation {
     private static let shellOptions: Set<ByteString> = ["-c", "--command"]
+    private static let shells: Set<Substring> = ["sh", "ash", "bash", "dash", "ksh", "zsh", "csh", "tcsh", "fish"]
 
     /// Every store takes a label of this length.
     private static let longestCommandName = 256
@@ -31,11 +32,14 @@ extension Invocation {
         return end == text.startIndex ? nil : String(text[..<end])
     }
 
-    /// Whether the name was left out, as in `dlock run -- echo hi`: a program follows the only `--`.
+    /// Whether the name was left out, or an option has taken it: a program follows the only `--`, as in
+    /// `dlock run -- echo hi`, or the name begins `sh -c LINE`.
     var isNameMeantAsCommand: Bool {
-        guard nameFollowsDashes, let first = words.first, first != "--", !Self.shellOptions.contains(first) else {
-            return false
+        guard leases.isEmpty, let first = words.first, first != "--" else { return false }
+        if first == "-c", let program = name.text.split(separator: "/").last, Self.shells.contains(program) {
+            return true
         }
+        guard nameFollowsDashes else { return false }
         return ExecutableSearch.candidates(for: ByteString(name.bytes), path: ChildEnvironment.inherited["PATH"])
             .contains { access($0.text, X_OK) == 0 }
     }

@@ -43,6 +43,8 @@ struct Invocation: StoreNaming, Sendable {
     var verb = OptionReader.Verb.run
     /// Whether `--` came before the name.
     var nameFollowsDashes = false
+    /// An option that has taken the next option as its value, as in `--label $EMPTY --shared`.
+    var swallowed: (option: String, by: String)?
 
     /// Refuses options that contradict each other, and a missing command.
     ///
@@ -83,12 +85,8 @@ struct Invocation: StoreNaming, Sendable {
                 """
             )
         }
+        warnOfMissingWord()
         guard !quiet else { return }
-        if isNameMeantAsCommand {
-            Console.error(
-                "warning: \"\(name)\" is taken as the name of the lock; write dlock \(verb.rawValue) NAME -- COMMAND"
-            )
-        }
         if verb == .lead { try? warnOfDefaultStore() }
         for name in [name] + also { NameArgument.warn(ofDecoded: name.text) }
         if let slot { NameArgument.warn(of: [slot]) }
@@ -97,6 +95,27 @@ struct Invocation: StoreNaming, Sendable {
         if pool.isGiven, try choice.isDefault {
             Console.error(
                 "no store is named, so this pool is per user; to share it, name a server or a folder with ?group= (see 'dlock stores')"
+            )
+        }
+    }
+
+    /// Warns of the traces of an empty variable without quotes. Also with `--quiet`: the command would run under the
+    /// wrong lock, and nothing else would show that.
+    private func warnOfMissingWord() {
+        if isNameMeantAsCommand {
+            Console.error(
+                """
+                warning: "\(name)" is taken as the name of the lock; is a variable before it empty? If the name is \
+                right, write dlock \(verb.rawValue) NAME -- COMMAND
+                """
+            )
+        }
+        if let swallowed {
+            Console.error(
+                """
+                warning: --\(swallowed.option) is taken as the value of --\(swallowed.by); is a variable between them \
+                empty? If the value is right, write --\(swallowed.by)=VALUE
+                """
             )
         }
     }

@@ -30,6 +30,7 @@ struct OptionReader {
 
     private let verb: Verb
     private var given: [(option: RunOption, value: String)] = []
+    private var swallowed: (option: String, by: String)?
 
     /// Reads the words after the verb.
     ///
@@ -49,6 +50,7 @@ struct OptionReader {
             if let option = try line.take(ForeignText.encode(word.bytes)) {
                 guard let value = words.popFirst() else { throw ValidationError("missing value for \(text(option))") }
                 line.given.append((option, ForeignText.encode(value.bytes)))
+                if let other = line.longOption(in: value.text) { line.swallowed = (other.name, option.name) }
             }
             // A shell splits `--lease $leases` into several words.
             while line.given.last?.option.name == RunOption.lease.name, let next = words.first?.text,
@@ -98,7 +100,15 @@ struct OptionReader {
         return request
     }
 
+    /// The option of a word like `--shared` or `--store=URL`.
+    private func longOption(in word: String) -> RunOption? {
+        guard word.hasPrefix("--") else { return nil }
+        let name = word.dropFirst(2).prefix { $0 != "=" }
+        return verb.options.first { $0.name == name }
+    }
+
     private func apply(to request: inout Invocation) throws {
+        request.swallowed = swallowed
         for (option, value) in given {
             do {
                 try option.take(value, &request)

@@ -35,6 +35,33 @@ import Testing
         #expect(try await tool.run("run", "--", "no-such-program", "true").errors == "")
     }
 
+    @Test(
+        arguments: ["run", "lead"],
+        [
+            ("--label $EMPTY deploy -- sh -c true", "\"sh\" is taken as the name of the lock"),
+            ("--label $EMPTY deploy /bin/sh -c true", "\"/bin/sh\" is taken as the name of the lock"),
+            ("$EMPTY -- env -c true", "\"env\" is taken as the name of the lock"),
+            ("$EMPTY -- env true", "\"env\" is taken as the name of the lock"),
+            ("--label $EMPTY --ttl=1m deploy -- true", "--ttl is taken as the value of --label"),
+        ]
+    )
+    func `An empty variable that shifts the words gets a warning, also with --quiet`(
+        _ verb: String,
+        _ mistake: (words: String, says: String)
+    ) async throws {
+        let finished = try await tool.shell("EMPTY=; dlock \(verb) --quiet \(mistake.words)")
+        #expect(finished.exitCode == 0 && finished.errors.contains(mistake.says), "\(finished)")
+    }
+
+    @Test(arguments: [
+        "env -c true", "-- deploy -c true", "sh -- sh -c true", "-c true sh", "--label=--ttl deploy -- true",
+        "--label --other deploy -- true",
+    ])
+    func `Similar lines that are meant as written get none`(_ words: String) async throws {
+        let finished = try await tool.shell("dlock run \(words)")
+        #expect(finished.exitCode == 0 && finished.errors == "", "\(finished)")
+    }
+
     @Test func `A slot that no shell has expanded gets a warning at each run, also with --quiet`() async throws {
         for output in ["ran\n", ""] {
             let finished = try await tool.run("run", "--quiet", "--slot", "$(date +%F)", "job", "echo", "ran")
