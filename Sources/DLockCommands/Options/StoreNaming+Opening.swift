@@ -17,7 +17,7 @@ extension StoreNaming {
         _ configure: (inout LockConfiguration) -> Void = { _ in }
     ) throws -> LockService {
         let choice = try choice ?? self.choice
-        if !quiet { warn(about: choice) }
+        warn(about: choice, quiet: quiet)
         var configuration = LockConfiguration()
         configuration.logger = .silent
         configuration.tokenOffset = try Self.tokenOffset
@@ -43,7 +43,7 @@ extension StoreNaming {
     func openIfPresent(quiet: Bool = false) throws -> LockService? {
         let choice = try choice
         guard choice.store.isMissing() else { return try openService(choice, quiet: quiet) }
-        if !quiet { warn(about: choice) }
+        warn(about: choice, quiet: quiet)
         return nil
     }
 
@@ -71,8 +71,11 @@ extension StoreNaming {
         throw LockError.invalid("no store is named; name the store of the lease with --store or DLOCK_STORE")
     }
 
-    /// Prints the ``warnings(about:)``.
-    func warn(about choice: StoreChoice) {
+    /// Prints the ``warnings(about:)``, and the ``StoreChoice/serviceWarning(_:)`` even if `quiet`: units often are,
+    /// and nothing else would show that they exclude nobody.
+    func warn(about choice: StoreChoice, quiet: Bool = false) {
+        if let text = choice.serviceWarning(EnvironmentVariable.value) { Console.error("warning: \(text)") }
+        if quiet { return }
         for text in warnings(about: choice) { Console.error("warning: \(text)") }
     }
 

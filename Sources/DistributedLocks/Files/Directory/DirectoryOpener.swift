@@ -66,6 +66,14 @@ struct DirectoryOpener {
         _ parent: Descriptor?,
         _ shown: String
     ) -> LockError {
+        if error.code == EACCES, let home = DirectoryPath.hiddenHome(ofDefault: shown) {
+            return denied(
+                """
+                this process cannot enter its home \(excerpt(home)), as under ProtectHome=, so it cannot share the \
+                default directory with its user's other processes; name another directory for all of them
+                """
+            )
+        }
         switch error.code {
         case ENOTDIR, ELOOP:
             let isLink = kind(of: name, in: parent) == S_IFLNK

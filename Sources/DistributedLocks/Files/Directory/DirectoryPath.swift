@@ -37,11 +37,33 @@ enum DirectoryPath {
 
     /// The user's home in the user database, not in the environment, if locks can be kept there: it has to belong to
     /// the user, and to be on a local file system.
+    ///
+    /// A hidden home counts too, and its use then fails. In another directory this process would run beside the user's
+    /// other processes.
     static func usableHome() -> String? {
-        guard let home = SystemUser(id: geteuid())?.home else { return nil }
-        guard home.isAbsolutePath, home != "/", let file = try? Descriptor.open(home, O_RDONLY | O_DIRECTORY),
-            let info = try? file.attributes(), info.st_uid == geteuid(), FileSystemKind.probe(file) == .local
-        else { return nil }
+        guard let home = SystemUser(id: geteuid())?.home, home.isAbsolutePath, home != "/" else { return nil }
+        do throws(PlatformErrno) {
+            let file = try Descriptor.open(home, O_RDONLY | O_DIRECTORY)
+            let isOwn = try file.attributes().st_uid == geteuid()
+            return isOwn && FileSystemKind.probe(file) == .local ? home : nil
+        } catch {
+            return error.code == EACCES && isHidden(home) ? home : nil
+        }
+    }
+
+    /// Whether this process cannot enter a home in which other processes of its user may keep locks.
+    private static func isHidden(_ home: String) -> Bool {
+        var info = stat()
+        guard stat(home + "/.", &info) != 0, errno == EACCES else { return false }
+        // systemd covers a path with a directory of root that has no permissions at all.
+        if lstat(home, &info) == 0, info.st_uid != geteuid(), info.st_mode & 0o777 != 0 { return false }
+        // A network home may be closed to a process without a login, and never has the locks.
+        return FileSystemKind.probe(nearest: home) == .local
+    }
+
+    /// The hidden home that `path` lies in, if `path` is the default directory.
+    static func hiddenHome(ofDefault path: String) -> String? {
+        guard let home = usableHome(), path == stateDirectory(in: home), isHidden(home) else { return nil }
         return home
     }
 
@@ -80,8 +102,11 @@ extension DirectoryPath {
         } else if let home = home() {
             return stateDirectory(in: home)
         }
-        return "/tmp/dlock-\(user)"
+        return fallback(user: user)
     }
+
+    /// The default directory of a user without a usable home.
+    static func fallback(user: uid_t = geteuid()) -> String { "/tmp/dlock-\(user)" }
 
     private static func stateDirectory(in home: String) -> String {
         ([home] + stateComponents + ["dlock"]).joined(separator: "/")

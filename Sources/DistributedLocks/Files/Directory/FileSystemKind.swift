@@ -80,6 +80,21 @@ package enum FileSystemKind: Hashable, Sendable {
         #endif
     }
 
+    /// Asks about a directory that the process may not read, or about the nearest parent that it can reach.
+    static func probe(nearest path: String) -> FileSystemKind {
+        #if os(Linux) || os(Android)
+            let flags: Int32 = 0o10_000_000  // O_PATH, a macro that is not imported
+        #else
+            let flags = O_RDONLY
+        #endif
+        var parts = path.pathParts[...]
+        while !parts.isEmpty {
+            if let file = try? Descriptor.open("/" + parts.joined(separator: "/"), flags) { return probe(file) }
+            parts = parts.dropLast()
+        }
+        return .local
+    }
+
     private static func contents(of path: String) -> String {
         guard let file = try? Descriptor.open(path, O_RDONLY) else { return "" }
         var text: [UInt8] = []

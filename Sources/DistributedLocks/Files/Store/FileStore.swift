@@ -22,7 +22,7 @@ import Synchronization
 /// - A full disk does not prevent a release, on file systems that overwrite in place.
 /// - Files do not accumulate. An idle lock file is removed when the session that used it has not used it for some
 ///   seconds, or ends; the files of killed processes are removed within the hour. Only notes stay, a small file for
-///   each name that has one.
+///   each name that has one. `systemd-tmpfiles` does not remove them; exclude the directory from other cleaners.
 /// - If the directory is removed and recreated, waiters queue again in the new one, and holders lose their leases.
 /// - The directory must be on a local file system, and only its owner may be able to write to it or to move it; other
 ///   directories are refused. All its processes must run as the same user, unless it is
@@ -136,7 +136,14 @@ extension FileStore {
     ///
     /// - for root on Linux, `/run/dlock`;
     /// - for every other user, and for root on macOS, `.local/state/dlock` in the home directory of the user database;
-    /// - `/tmp/dlock-<uid>` if that home is not the user's own or is on a network file system, or if there is no
-    ///   `/run`; if another user has made this directory, its use fails with an error that says so.
+    /// - `/tmp/dlock-<uid>` if that home is missing, is not the user's own or is on a network file system, or if there
+    ///   is no `/run`; if another user has made this directory, its use fails with an error that says so.
+    ///
+    /// A service should name a directory. If it cannot enter the home (`ProtectHome=yes`), the use of this one fails.
+    /// With an empty `/home` (`ProtectHome=tmpfs`) or its own `/tmp` (`PrivateTmp=`), it may get another directory than
+    /// the user's other processes.
     public static func defaultDirectory() -> String { DirectoryPath.standard() }
+
+    /// The ``defaultDirectory()`` of a user without a usable home.
+    package static var fallbackDirectory: String { DirectoryPath.fallback() }
 }
