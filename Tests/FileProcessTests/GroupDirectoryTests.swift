@@ -70,10 +70,42 @@ import Testing
     @Test func `A team's own folder is refused, and a file that is put there later is left alone`() async throws {
         let thesis = room.path + "/thesis.draft"
         #expect(rename(try outside(), thesis) == 0)
-        #expect(try await failure()?.contains("has other files") == true)
+        #expect(try await failure()?.contains("has other files, or has been a private store: thesis.draft") == true)
         #expect(rename(try outside(), room.path + "/swept") == 0)
         #expect(try await failure() == nil)
         #expect(isUntouched(thesis) && !isUntouched(room.path + "/swept"))
+    }
+
+    @Test func `An interrupted sweep leaves an old stamp, which version 0.3.0 needs to accept other files`()
+        async throws
+    {
+        let store = try room.store { $0.group = "41000" }
+        let session = try store.session()
+        // Without a claim the session's own thread does not sweep.
+        let sweeper = Sweeper(ifDue: session)
+        try #require(sweeper != nil)
+        #expect(!isUntouched(room.path + "/swept"))
+        sweeper?.stop()
+        #expect(isUntouched(room.path + "/swept"))
+        #expect(session.directory.group?.defect(of: "swept", in: session.directory.root) == nil)
+        #expect(Sweeper(ifDue: session) != nil, "the next session continues")
+        await store.close()
+    }
+
+    @Test(arguments: ["README", "locks"])
+    func `A folder in use stays usable with another file, also after version 0.3.0 has removed the stamp`(
+        _ name: String
+    ) async throws {
+        #expect(try await failure() == nil)
+        #expect(rename(try outside(), "\(room.path)/\(name)") == 0)
+        #expect(unlink(room.path + "/swept") == 0)
+        #expect(try await failure() == nil)
+        #expect(access(room.path + "/swept", F_OK) == 0)
+    }
+
+    @Test func `A team's own file named tokens does not make its folder a store`() async throws {
+        for name in ["thesis", "tokens"] { #expect(rename(try outside(), "\(room.path)/\(name)") == 0) }
+        #expect(try await failure()?.contains("has other files") == true)
     }
 
     @Test func `A file whose creator has died halfway is used`() async throws {

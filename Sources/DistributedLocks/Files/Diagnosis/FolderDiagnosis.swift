@@ -72,11 +72,21 @@ package struct FolderDiagnosis {
             ]
         }
         return [
-            Self.folder.ok("\(path) is shared by root and the group \(group), who can break each other's locks"),
+            sharing(of: directory, by: group),
             Self.fileSystem.ok("it is local"),
             await trial(of: checkup.scratchName(), configuration),
             leftovers(in: directory.sessions) { id, _ in Peers(directory: directory) {}.isAlive(id) },
         ]
+    }
+
+    private func sharing(of directory: LockDirectory, by group: String) -> Finding {
+        let found = "\(directory.path) is shared by root and the group \(group), who can break each other's locks"
+        let strays = (try? GroupFiles.strays(in: directory.root)) ?? []
+        if strays.isEmpty { return Self.folder.ok(found) }
+        return Self.folder.warning(
+            "\(found); it has other files: \(GroupFiles.list(strays))",
+            remedy: "Move them out. Version 0.3.0 may refuse a folder with other files."
+        )
     }
 
     /// The folder in which the first use makes something.

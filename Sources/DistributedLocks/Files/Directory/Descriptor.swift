@@ -253,13 +253,18 @@ extension stat {
     /// The part of the mode with the kind of the file, such as `S_IFREG`.
     var kind: mode_t { st_mode & S_IFMT }
 
-    /// When the contents changed last.
+    /// Whether it is a regular file without the sticky bit, which cleaners remove when it is old.
+    var isUnprotectedFile: Bool { kind == S_IFREG && st_mode & S_ISVTX == 0 }
+
+    /// When the contents changed last, clamped to about 30,000 years around 1970: a file's owner can set any time.
     var modified: UnixTime {
         #if canImport(Darwin)
             let time = st_mtimespec
         #else
             let time = st_mtim
         #endif
-        return UnixTime(microseconds: Int64(time.tv_sec) * 1_000_000 + Int64(time.tv_nsec) / 1_000)
+        let limit: Int64 = 1_000_000_000_000
+        let seconds = min(max(Int64(time.tv_sec), -limit), limit)
+        return UnixTime(microseconds: seconds * 1_000_000 + Int64(time.tv_nsec) / 1_000)
     }
 }

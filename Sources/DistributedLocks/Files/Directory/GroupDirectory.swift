@@ -34,18 +34,41 @@ struct GroupDirectory {
             throw explain(error, isVisible: info.kind == S_IFDIR)
         }
         try check(info, id)
-        // A team's own folder has the same mode. Once the store has swept this one, it is known to be its own.
-        guard
-            (try? root.attributes(of: "swept")) != nil && (try? root.attributes(of: "locks")) == nil || hasNoOtherFiles
-        else {
-            throw unprepared("has other files, or has been a private store", canStay: false)
-        }
+        // A team's own folder has the same mode.
+        if !Self.isGroupStore(root) { try refuseOtherFiles(in: root) }
         return (root, GroupFiles(group: id))
     }
 
+    /// Whether a group's store has used the directory.
+    private static func isGroupStore(_ root: Descriptor) -> Bool {
+        let wasPrivate = (try? root.attributes(of: "locks"))?.kind == S_IFDIR
+        if wasPrivate { return false }
+        if (try? root.attributes(of: "swept")) != nil { return true }
+        // Version 0.3.0 removes that stamp at times. No version removes the token floor, which has sixteen bytes.
+        guard let floor = try? root.attributes(of: "tokens") else { return false }
+        return floor.kind == S_IFREG && floor.st_size == 16
+    }
+
+    private func refuseOtherFiles(in root: Descriptor) throws(LockError) {
+        let strays: [String]
+        do throws(PlatformErrno) {
+            strays = try GroupFiles.strays(in: root)
+        } catch {
+            throw explain(error, isVisible: true)
+        }
+        if strays.isEmpty { return }
+        throw unprepared(
+            """
+            has other files, or has been a private store: \(GroupFiles.list(strays)) (if the group already locks \
+            there, just move these out)
+            """,
+            canStay: false
+        )
+    }
+
     private var hasNoOtherFiles: Bool {
-        let entries = try? Descriptor.open(path, O_RDONLY | O_DIRECTORY).entries()
-        return entries?.allSatisfy { $0 == "lost+found" || GroupFiles.kind(of: $0) != nil } ?? false
+        let strays = try? GroupFiles.strays(in: Descriptor.open(path, O_RDONLY | O_DIRECTORY))
+        return strays?.isEmpty ?? false
     }
 
     private func check(_ info: stat, _ id: gid_t) throws(LockError) {

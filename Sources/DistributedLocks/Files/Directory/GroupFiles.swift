@@ -2,8 +2,8 @@ import SystemCLibrary
 
 /// Opens files in a directory where every member of a group can replace any entry at any time.
 ///
-/// It opens only what each member could write anyway, and nothing that has a second name. It never changes the mode of
-/// an existing file.
+/// It opens only what each member could write anyway, and nothing that has a second name. It never widens the
+/// permissions of an existing file.
 struct GroupFiles: Sendable {
     let group: gid_t
 
@@ -23,6 +23,18 @@ struct GroupFiles: Sendable {
             return parts.dropLast().last.flatMap { OwnerID($0) }.map { _ in parts.last == "wake" ? S_IFIFO : S_IFREG }
         default: return nil
         }
+    }
+
+    /// The entries of a directory that are not the store's, in order.
+    static func strays(in directory: Descriptor) throws(PlatformErrno) -> [String] {
+        try directory.entries().filter { $0 != "lost+found" && kind(of: $0) == nil }.sorted()
+    }
+
+    /// The first few of some names, for a message.
+    static func list(_ names: [String]) -> String {
+        let shown = names.prefix(3).map(excerpt)
+        let rest = names.count - shown.count
+        return shown.joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
     }
 
     /// Why an entry is refused, and the remedy; `nil` if it is not, or may still be in the making.
@@ -84,6 +96,8 @@ struct GroupFiles: Sendable {
         let file = try Descriptor.open(draft, in: directory, O_WRONLY | O_CREAT | O_EXCL, makeRoom: makeRoom)
         defer { try? directory.remove(draft) }
         try file.setMode(Self.mode)
+        // Against cleaners. Another member could not set it later.
+        try? file.setMode(Self.mode | S_ISVTX)
         do throws(PlatformErrno) {
             _ = try PlatformErrno.check { directory.withNumber { linkat($0, draft, $0, name, 0) } }
         } catch  where error.code == EEXIST || error.code == ENOENT {}

@@ -22,6 +22,14 @@ extension LockDirectory {
         if group == nil, info.st_mode & 0o777 != mode { try file.setMode(mode) }
     }
 
+    /// Sets the sticky bit on a file that must outlast idle times: systemd-tmpfiles then leaves it, however old it is.
+    ///
+    /// That may fail, and the file still works: only its owner and root may do it, and on macOS only root.
+    func protectFromCleaners(_ file: Descriptor) {
+        guard let info = try? file.attributes(), info.isUnprotectedFile else { return }
+        try? file.setMode(mode | S_ISVTX)
+    }
+
     /// Creates a file that no other process looks for yet.
     func create(_ name: String, in parent: Descriptor, makeRoom: (() -> Void)? = nil) throws(PlatformErrno)
         -> Descriptor

@@ -141,6 +141,11 @@ final class LockFile: Sendable {
 
     var modified: UnixTime? { try? file.attributes().modified }
 
+    /// Protects the file from cleaners, for a time in which no process touches it.
+    func protectFromCleaners() {
+        directory.protectFromCleaners(file)
+    }
+
     /// Touches the file.
     func touch() {
         file.touch()

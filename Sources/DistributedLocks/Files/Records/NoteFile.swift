@@ -6,6 +6,8 @@ struct NoteFile {
     private let directory: LockDirectory
     private let makeRoom: () -> Void
 
+    /// The ending of all notes.
+    static let suffix = ".note"
     private static let draftSuffix = GroupFiles.draftSuffix
 
     /// Whether a file is a draft, which a killed process may leave.
@@ -21,7 +23,7 @@ struct NoteFile {
     ///   - directory: Where the file is.
     ///   - makeRoom: Called when the process has no free descriptor, to close some.
     init(of name: LockName, in directory: LockDirectory, makeRoom: @escaping () -> Void) {
-        fileName = LockFileName.stem(of: name) + ".note"
+        fileName = LockFileName.stem(of: name) + Self.suffix
         self.directory = directory
         self.makeRoom = makeRoom
     }
@@ -30,6 +32,8 @@ struct NoteFile {
     func read() throws(LockError) -> [UInt8] {
         do throws(PlatformErrno) {
             let file = try directory.open(fileName, in: directory.locks, O_RDONLY, makeRoom: makeRoom)
+            // An earlier version may have written it.
+            directory.protectFromCleaners(file)
             var bytes = [UInt8](repeating: 0, count: LockNote.maximumLength)
             let count = try file.read(into: &bytes, bytes.indices, at: 0)
             return Array(bytes.prefix(count))
@@ -52,6 +56,7 @@ struct NoteFile {
         let draft = "\(fileName).\(OwnerID(from: directory.random))\(Self.draftSuffix)"
         do throws(PlatformErrno) {
             let file = try directory.create(draft, in: directory.locks, makeRoom: makeRoom)
+            directory.protectFromCleaners(file)
             try file.write(bytes, at: 0)
             try file.sync()
             return draft

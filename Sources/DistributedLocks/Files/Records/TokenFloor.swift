@@ -33,6 +33,7 @@ struct TokenFloor {
         do throws(PlatformErrno) {
             let file = try directory.open(Self.fileName, in: directory.root, O_RDWR | O_CREAT)
             try directory.repairMode(of: file, file.attributes())
+            directory.protectFromCleaners(file)
             guard try file.tryLock(exclusive: true) else { return false }
             defer { file.unlock() }
             guard try Self.number(in: file) < token else { return true }

@@ -98,7 +98,8 @@ extension FileSession {
 
     /// Has the file free a held claim later, without this process.
     func keep(_ claim: LockClaim, until kept: KeptUntil) throws(LockError) -> Section<Bool> {
-        try attempt(claim.name, creating: false) { queue, step throws(LockError) -> Bool in
+        try open(claim.name, creating: false)?.protectFromCleaners()
+        return try attempt(claim.name, creating: false) { queue, step throws(LockError) -> Bool in
             let place = registry.place(of: claim.owner)
             let isHeld = try queue.retag(claim.owner, place, step.context, &step.news) { _ in
                 SessionTag(keptUntil: kept)

@@ -185,7 +185,8 @@ final class FileSession: Sendable {
         kept.remaining(configuration.bootClock, settings.wallClock)
     }
 
-    private func open(_ name: LockName, creating: Bool) throws(LockError) -> LockFile? {
+    /// The lock file of `name`; `nil` if there is none and it is not to be created.
+    func open(_ name: LockName, creating: Bool) throws(LockError) -> LockFile? {
         if let file = cache[name] { return file }
         guard let file = try LockFile.open(name, in: directory, creating: creating, makeRoom: peers.makeRoom) else {
             return nil

@@ -1,6 +1,7 @@
 import SystemCLibrary
 
-/// Removes files that killed processes have left: files of dead sessions, idle lock files, and drafts of notes.
+/// Removes files that killed processes have left: files of dead sessions, idle lock files, and drafts of notes. It
+/// also protects the notes of earlier versions from cleaners.
 ///
 /// Runs once an hour for each directory, in portions, in the first session that finds the time of the file `swept` old.
 /// A session that ends early makes that time old again, so that the next session continues.
@@ -56,12 +57,22 @@ struct Sweeper {
 
     private func setStamp(isOld: Bool) -> Bool {
         // Only its owner could set its time back.
-        if isOld, directory.group != nil { return (try? directory.root.remove(Self.stamp)) != nil }
+        if isOld, directory.group != nil { return (try? replaceStampWithOldOne()) != nil }
         guard let file = try? directory.open(Self.stamp, in: directory.root, O_WRONLY | O_CREAT) else {
             return false
         }
         if isOld { file.age() } else { file.touch() }
         return true
+    }
+
+    /// The stamp must never be missing: it tells a group's store from a folder with other files.
+    private func replaceStampWithOldOne() throws(PlatformErrno) {
+        let draft = "\(OwnerID(from: directory.random))\(GroupFiles.draftSuffix)"
+        defer { try? directory.root.remove(draft) }
+        let file = try directory.create(draft, in: directory.root)
+        directory.protectFromCleaners(file)
+        file.age()
+        try directory.root.rename(draft, to: Self.stamp)
     }
 
     private func isRecent(_ info: stat, _ age: Int64) -> Bool {
@@ -84,6 +95,7 @@ struct Sweeper {
 
     private func sweep(lock fileName: String) {
         guard directory.group == nil || GroupFiles.kind(of: fileName) != nil else { return }
+        if fileName.hasSuffix(NoteFile.suffix) { return protect(note: fileName) }
         if NoteFile.isDraft(fileName), let info = try? directory.locks.attributes(of: fileName),
             !isRecent(info, Self.minimumAge)
         {
@@ -96,5 +108,12 @@ struct Sweeper {
         // Only entries of dead sessions may keep the file from being idle.
         _ = try? session.attempt(file) { queue, step throws(LockError) in try session.pruneAll(&queue, &step) }
         session.retire(file)
+    }
+
+    private func protect(note fileName: String) {
+        guard let info = try? directory.locks.attributes(of: fileName), info.isUnprotectedFile,
+            let file = try? directory.open(fileName, in: directory.locks, O_RDONLY)
+        else { return }
+        directory.protectFromCleaners(file)
     }
 }
