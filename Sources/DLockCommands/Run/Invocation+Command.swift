@@ -32,16 +32,23 @@ extension Invocation {
         return end == text.startIndex ? nil : String(text[..<end])
     }
 
-    /// Whether the name was left out, or an option has taken it: a program follows the only `--`, as in
-    /// `dlock run -- echo hi`, or the name begins `sh -c LINE`.
-    var isNameMeantAsCommand: Bool {
+    /// Whether the name is a shell that was meant to run: it follows the only `--`, or begins `sh -c LINE`.
+    var isNameMeantAsShell: Bool {
         guard leases.isEmpty, let first = words.first, first != "--" else { return false }
-        if first == "-c", let program = name.text.split(separator: "/").last, Self.shells.contains(program) {
-            return true
-        }
-        guard nameFollowsDashes else { return false }
+        guard let program = name.text.split(separator: "/").last, Self.shells.contains(program) else { return false }
+        return nameFollowsDashes || first == "-c"
+    }
+
+    /// Whether the name may have been left out, as in `dlock run -- echo hi`: a program follows the only `--`.
+    var isNameMeantAsCommand: Bool {
+        guard nameFollowsDashes, let first = words.first, first != "--" else { return false }
         return ExecutableSearch.candidates(for: ByteString(name.bytes), path: ChildEnvironment.inherited["PATH"])
-            .contains { access($0.text, X_OK) == 0 }
+            .contains { Self.isProgram($0.text) }
+    }
+
+    private static func isProgram(_ path: String) -> Bool {
+        var info = stat()
+        return stat(path, &info) == 0 && info.st_mode & S_IFMT == S_IFREG && access(path, X_OK) == 0
     }
 
     /// Refuses words that cannot be a command, with `ValidationError`.

@@ -99,10 +99,10 @@ struct Invocation: StoreNaming, Sendable {
         }
     }
 
-    /// Warns of the traces of an empty variable without quotes. Also with `--quiet`: the command would run under the
-    /// wrong lock, and nothing else would show that.
+    /// Warns of the traces of an empty variable without quotes. The clear ones also count with `--quiet`: the command
+    /// would run under the wrong lock, and nothing else would show that.
     private func warnOfMissingWord() {
-        if isNameMeantAsCommand {
+        if isNameMeantAsShell || (!quiet && isNameMeantAsCommand) {
             Console.error(
                 """
                 warning: "\(name)" is taken as the name of the lock; is a variable before it empty? If the name is \
@@ -113,7 +113,7 @@ struct Invocation: StoreNaming, Sendable {
         if let swallowed {
             Console.error(
                 """
-                warning: --\(swallowed.option) is taken as the value of --\(swallowed.by); is a variable between them \
+                warning: \(swallowed.option) is taken as the value of --\(swallowed.by); is a variable between them \
                 empty? If the value is right, write --\(swallowed.by)=VALUE
                 """
             )

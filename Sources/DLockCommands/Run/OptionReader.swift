@@ -50,7 +50,7 @@ struct OptionReader {
             if let option = try line.take(ForeignText.encode(word.bytes)) {
                 guard let value = words.popFirst() else { throw ValidationError("missing value for \(text(option))") }
                 line.given.append((option, ForeignText.encode(value.bytes)))
-                if let other = line.longOption(in: value.text) { line.swallowed = (other.name, option.name) }
+                if let other = line.knownOption(in: value.text) { line.swallowed = (other, option.name) }
             }
             // A shell splits `--lease $leases` into several words.
             while line.given.last?.option.name == RunOption.lease.name, let next = words.first?.text,
@@ -100,11 +100,13 @@ struct OptionReader {
         return request
     }
 
-    /// The option of a word like `--shared` or `--store=URL`.
-    private func longOption(in word: String) -> RunOption? {
-        guard word.hasPrefix("--") else { return nil }
-        let name = word.dropFirst(2).prefix { $0 != "=" }
-        return verb.options.first { $0.name == name }
+    /// The option in a word like `-n`, `--shared` or `--store=URL`, with its dashes.
+    private func knownOption(in word: String) -> String? {
+        let name = String(word.prefix { $0 != "=" })
+        let isKnown = verb.options.contains { option in
+            name == "--\(option.name)" || option.letters.contains { word == "-\($0)" }
+        }
+        return isKnown ? name : nil
     }
 
     private func apply(to request: inout Invocation) throws {

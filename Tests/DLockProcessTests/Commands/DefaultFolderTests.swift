@@ -67,6 +67,8 @@ struct DefaultFolderTests {
 
     @Test(arguments: [
         (foreignHome, "/tmp/dlock-41001"),
+        ("chmod 700 /tmp/homes", "/tmp/dlock-41001"),
+        ("rmdir /tmp/homes/app; chown 41005 /tmp/homes; chmod 750 /tmp/homes", "/tmp/dlock-41001"),
         (service, "/tmp/homes/app/.local/state/dlock"),
         ("\(emptyHomes); \(service) DLOCK_STORE=/tmp/dlock-41001", "/tmp/dlock-41001"),
     ])

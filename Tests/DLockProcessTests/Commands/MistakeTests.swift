@@ -40,8 +40,8 @@ import Testing
         [
             ("--label $EMPTY deploy -- sh -c true", "\"sh\" is taken as the name of the lock"),
             ("--label $EMPTY deploy /bin/sh -c true", "\"/bin/sh\" is taken as the name of the lock"),
-            ("$EMPTY -- env -c true", "\"env\" is taken as the name of the lock"),
-            ("$EMPTY -- env true", "\"env\" is taken as the name of the lock"),
+            ("$EMPTY -- bash true", "\"bash\" is taken as the name of the lock"),
+            ("--label $EMPTY -q deploy -- true", "-q is taken as the value of --label"),
             ("--label $EMPTY --ttl=1m deploy -- true", "--ttl is taken as the value of --label"),
         ]
     )
@@ -53,9 +53,15 @@ import Testing
         #expect(finished.exitCode == 0 && finished.errors.contains(mistake.says), "\(finished)")
     }
 
+    @Test(arguments: ["env true", "env -c true"])
+    func `Any other program in place of the name gets one without --quiet`(_ words: String) async throws {
+        let finished = try await tool.shell("dlock run -- \(words)")
+        #expect(finished.errors.contains("\"env\" is taken as the name of the lock"), "\(finished)")
+    }
+
     @Test(arguments: [
         "env -c true", "-- deploy -c true", "sh -- sh -c true", "-c true sh", "--label=--ttl deploy -- true",
-        "--label --other deploy -- true",
+        "--label --other deploy -- true", "-- /tmp true", "--quiet -- env true", "--quiet -- env -c true",
     ])
     func `Similar lines that are meant as written get none`(_ words: String) async throws {
         let finished = try await tool.shell("dlock run \(words)")

@@ -55,8 +55,12 @@ enum DirectoryPath {
     private static func isHidden(_ home: String) -> Bool {
         var info = stat()
         guard stat(home + "/.", &info) != 0, errno == EACCES else { return false }
-        // systemd covers a path with a directory of root that has no permissions at all.
-        if lstat(home, &info) == 0, info.st_uid != geteuid(), info.st_mode & 0o777 != 0 { return false }
+        // The directory that this process cannot enter: the home, or one of its parents.
+        var parts = home.pathParts[...]
+        while !parts.isEmpty, lstat("/" + parts.joined(separator: "/"), &info) != 0 { parts = parts.dropLast() }
+        // systemd covers a path with a directory that has no permissions at all. Any other one of another user is
+        // closed to all processes of this user.
+        if info.st_uid != geteuid(), info.st_mode & 0o777 != 0 { return false }
         // A network home may be closed to a process without a login, and never has the locks.
         return FileSystemKind.probe(nearest: home) == .local
     }
