@@ -12,7 +12,7 @@ import Testing
     @Test func `The SQL of a version never changes, except for comments and layout`() throws {
         let digests = [
             3: "f0be08d1d1eea03cb369c9604b8c30f303cc927130d1ce7afc48066d0e518c35",
-            4: "fb39bd137e109b006c4a46496907d8188c8cdbe8b735d240312f6635c4107be0",
+            4: "d78038813492373d6d4b26273681cbfbb0b883895d13778f438a734665900403",
         ]
         #expect(try digest(PostgresSchema().sql) == digests[PostgresSchema.version])
     }

@@ -24,6 +24,13 @@ import Testing
         #expect(try await schema.sql("TABLE dlock.locks").isEmpty)
     }
 
+    @Test func `The doctor names the owner of the routines, whose rights requests have`() async throws {
+        let schema = try await TestSchema.new()
+        try await schema.install()
+        try await schema.connect(as: "admin").run("ALTER ROUTINE dlock.step OWNER TO admin")
+        try await StoreKind.postgres.diagnose(schema.url()).expect(.ok, "schema", saying: "owned by admin")
+    }
+
     @Test func `The doctor names the maintenance that blocks requests, and the guard that it waits for`() async throws {
         let schema = try await TestSchema.new()
         try await schema.withServices { service, _ in

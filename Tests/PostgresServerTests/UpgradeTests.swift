@@ -86,6 +86,8 @@ import Testing
             #expect(try await version(of: schema) == 1, "the printed SQL only warns")
             try await schema.upgrade()
             try await schema.upgrade(as: role)
+            let mark = try await schema.sql("SELECT dlock.tables()")
+            #expect(try await schema.connect(as: role).run("SELECT dlock.tables()") == mark)
             #expect(try await schema.connect(as: role).run("SELECT name FROM dlock.locks") == ["a"])
             #expect(try await schema.connect(as: role).begin(under: lease))
             #expect(await lease.release() == .released)

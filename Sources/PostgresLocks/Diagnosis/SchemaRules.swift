@@ -8,14 +8,15 @@ struct SchemaRules {
         why: "The tables and functions of the locks are in a schema of their own."
     )
 
-    /// Reads only what every role may see.
+    /// Reads only what every role may see. The owner is that of `step`, since requests run with its rights.
     static let sql = """
         WITH s AS (SELECT oid, nspowner FROM pg_namespace WHERE nspname = 'dlock'),
              t AS (SELECT c.oid, relname FROM pg_class c, s WHERE relnamespace = s.oid),
-             r AS (SELECT p.oid, proname FROM pg_proc p, s
+             r AS (SELECT p.oid, proname, proowner FROM pg_proc p, s
                     WHERE pronamespace = s.oid AND proname IN ('run', 'step', 'guard'))
         VALUES
-          ('owner', (SELECT pg_get_userbyid(nspowner) FROM s)::text),
+          ('owner', pg_get_userbyid(coalesce((SELECT proowner FROM r WHERE proname = 'step' LIMIT 1),
+                                             (SELECT nspowner FROM s)))::text),
           ('version', (\(SchemaScript.installedVersion))::text),
           ('publication', (\(SchemaScript.publication))::text),
           ('objects', array_to_string(ARRAY(

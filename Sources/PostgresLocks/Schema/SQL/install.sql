@@ -123,6 +123,8 @@ FOR new_routine IN SELECT oid FROM pg_catalog.pg_proc
 END LOOP;
 -- The view calls these with the rights of its reader.
 IF installed < 1 THEN GRANT EXECUTE ON FUNCTION dlock.now, dlock.readable TO PUBLIC; END IF;
+-- Each client calls this with its own rights, and the grants of version 1 do not include it.
+IF installed < 4 THEN GRANT EXECUTE ON FUNCTION dlock.tables TO PUBLIC; END IF;
 
 END changes;
 
