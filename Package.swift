@@ -217,8 +217,8 @@ let portableTests: [Target] = [
     .testTarget(
         name: "PromiseTests",
         dependencies: [
-            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "LockStores", "PostgresLocks", "RedisLocks",
-            "ZooKeeperLocks", .logging, .serviceLifecycle,
+            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "KubernetesLocks", "LockStores", "PostgresLocks",
+            "RedisLocks", "ZooKeeperLocks", .logging, .serviceLifecycle,
         ],
         swiftSettings: warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)]
     ),
@@ -274,7 +274,13 @@ let integrationTests: [Target] = [
     tests("RedisSimulationTests", ["RedisFake"]),
     tests("RedisTopologyTests", ["RedisServerSupport"]),
     // Only scripts/versions and scripts/chaos run these.
-    tests("SoakTests", ["DLockTestSupport", "PostgresServerSupport", "RedisServerSupport", "ZooKeeperServerSupport"]),
+    tests(
+        "SoakTests",
+        [
+            "DLockTestSupport", "KubernetesServerSupport", "PostgresServerSupport", "RedisServerSupport",
+            "ZooKeeperServerSupport",
+        ]
+    ),
     tests("ZooKeeperEnsembleTests", ["ZooKeeperServerSupport"]),
     tests("ZooKeeperFakeTests", ["ZooKeeperServerSupport"]),
     tests("ZooKeeperLoadTests", ["ZooKeeperServerSupport"]),
