@@ -54,6 +54,14 @@ extension ClusterTests {
         #expect(end.exitCode == 0 && end.output == "job 1\ndeploy 5\n1\n2\n0,1\ngpu: 2 resources taken\n", "\(end)")
     }
 
+    @Test func `Every promised member of the JSON is there`() async throws {
+        let tool = try await pod(in: TestNamespace())
+        var lines = try await tool.lockFields(in: "Kubernetes")
+        lines.formUnion(try await tool.sequenceFields(in: "Kubernetes"))
+        lines.formUnion(try await tool.serverFields(in: "Kubernetes"))
+        try PromisedList.kubernetesJSON.expect(in: lines)
+    }
+
     @Test func `The examples are admitted in a restricted namespace`() async throws {
         let namespace = try await TestNamespace()
         let words = try namespace.cluster.kubectl(

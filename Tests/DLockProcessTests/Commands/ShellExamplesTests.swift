@@ -8,7 +8,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct ShellExamplesTests {
     /// Today's examples, and those of released versions.
     private static let folders =
-        ["Examples"] + ["30a6b18", "4e0df35"].map { "Tests/DLockProcessTests/Promises/Examples/\($0)" }
+        ["Examples"] + ["30a6b18", "4e0df35", "8d17889"].map { "Tests/DLockProcessTests/Promises/Examples/\($0)" }
 
     /// Begins a script in an empty folder in which all scripts of the examples exist.
     private static let preparation = """

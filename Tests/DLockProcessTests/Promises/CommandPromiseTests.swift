@@ -16,7 +16,7 @@ import Testing
         try PromisedList.needs.expectNothingMore(than: command.needed)
     }
 
-    @Test func `Every exit code means what it meant`() throws {
+    @Test func `Every exit code means what it meant`() async throws {
         let name = try LockName("x")
         let errors: KeyValuePairs = [
             "busy": LockError.busy(name, Contention()),
@@ -38,7 +38,13 @@ import Testing
             "command not executable": ChildLaunchError.notExecutable(command: "", errno: 0).exitCode,
             "no process left": ChildLaunchError.system(errno: 0).exitCode,
         ]
-        let lines = errors.map { "\(DLockExit.code(for: $1)) \($0)" } + codes.map { "\($1) \($0)" }
+        var lines = errors.map { "\(DLockExit.code(for: $1)) \($0)" } + codes.map { "\($1) \($0)" }
+        try await TestedStore.redis.with { tool in
+            try await tool.run("run", "--sequence", "2", "x", "--", "true")
+            let run = try await tool.run("run", "--sequence", "1", "x", "--", "false")
+            let acquire = try await tool.run("acquire", "--sequence", "1", "--ttl", "10m", "x")
+            lines += ["\(run.exitCode) run superseded", "\(acquire.exitCode) acquire superseded"]
+        }
         try PromisedList.exitCodes.expect(in: Set(lines))
     }
 
@@ -54,6 +60,9 @@ import Testing
             let status = try await tool.run("run", "x", "--", "true", environment: [name: wrong])
             if status.exitCode == DLockExit.usage, status.errors.contains(name) { lines.insert("\(name) is read") }
         }
+        let kubeconfig = ["KUBECONFIG": tool.scratch.path("no-kubeconfig")]
+        let refused = try await tool.run("status", "--store", "kubernetes:", "x", environment: kubeconfig)
+        if refused.errors.contains("no-kubeconfig") { lines.insert("KUBECONFIG is read") }
         var output = try await tool.run("run", "--also", "y", "x", "--", "env").output
         output += try await tool.run("run", "--one-of", "0", "x", "--", "env").output
         try await TestedStore.redis.with {
@@ -67,47 +76,30 @@ import Testing
 
     @Test func `Every member of the JSON is there`() async throws {
         var lines = try await Self.fields("a folder", CommandLineTool())
-        try await TestedStore.redis.with { tool in
-            lines.formUnion(try await Self.fields("Redis", tool))
-            let lease = try await tool.run("acquire", "--json", "--ttl", "10m", "x")
-            let text = try #require(try lease.json()["lease"] as? String)
-            lines.formUnion(try Self.lines("acquire", "Redis", [lease.output]))
-            let checked = try await tool.run("check", "--json", text).output
-            lines.formUnion(try Self.lines("check", "Redis", [checked]))
-            lines.formUnion(try Self.lines("doctor", "Redis", [try await tool.run("doctor", "--json").output]))
+        for (name, store) in ["Redis": TestedStore.redis, "PostgreSQL": .postgres] {
+            try await store.with { tool in
+                lines.formUnion(try await Self.fields(name, tool))
+                lines.formUnion(try await tool.serverFields(in: name))
+            }
         }
-        try await TestedStore.postgres.with { lines.formUnion(try await Self.fields("PostgreSQL", $0)) }
         let tool = CommandLineTool()
-        let pool = try await tool.shell("dlock run --one-of 0 gpu -- dlock status --json gpu").output
-        lines.formUnion(try Self.lines("status", "a pool", [pool]))
+        lines.formUnion(try await tool.poolFields(in: "a pool"))
         let job = try await tool.shell("dlock run --slot 1 job -- true && dlock status --json job").output
-        lines.formUnion(try Self.lines("status", "a job", [job]))
+        lines.formUnion(try CommandLineTool.fields("status", "a job", [job]))
         try PromisedList.json.expect(in: lines)
     }
 
-    /// The members that each command prints of a permit, a waiter, and a name that is no text. The forced release ends
-    /// the holder.
-    private static func fields(_ store: String, _ tool: CommandLineTool) async throws -> Set<String> {
-        let watch = try tool.start("watch", "--json", "--interval", "10ms", "--changes", "2")
-        let holder = try await tool.hold("x", "--permits", "1", "--label", "me")
-        let waiter = try tool.start("run", "--permits", "1", "x", "--", "true")
-        try await tool.waitUntil("x", waiters: 1)
-        let bytes = try await tool.shell(#"dlock status --json "$(printf '\377')""#).output
-        var lines = try Self.lines("status", store, [try await tool.run("status", "--json", "x").output, bytes])
-        lines.formUnion(try Self.lines("list", store, [try await tool.run("list", "--json").output]))
-        let changes = try await watch.finished().output.split(separator: "\n").map(String.init)
-        lines.formUnion(try Self.lines("watch", store, changes))
-        lines.formUnion(
-            try Self.lines("release", store, [try await tool.run("release", "--force", "--json", "x").output])
-        )
-        _ = try await holder.finished()
-        _ = try await waiter.finished()
-        let bench = try await tool.run("bench", "--json", "--scenario", "cycle", "--duration", "10ms").output
-        lines.formUnion(try Self.lines("bench", store, [bench]))
-        return lines
+    @Test(.enabled(if: geteuid() == 0, "needs root"))
+    func `Every member of the JSON of a group's folder is there`() async throws {
+        let scratch = Scratch()
+        let folder = scratch.path("group")
+        try #require(mkdir(folder, 0o700) == 0 && chown(folder, 0, 41_000) == 0 && chmod(folder, 0o2770) == 0)
+        let tool = CommandLineTool(store: "file://\(folder)?group=41000")
+        try PromisedList.groupJSON.expect(in: try await tool.poolFields(in: "a pool"))
+        withExtendedLifetime(scratch) {}
     }
 
-    private static func lines(_ command: String, _ store: String, _ texts: [String]) throws -> Set<String> {
-        Set(try JSONFields.lines(of: texts).map { "dlock \(command), \(store): \($0)" })
+    private static func fields(_ store: String, _ tool: CommandLineTool) async throws -> Set<String> {
+        try await tool.lockFields(in: store).union(tool.sequenceFields(in: store))
     }
 }

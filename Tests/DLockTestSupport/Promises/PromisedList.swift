@@ -15,11 +15,21 @@ enum PromisedList: String {
     case urls = "URLs"
     case environment
     case json = "JSON"
+    case kubernetesJSON = "JSON on Kubernetes"
+    case groupJSON = "JSON in a group's folder"
 
-    private static let commits = ["712338d", "30a6b18", "4e0df35"]
+    private static let released = ["712338d", "30a6b18", "4e0df35", "8d17889"]
+
+    /// Those that have this list.
+    private var commits: [String] {
+        switch self {
+        case .kubernetesJSON, .groupJSON: Array(Self.released.drop { $0 != "8d17889" })
+        default: Self.released
+        }
+    }
 
     /// The lines that any of the commits has promised.
-    func lines() throws -> Set<String> { Set(try Self.commits.flatMap(lines(of:))) }
+    func lines() throws -> Set<String> { Set(try commits.flatMap(lines(of:))) }
 
     /// They are indented below the name of their list.
     private func lines(of commit: String) throws -> [String] {
@@ -33,7 +43,7 @@ enum PromisedList: String {
     /// Checks that everything promised is there today.
     func expect(in today: Set<String>) throws {
         try write(today)
-        for commit in Self.commits {
+        for commit in commits {
             let gone = try lines(of: commit).filter { !today.contains($0) }
             #expect(gone.isEmpty, "scripts that were written for \(commit) need this: keep it beside what is new")
         }
@@ -42,7 +52,7 @@ enum PromisedList: String {
     /// Checks that nothing is demanded today that was not.
     func expectNothingMore(than today: Set<String>) throws {
         try write(today)
-        for commit in Self.commits {
+        for commit in commits {
             // No script of that version calls a later subcommand.
             let commands = Set(try Self.arguments.lines(of: commit).map { $0.split(separator: " ").prefix(2) })
             let new = today.subtracting(try lines(of: commit)).sorted().filter { line in
