@@ -39,6 +39,24 @@ struct CommandVersionTests {
         }
     }
 
+    @Test(.enabled(if: EarlierVersion.hasKubernetes, "sequences came with 0.3.0"), arguments: TestedStore.allCases)
+    func `Both versions keep one sequence and one history`(_ store: TestedStore) async throws {
+        let programs = [try #require(EarlierVersion.program), CommandLineTool.path]
+        try await store.with { tool in
+            for number in 1...4 {
+                let newer = "'\(programs[number % 2])' run --record --sequence \(number) deploy echo newer"
+                let older = "'\(programs[1 - number % 2])' run --record --sequence \(number - 1) deploy echo older"
+                #expect(try await tool.shell("\(newer) && \(older)").output == "newer\n")
+            }
+            for program in programs {
+                let history = try await tool.shell("'\(program)' history --json deploy").json(
+                    as: [Finished.Members].self
+                )
+                #expect(history.map { $0["sequence"] as? Int } == [1, 2, 3, 4], "\(program)")
+            }
+        }
+    }
+
     @Test func `Whichever version begins a slot, the other one sees its run`() async throws {
         let programs = [try #require(EarlierVersion.program), CommandLineTool.path]
         let tool = CommandLineTool()

@@ -12,7 +12,9 @@ struct PostgresVersionTests {
         async throws
     {
         let (earlier, schema) = (try #require(EarlierVersion.program), try await TestSchema.new())
-        try await schema.installVersion1()
+        let script = try PeerProcess([earlier, "schema"])
+        try await script.finished()
+        try await schema.connect().run(script.output)
         async let contest = VersionContest.run(at: schema.url(), crowd, against: earlier)
         try await Task.sleep(for: EarlierVersion.duration / 2)
         try await schema.upgrade()

@@ -8,6 +8,9 @@ package enum EarlierVersion {
     /// Whether the program has the PostgreSQL store.
     package static let hasPostgres = ProcessInfo.processInfo.environment["DLOCK_EARLIER_HAS_POSTGRES"] != nil
 
+    /// Whether the program has the Kubernetes store. Sequences and histories came with it.
+    package static let hasKubernetes = ProcessInfo.processInfo.environment["DLOCK_EARLIER_HAS_KUBERNETES"] != nil
+
     /// How long each contest with it lasts. `DLOCK_VERSIONS_SECONDS`, 30 if that is not set.
     package static let duration = Duration.seconds(
         ProcessInfo.processInfo.environment["DLOCK_VERSIONS_SECONDS"].flatMap(Double.init) ?? 30
