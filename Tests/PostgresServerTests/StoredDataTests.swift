@@ -8,7 +8,7 @@ import Testing
 
 @testable import PostgresServerSupport
 
-/// Today's client on the schema and the rows of 4e0df35, before and after the upgrade: see `Tests/StoredData`.
+/// Today's client on the data of 4e0df35 and 8d17889, before and after the upgrade: see `Tests/StoredData`.
 @Suite struct StoredDataTests {
     private static let folder = "4e0df35/postgres"
     private static let ttl = Duration.seconds(600)
@@ -27,17 +27,18 @@ import Testing
     private func withData(
         _ isUpgraded: Bool,
         offset: Duration = .zero,
+        from folder: String = Self.folder,
         _ body: (LockService, SQLConnection) async throws -> Void
     )
         async throws
     {
-        let written = try #require(Int64(StoredData("\(Self.folder)/time").lines[0][0]))
+        let written = try #require(Int64(StoredData("\(folder)/time").lines[0][0]))
         let clock = try await blocking { try FakeClock() }
         try clock.set(ahead: .microseconds(written - WallClock.system.now.microseconds) + offset)
         try await TestPostgres.with(.system, .init(clock: clock)) { server in
             let database = try await server.schema.connect()
-            try await database.run(StoredData.text("\(Self.folder)/schema.sql"))
-            try await database.run("DELETE FROM dlock.meta; " + StoredData.text("\(Self.folder)/rows.sql"))
+            try await database.run(StoredData.text("\(folder)/schema.sql"))
+            try await database.run("DELETE FROM dlock.meta; " + StoredData.text("\(folder)/rows.sql"))
             if isUpgraded { try await server.schema.upgrade() }
             try await closing(LockService(try PostgresStore(server.schema.url()))) { try await body($0, database) }
             withExtendedLifetime(database) {}
@@ -119,6 +120,32 @@ import Testing
                 try await waitUntil("the release") { try await service.status(of: lease.name.text).holders.isEmpty }
                 #expect(try await !database.begin(under: lease))
             }
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `Holders, waiters, pools, sequences and histories of 8d17889 are read whole`(isUpgraded: Bool) async throws {
+        let scene = try StoredScene("8d17889/postgres")
+        try await withData(isUpgraded, offset: .zero - Self.ttl, from: scene.folder) { service, database in
+            try await database.run("SELECT pg_advisory_lock(presence) FROM dlock.claims")
+            try await scene.expectAlive(in: service)
+            try await scene.expectDetachedLeases(in: service)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `Sequences, histories and jobs of 8d17889 go on when the leases have ended`(isUpgraded: Bool) async throws {
+        let scene = try StoredScene("8d17889/postgres")
+        try await withData(isUpgraded, offset: Self.ttl * 2, from: scene.folder) { service, _ in
+            try await scene.expectEnded(in: service)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `Tokens of 8d17889 increase although the clock was set back`(isUpgraded: Bool) async throws {
+        let scene = try StoredScene("8d17889/postgres")
+        try await withData(isUpgraded, offset: .seconds(-3_600), from: scene.folder) { service, _ in
+            try await scene.expectHigherTokensAfterForcedReleases(in: service)
         }
     }
 }

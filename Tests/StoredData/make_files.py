@@ -1,22 +1,25 @@
 #!/usr/bin/env python3
-"""Writes the folder of locks that the tests of `Tests/FileLocksTests/StoredData` open.
+"""Writes down what a `dlock` stores in a folder.
 
-    make_files.py DLOCK STORE_PROBE TARGET
+    make_files.py DLOCK STORE_PROBE TARGET [GROUP]
 
-DLOCK and STORE_PROBE are the programs of the version that is to write it. All their processes are killed in the end, and
-`list.json` in it says what `dlock list` has shown before.
+DLOCK and STORE_PROBE are the programs of the version that is to write it. With the number of a GROUP it is a group's
+folder, which needs root.
 """
 
 import os
 import shutil
-import signal
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
-dlock, probe, target = sys.argv[1], sys.argv[2], Path(sys.argv[3])
-store = target / "store"
+from scene import Client
+
+dlock, probe, target, group = sys.argv[1], sys.argv[2], Path(sys.argv[3]), sys.argv[4:]
+store = Path(tempfile.mkdtemp())
+url = f"file://{store}?group={group[0]}" if group else f"file://{store}"
 processes: list[subprocess.Popen[str]] = []
 
 
@@ -46,37 +49,40 @@ def say(process: subprocess.Popen[str], line: str, answer: str) -> None:
         pass
 
 
-os.environ["DLOCK_STORE"] = str(store)
-target.mkdir(parents=True)
+os.environ["DLOCK_STORE"] = url
+if group:
+    os.chown(store, 0, int(group[0]))
+    store.chmod(0o2770)
 
-# Tokens of files that are gone, and notes.
+client = Client(dlock, url)
+client.remember()
+client.deploy()
+client.share()
+
+# Tokens of files that are gone.
 run("run", "removed", "--", "true")
-run("run", "--slot", "2026-12", "--label", "invoices", "monthly", "--", "true")
-run("run", "--once-per", "1d", "daily", "--", "true")
 # A claim without a process.
 run("run", "--hold-at-least", "1h", "--label", "slow", "kept", "--", "true")
 # A queue in the first page.
 for count, options in enumerate((["--label", "first"], ["--shared", "--label", "second"], ["--permits", "3"]), 1):
     start(dlock, "run", *options, "plain", "--", "sleep", "1000")
     waiting("plain", count)
-# A queue in pages of its own.
-sessions = [start(probe, str(store), "claims") for _ in range(2)]
-for index in range(11):
-    say(sessions[index % 2], f"acquire {index} ring exclusive", f"asked {index}")
-# A file that is idle.
-say(sessions[0], "acquire idle idle exclusive", "granted idle")
-say(sessions[0], "release idle", "released idle")
+# The probe cannot open the folder of a group.
+if not group:
+    # A queue in pages of its own.
+    sessions = [start(probe, str(store), "claims") for _ in range(2)]
+    for index in range(11):
+        say(sessions[index % 2], f"acquire {index} ring exclusive", f"asked {index}")
+    # A file that is idle.
+    say(sessions[0], "acquire idle idle exclusive", "granted idle")
+    say(sessions[0], "release idle", "released idle")
 
-(target / "list.json").write_text(run("list", "--json"))
-for number in (signal.SIGSTOP, signal.SIGKILL):
-    for process in processes:
-        process.send_signal(number)
-for process in processes:
-    process.wait()
-
+client.report(target)
 # Git keeps neither pipes nor the times of files.
-for path in (store / "sessions").glob("*.wake"):
-    path.unlink()
-(store / "swept").unlink(missing_ok=True)
-shutil.copytree(store, target, dirs_exist_ok=True)
+shutil.copytree(store, target, ignore=shutil.ignore_patterns("*.wake", "swept"), dirs_exist_ok=True)
+
+client.end()
+for process in processes:
+    process.kill()
+    process.wait()
 shutil.rmtree(store)

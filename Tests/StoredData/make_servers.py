@@ -1,28 +1,27 @@
-"""Writes down what a `dlock` stores on Redis, ZooKeeper and PostgreSQL.
+"""Writes down what a `dlock` stores on Redis, ZooKeeper, PostgreSQL and Kubernetes.
 
-    .venv/bin/python Tests/StoredData/make_servers.py DLOCK FOLDER [redis] [zookeeper] [postgres]
+    .venv/bin/python Tests/StoredData/make_servers.py DLOCK FOLDER [redis] [zookeeper] [postgres] [kubernetes]
 
-It starts those servers (default: all), has DLOCK hold, await, share and remember locks, and writes all keys, nodes and rows into FOLDER.
+It starts those servers (default: all), has DLOCK hold, await, share and remember locks, and writes all keys, nodes, rows and
+Leases into FOLDER.
 """
 
 import json
 import os
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import redis
+from cluster import cluster
 from kazoo.client import KazooClient
+from processes import PATIENCE, free_port, listens, server, wait_until
+from scene import TTL, Client, write
 
-PATIENCE = 60
-# Longer than it takes to write everything down.
-TTL = "10m"
 # What each recipe has beside exclusive locks.
 RECIPES = {
     "curator": ["--shared", "--permits=2"],
@@ -34,84 +33,11 @@ RECIPES = {
 }
 
 
-def wait_until(what: str, condition: Callable[[], bool]) -> None:
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > end:
-            sys.exit(f"timed out waiting for {what}")
-        time.sleep(0.05)
-
-
-class Client:
-    """Runs `dlock` on one store."""
-
-    def __init__(self, dlock: str, store: str) -> None:
-        self.dlock = dlock
-        self.store = store
-        self.processes: list[subprocess.Popen[bytes]] = []
-
-    def run(self, command: str, *words: str) -> str:
-        line = [self.dlock, command, "--store", self.store, *words]
-        return subprocess.run(line, check=True, capture_output=True, text=True).stdout.strip()
-
-    def claims(self, name: str) -> int:
-        status = json.loads(self.run("status", "--json", name))
-        return len(status["holders"]) + len(status["waiters"])
-
-    def claim(self, name: str, *options: str) -> None:
-        """Adds one more holder or waiter, which stays."""
-        before = self.claims(name)
-        line = [self.dlock, "run", "--quiet", "--store", self.store, *options, name, "--", "sleep", "600"]
-        self.processes.append(subprocess.Popen(line, stdin=subprocess.DEVNULL))
-        wait_until(f"a claim of {name}", lambda: self.claims(name) > before)
-
-    def remember(self) -> None:
-        """Work that has had its run, and a name that is not used any more."""
-        self.run("run", "--once-per", "1d", "--label", "report", "nightly", "--", "true")
-        self.run("run", "--slot", "2026-11", "invoices", "--", "true")
-        self.run("run", "idle", "--", "true")
-
-    def end(self) -> None:
-        for process in self.processes:
-            process.send_signal(signal.SIGTERM)
-        for process in self.processes:
-            process.wait()
-
-
-def free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
-
-
-def listens(port: int) -> bool:
-    with socket.socket() as client:
-        return client.connect_ex(("127.0.0.1", port)) == 0
-
-
-@contextmanager
-def server(words: list[str], folder: str, stop: signal.Signals = signal.SIGKILL) -> Iterator[None]:
-    with (Path(folder) / "log").open("wb") as log:
-        process = subprocess.Popen(words, stdout=log, stderr=log)
-    try:
-        yield
-    finally:
-        process.send_signal(stop)
-        process.wait()
-
-
-def word(text: str) -> str:
-    """A word of a line: as a JSON string, if it is more than letters, digits and the like."""
-    return text if text and all("!" <= sign <= "~" and sign not in '"#' for sign in text) else json.dumps(text)
-
-
-def write(path: Path, title: str, lines: Iterable[Iterable[str]]) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text("".join([f"# {title}\n", *(" ".join(map(word, line)) + "\n" for line in lines)]))
-
-
-def hold_leases(client: Client) -> list[str]:
-    """Returns the leases that no process keeps."""
+def hold_leases(client: Client, folder: Path) -> None:
+    """The scene of a store whose leases expire. Writes down those that no process keeps."""
+    client.remember()
+    client.deploy("--ttl", TTL)
+    client.share("--ttl", TTL)
     client.claim("backup", "--ttl", TTL, "--label", "pg_dump")
     client.claim("backup", "--ttl", TTL, "--label", "first in line")
     client.claim("backup", "--ttl", TTL, "--shared")
@@ -123,9 +49,13 @@ def hold_leases(client: Client) -> list[str]:
     client.claim("catalog", "--ttl", TTL)
     client.claim("uploads", "--ttl", TTL, "--permits=2")
     client.run("run", "--ttl", TTL, "--hold-at-least", TTL, "cooldown", "--", "true")
-    client.remember()
+    client.claim("fpga", "--ttl", TTL, "--one-of", "a", "--yield-signal", "USR1")
     modes = {"deploy": [], "deploy/read": ["--shared"], "deploy/permit": ["--permits=2"]}
-    return [client.run("acquire", "--ttl", TTL, *mode, name) for name, mode in modes.items()]
+    leases = [client.run("acquire", "--ttl", TTL, *mode, name) for name, mode in modes.items()]
+    write(folder / "leases", "What 'dlock acquire' has printed", [[lease] for lease in leases])
+    reservation = client.run("acquire", "--ttl", TTL, "--one-of", "a,b,c", "--count", "2", "boards")
+    write(folder / "reservation", "What 'dlock acquire --one-of' has printed", [reservation.split()])
+    client.report(folder)
 
 
 def key_commands(client: redis.Redis, key: str) -> Iterator[list[str]]:
@@ -155,14 +85,13 @@ def make_redis(dlock: str, folder: Path) -> None:
         with server(words, data), redis.Redis(port=port, decode_responses=True) as connection:
             wait_until("Redis", lambda: listens(port))
             client = Client(dlock, f"redis://127.0.0.1:{port}")
-            leases = hold_leases(client)
+            hold_leases(client, folder)
             seconds, microseconds = connection.execute_command("TIME")
             keys = sorted(connection.execute_command("KEYS", "*"))
             commands = [command for key in keys for command in key_commands(connection, key)]
             client.end()
     title = "The time of the server in microseconds since 1970, and the commands that make its keys"
     write(folder / "keys", title, [["TIME", f"{seconds}{int(microseconds):06}"], *commands])
-    write(folder / "leases", "What 'dlock acquire' has printed", [[lease] for lease in leases])
 
 
 def hold_on_zookeeper(client: Client, modes: list[str]) -> None:
@@ -205,7 +134,12 @@ def make_zookeeper(dlock: str, folder: Path) -> None:
             wait_until("ZooKeeper", lambda: listens(port))
             connection = KazooClient(f"127.0.0.1:{port}")
             connection.start(timeout=PATIENCE)
-            clients = []
+            client = Client(dlock, f"zookeeper://127.0.0.1:{port}/default")
+            clients = [client]
+            client.remember()
+            client.deploy()
+            client.share()
+            client.report(folder)
             for recipe, modes in RECIPES.items():
                 client = Client(dlock, f"zookeeper://127.0.0.1:{port}/{recipe}?recipe={recipe}")
                 clients.append(client)
@@ -242,24 +176,28 @@ def make_postgres(dlock: str, folder: Path) -> None:
     programs = max(Path("/usr/lib/postgresql").glob("*/bin"))
     with postgres(programs) as url:
         client = Client(dlock, url)
-        leases = hold_leases(client)
-        for label in ["train", "tune", "first in line", "second in line"]:
-            client.claim("gpu", "--ttl", TTL, "--one-of", "0,1", "--label", label)
-        client.run("run", "--once-each", "month", "--zone", "Europe/Berlin", "monthly", "--", "true")
-        listed = client.run("list", "--json")
-        now = time.time_ns() // 1000
+        hold_leases(client, folder)
         dump = subprocess.check_output([programs / "pg_dump", "--data-only", "--column-inserts", url], text=True)
         client.end()
-    write(folder / "time", "The time of the server in microseconds since 1970", [[str(now)]])
-    write(folder / "leases", "What 'dlock acquire' has printed", [[lease] for lease in leases])
-    (folder / "list.json").write_text(f"{listed}\n")
     (folder / "schema.sql").write_bytes(subprocess.check_output([dlock, "schema"]))
     (folder / "rows.sql").write_text("".join(f"{line}\n" for line in dump.splitlines() if line.startswith("INSERT ")))
 
 
+def make_kubernetes(dlock: str, folder: Path) -> None:
+    with cluster() as api:
+        client = Client(dlock, f"kubernetes://default?kubeconfig={api.kubeconfig}")
+        hold_leases(client, folder)
+        leases = json.loads(api.get("/apis/coordination.k8s.io/v1/namespaces/default/leases"))["items"]
+        client.end()
+    for lease in leases:
+        # The server adds the others.
+        lease["metadata"] = {key: lease["metadata"][key] for key in ["name", "labels", "annotations"]}
+    (folder / "objects.json").write_text(json.dumps(leases, indent=2) + "\n")
+
+
 def main() -> None:
     dlock, folder, *stores = sys.argv[1:]
-    makers = {"redis": make_redis, "zookeeper": make_zookeeper, "postgres": make_postgres}
+    makers = {"redis": make_redis, "zookeeper": make_zookeeper, "postgres": make_postgres, "kubernetes": make_kubernetes}
     for store in stores or makers:
         makers[store](dlock, Path(folder) / store)
 

@@ -7,7 +7,7 @@ import Testing
 @testable import RedisServerSupport
 @testable import RedisTestSupport
 
-/// What `dlock` of 712338d has left on a server opens, whole: see `Tests/StoredData`.
+/// What `dlock` of 712338d and of 8d17889 has left on a server opens, whole: see `Tests/StoredData`.
 @Suite struct StoredDataTests {
     /// A server with the keys, whose clock goes on from the time at which they were written down.
     private struct Scene {
@@ -25,8 +25,8 @@ import Testing
     /// How long the leases last.
     private static let ttl = Duration.seconds(600)
 
-    private static func with(_ body: (Scene) async throws -> Void) async throws {
-        let lines = try StoredData("712338d/redis/keys").lines
+    private static func with(_ commit: String = "712338d", _ body: (Scene) async throws -> Void) async throws {
+        let lines = try StoredData("\(commit)/redis/keys").lines
         let written = try #require(Int64(lines[0][1]))
         let behind = Duration.microseconds(written - WallClock.system.now.microseconds)
         let clock = try await blocking { try FakeClock() }
@@ -163,6 +163,31 @@ import Testing
                 #expect(next.fencingToken > lease.fencingToken)
                 await next.release()
             }
+        }
+    }
+
+    @Test func `Holders, waiters, pools, sequences and histories of 8d17889 are read whole`() async throws {
+        let stored = try StoredScene("8d17889/redis")
+        try await Self.with("8d17889") { scene in
+            try scene.setClock(.zero - Self.ttl)
+            let listener = try await scene.listen()
+            defer { withExtendedLifetime(listener) {} }
+            try await stored.expectAlive(in: scene.service)
+            try await stored.expectDetachedLeases(in: scene.service)
+        }
+    }
+
+    @Test func `Sequences, histories and jobs of 8d17889 go on when the leases have ended`() async throws {
+        try await Self.with("8d17889") { scene in
+            try scene.setClock(Self.ttl * 2)
+            try await StoredScene("8d17889/redis").expectEnded(in: scene.service)
+        }
+    }
+
+    @Test func `Tokens of 8d17889 increase although the clock was set back`() async throws {
+        try await Self.with("8d17889") { scene in
+            try scene.setClock(.seconds(-3_600))
+            try await StoredScene("8d17889/redis").expectHigherTokensAfterForcedReleases(in: scene.service)
         }
     }
 }

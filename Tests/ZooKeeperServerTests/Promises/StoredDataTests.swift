@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 @testable import ZooKeeperServerSupport
 
-/// What `dlock` of 712338d has left in an ensemble opens, whole, with each recipe: see `Tests/StoredData`.
+/// What `dlock` of 712338d and of 8d17889 has left opens, whole, with each recipe: see `Tests/StoredData`.
 @Suite(.timeLimit(.minutes(3))) struct StoredDataTests {
     /// The nodes that were stored with one recipe.
     private struct Scene {
@@ -26,13 +26,22 @@ import Testing
         }
     }
 
-    private static func with(_ recipe: ZooKeeperRecipe, _ body: (Scene) async throws -> Void) async throws {
+    /// The name of the machine that each commit's nodes were written on.
+    private static let hosts = ["712338d": "vm", "8d17889": "build-1"]
+
+    /// Runs a body on the nodes that were below `root`, by default the name of the recipe.
+    private static func with(
+        _ recipe: ZooKeeperRecipe,
+        of commit: String = "712338d",
+        below root: String? = nil,
+        _ body: (Scene) async throws -> Void
+    ) async throws {
         let (server, path) = (try await SharedZooKeeper.server(), SharedZooKeeper.freshPath())
         let earlier = try ZooKeeperStore("zookeeper://\(server.address)\(path)")
         let store = try ZooKeeperStore("zookeeper://\(server.address)\(path)?recipe=\(recipe.rawValue)")
         let service = LockService(store)
         do {
-            try await load(recipe, earlier)
+            try await load(commit, below: root ?? recipe.rawValue, earlier)
             try await body(Scene(recipe: recipe, store: store, service: service, earlier: earlier))
         } catch {
             await service.close()
@@ -45,31 +54,35 @@ import Testing
 
     // MARK: Loading
 
-    /// Makes the nodes again that were below the path of a recipe.
-    private static func load(_ recipe: ZooKeeperRecipe, _ store: ZooKeeperStore) async throws {
+    /// Makes the nodes again that were below a root.
+    private static func load(_ commit: String, below root: String, _ store: ZooKeeperStore) async throws {
         let end = store.clock.now.advanced(by: .seconds(60))
         try await store.client.makeChroot(access: .open, until: end)
-        let nodes = try StoredData("712338d/zookeeper/nodes").lines.map(StoredNode.init)
-        let own = nodes.compactMap { $0.below("/\(recipe.rawValue)") }
+        let nodes = try StoredData("\(commit)/zookeeper/nodes").lines.map(StoredNode.init)
+        let own = nodes.compactMap { $0.below("/\(root)") }
         try await store.catchUp(with: own.map(\.transaction).max() ?? 0, until: end)
         // What was made together shows that it belongs to one claim.
         for transaction in Set(own.map(\.transaction)).sorted() {
-            try await store.make(own.filter { $0.transaction == transaction }, until: end)
+            var together = own.filter { $0.transaction == transaction }
+            together[0].data = try await store.dataWithNewToken(of: together[0], among: own, until: end)
+            try await store.make(together, until: end)
         }
     }
 
     // MARK: Opening
 
-    @Test(arguments: ZooKeeperRecipe.allCases)
-    func `All holders and waiters are seen, in their modes and their order`(_ recipe: ZooKeeperRecipe) async throws {
-        try await Self.with(recipe) { scene in
+    @Test(arguments: ZooKeeperRecipe.allCases, hosts.keys.sorted())
+    func `All holders and waiters are seen, in their modes and their order`(_ recipe: ZooKeeperRecipe, _ commit: String)
+        async throws
+    {
+        try await Self.with(recipe, of: commit) { scene in
             let found = try await scene.service.list()
             let modes = Dictionary(
                 uniqueKeysWithValues: found.map { ($0.name.text, ($0.holders + $0.waiters).map(\.mode)) }
             )
             #expect(modes == scene.modes)
             for participant in found.flatMap({ $0.holders + $0.waiters }) {
-                #expect(participant.owner != nil && participant.holder.host == "vm")
+                #expect(participant.owner != nil && participant.holder.host == Self.hosts[commit])
                 #expect(participant.holder.processID != nil && participant.holder.waitingSince != nil)
             }
             let backup = try await scene.service.status(of: "backup")
@@ -127,6 +140,17 @@ import Testing
             }
         }
     }
+
+    @Test func `Pools, sequences and histories of 8d17889 are read whole, and go on when their session has ended`()
+        async throws
+    {
+        let stored = try StoredScene("8d17889/zookeeper")
+        try await Self.with(.curator, of: "8d17889", below: "default") { scene in
+            try await stored.expectAlive(in: scene.service, keepsTokens: false)
+            await scene.earlier.close()
+            try await stored.expectEnded(in: scene.service)
+        }
+    }
 }
 
 /// A line of the stored data.
@@ -134,7 +158,7 @@ private struct StoredNode: Sendable {
     let transaction: Int64
     let mode: CreateMode
     var path: String
-    let data: [UInt8]
+    var data: [UInt8]
 
     init(_ line: [String]) throws {
         transaction = try #require(Int64(line[0]))
@@ -167,6 +191,19 @@ extension ZooKeeperStore {
             _ = try await client.send(Array(repeating: (write, Watch?.none), count: 20), until: end)
         }
         _ = try await client.send(.delete(path: LockPaths.notes), until: end)
+    }
+
+    /// The entry of a pool has the token of its resource: the transaction of that node, which loading has changed.
+    fileprivate func dataWithNewToken(of node: StoredNode, among nodes: [StoredNode], until end: LeaseClock.Instant)
+        async throws -> [UInt8]
+    {
+        var text = String(decoding: node.data, as: UTF8.self)
+        guard let token = text.firstMatch(of: /label=dlock-pool%20\+(\d+)/)?.output.1 else { return node.data }
+        let resource = try #require(nodes.first { $0.transaction == Int64(token) })
+        let reply = try await client.send(.exists(path: resource.path), until: end)
+        guard case .stat(let stat) = reply else { throw TimedOut(what: "the node of a resource") }
+        text.replaceSubrange(token.startIndex..<token.endIndex, with: "\(stat.czxid)")
+        return Array(text.utf8)
     }
 
     /// Makes nodes in one transaction, those of claims with their numbers.
