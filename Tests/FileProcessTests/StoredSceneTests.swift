@@ -25,21 +25,13 @@ import Testing
         let room = try kind == .group ? copyGroupFolder(of: scene) : StoredFolder(of: "8d17889").room
         let sessions = LivingSessions(in: kind == .group ? room.path : room.path + "/sessions")
         let now = UnixTime(microseconds: scene.time.microseconds + offset.components.seconds * 1_000_000)
-        try markAsSwept(room, at: now)
+        try room.markAsSwept(at: now)
         let store = try room.store(wallClock: WallClock { now }) { configuration in
             configuration.group = kind == .group ? "\(Self.group)" : nil
             configuration.bootClock = BootClock { (1, 5) }
         }
         try await closing(LockService(store)) { try await body(scene, $0, sessions) }
         withExtendedLifetime((room, sessions)) {}
-    }
-
-    /// By a clock that is set, every file is old. So a sweep would remove the draft of a note that is being written.
-    private func markAsSwept(_ room: StoreRoom, at time: UnixTime) throws {
-        let stamp = room.path + "/swept"
-        let date = Date(timeIntervalSince1970: Double(time.microseconds) / 1e6)
-        TemporaryDirectory.write([], to: stamp)
-        try FileManager.default.setAttributes([.modificationDate: date, .posixPermissions: 0o660], ofItemAtPath: stamp)
     }
 
     /// Git keeps neither groups, modes nor named pipes.

@@ -72,6 +72,7 @@ import Testing
 
     @Test func `Slots that have had their run are remembered`() async throws {
         let day = WallClock { UnixTime(microseconds: 1_797_971_638_527_812 + 3_600_000_000) }
+        try folder.room.markAsSwept(at: day.now)
         let locks = LockService(try folder.room.store(wallClock: day))
         guard case .alreadyDone(let run) = try await locks.lock("monthly").once(in: "2026-12", { _ in }),
             case .alreadyDone(let today) = try await locks.lock("daily").once(per: .seconds(86_400), { _ in })

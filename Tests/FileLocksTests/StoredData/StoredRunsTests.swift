@@ -10,6 +10,7 @@ import Testing
         async throws
     {
         let folder = try StoredFolder(of: "712338d")
+        try folder.room.markAsSwept(at: UnixTime(microseconds: 5))
         let service = LockService(try folder.storeInThePast())
         let lock = try service.lock("monthly")
         #expect(try await lock.lastRun()?.slot == .named("2026-12"))
@@ -24,6 +25,7 @@ import Testing
     @Test func `The outcome and the earlier slots that 30a6b18 has noted are remembered`() async throws {
         let folder = try StoredFolder(of: "30a6b18")
         let later = WallClock { UnixTime(microseconds: 1_798_329_270_722_832 + 600_000_000) }
+        try folder.room.markAsSwept(at: later.now)
         let service = LockService(try folder.room.store(wallClock: later))
         let lock = try service.lock("monthly")
         let run = try #require(try await lock.lastRun())
