@@ -10,7 +10,8 @@ import Testing
 
 /// No name is resolved through a search path that another role controls.
 @Suite struct SearchPathTests {
-    /// The role `app` owns the database, so it controls `public` and every session's path. The superuser owns the locks.
+    /// The role `app` owns the database, so it controls `public` and every session's path. The superuser owns the
+    /// locks.
     @Test(arguments: PostgresKind.allCases)
     func `No shadow runs, whatever its owner calls and an administrator does`(_ kind: PostgresKind) async throws {
         try await TestPostgres.with(kind) { server in

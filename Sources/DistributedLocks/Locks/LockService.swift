@@ -108,16 +108,16 @@ public final class LockService: Sendable {
     }
 
     /// Ends the service. Held leases are lost (``LossReason/closed``), which cancels their bodies, except those in the
-    /// caller's task. Waits and later requests for locks end with ``LockError/closed(store:)``. Waits for the bodies and
-    /// the store, for up to ``LockConfiguration/cleanupTimeout`` and a second; for a DNS lookup under way, one more
+    /// caller's task. Waits and later requests for locks end with ``LockError/closed(store:)``. Waits for the bodies
+    /// and the store, for up to ``LockConfiguration/cleanupTimeout`` and a second; for a DNS lookup under way, one more
     /// second.
     ///
     /// The lock of a body is released only when that body has returned, and is renewed until then. If that takes longer
     /// than this call, or if the body is the caller, the store stays open; the call that ran the last body closes it.
     /// Leases from `acquire()` are released at once.
     ///
-    /// Other services on the same store object close too. On the stores of this package their bodies keep their locks in
-    /// the same way; on a wrapper or a store of your own they lose them.
+    /// Other services on the same store object close too. On the stores of this package their bodies keep their locks
+    /// in the same way; on a wrapper or a store of your own they lose them.
     ///
     /// A healthy store keeps no other claim afterwards, even of a request in flight. Detached leases stay held.
     ///
