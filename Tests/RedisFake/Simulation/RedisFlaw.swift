@@ -55,21 +55,21 @@ enum RedisFlaw: String, CaseIterable {
     /// seed.
     var firstSeed: UInt64 {
         switch self {
-        case .lateDeadline: 1
-        case .keepsForEver, .droppedReply: 2
+        case .lateDeadline: 2
+        case .keepsForEver: 3
         case .mixedAnswers: 4
-        case .slowClock: 5
+        case .slowClock, .droppedReply: 5
         case .carriesOn: 7
         case .unconditionalAcquire: 21
         case .deadHandOver: 47
         case .ignoredWithdrawal, .unfairQueue: 71
         case .ignoredRelease: 41
-        case .unconditionalRenewal: 192
+        case .unconditionalRenewal: 245
         case .deaf: 63
-        case .noHandOver: 76
+        case .noHandOver: 89
         case .forgottenGrant: 78
         case .forgetfulToken: 213
-        case .falseConfirmation: 954
+        case .falseConfirmation: 971
         case .revivingRenewal: 72
         default: 0
         }

@@ -61,16 +61,16 @@ enum ZooKeeperFlaw: String, CaseIterable {
         switch self {
         case .carriesOn, .tellsNoLoss: 6
         case .tokenBeginsAnew, .persistentNodes: 1
-        case .forgetsDisconnected: 2
-        case .mixesReplies: 14
+        case .forgetsDisconnected: 8
+        case .mixesReplies: 16
         case .setsNoWatchAgain: 13
         case .slowClock: 10
         case .withdrawsOnce: 12
-        case .lateDeadline: 45
-        case .repeatsLostCreation: 122
-        case .deadlineFromArrival: 174
-        case .answersAlone: 223
-        case .ignoresMoves: 1_582
+        case .lateDeadline: 56
+        case .repeatsLostCreation: 129
+        case .deadlineFromArrival: 325
+        case .answersAlone: 235
+        case .ignoresMoves: 1_589
         default: 0
         }
     }
