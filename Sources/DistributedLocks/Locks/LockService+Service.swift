@@ -6,7 +6,13 @@ extension LockService: Service {
     ///
     /// List it in the service group before the services that use its locks: a group shuts down in reverse order.
     public func run() async throws {
-        try? await gracefulShutdown()
+        // Not `gracefulShutdown()`: its cancellation starts a task on the default executor, outside a simulation.
+        let shutdown = Latch<Void>()
+        await withGracefulShutdownHandler {
+            _ = try? await shutdown.value()
+        } onGracefulShutdown: {
+            shutdown.open(())
+        }
         await close()
         // A group that runs inside a body would wait for itself.
         guard !HeldLeases.current.hasBody(in: keeper.usage) else { return }
