@@ -48,10 +48,11 @@ final class ZooKeeperProcess: StoreProcess {
     }
 
     override var possessions: [String: Int] {
-        [
+        // The watch of an election's observers, or of a pool's waiters, stays until the next change of that name.
+        let watches = watchedPaths.filter { !$0.contains("/leader") && !$0.hasSuffix("/gpu") }
+        return [
             "claims": store.claimCount, "reserved bytes": store.reservedBytes, "requests": pendingCount,
-            // The watch of an election's observers stays until the next change.
-            "watches": watchedPaths.count { !$0.contains("/leader") },
+            "watches \(watches)": watches.count,
         ]
     }
 
