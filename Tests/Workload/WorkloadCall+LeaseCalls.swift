@@ -30,8 +30,8 @@ extension WorkloadCall {
 
     /// What a call does with a lease that its body has detached.
     func finishWork(under lease: DetachedLease) async throws {
-        // A leader that has detached its lease campaigns again, and so waits until that has expired.
-        guard kind != .election else { return }
+        // It may have expired by now: a leader campaigns again, and an outer body continues.
+        guard kind != .election, kind != .nested else { return }
         if kind == .pool, lease.name.text != kind.names[0] {
             violate("\(lease.name) is detached without its entry, so a drain can run beside its holder")
         }
