@@ -24,7 +24,7 @@ final class Scene: Sendable {
         var clients: [any LockStore] = []
         for _ in 0..<max(1, fixture.clientCount) { clients.append(try await fixture.makeClient()) }
         self.clients = clients
-        prefix = "conformance-\(OwnerID(from: .system))"
+        prefix = Self.freshPrefix()
         name = try LockName(prefix)
     }
 
@@ -36,9 +36,12 @@ final class Scene: Sendable {
         var clients = scene.clients
         for number in scene.closed.withLock({ $0 }) { clients[number] = try await fixture.makeClient() }
         self.clients = clients
-        prefix = "\(scene.prefix)-\(again)"
+        prefix = Self.freshPrefix()
         name = try LockName(prefix)
     }
+
+    /// No prefix extends another one: a closed client of an earlier try may have left claims on any of its names.
+    private static func freshPrefix() -> String { "conformance-\(OwnerID(from: .system))" }
 
     var capabilities: StoreCapabilities { clients[0].capabilities }
     var clock: LeaseClock { clients[0].clock }
@@ -65,6 +68,7 @@ final class Scene: Sendable {
 
     /// Closes a client as a part of the check.
     func close(_ number: Int) async {
+        journal.step = "a store can be closed"
         closed.withLock { _ = $0.insert(number) }
         await clients[number].close()
     }

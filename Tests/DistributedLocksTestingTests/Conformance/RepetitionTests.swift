@@ -17,6 +17,20 @@ import Testing
         #expect(attempts.count == 3)
     }
 
+    @Test func `The claims that a try has left are in the way of no later one`() async throws {
+        let (store, attempts) = (MemoryStore(), Recorder<Void>())
+        let check = ConformanceCheck("toy.leaves", "the name of a check is free") { scene in
+            try await scene.takeAtOnce(scene.claim(), "the name of the check is free")
+            // As a client does whose closing has timed out.
+            for number in 0..<16 {
+                _ = try await store.acquire(scene.request(scene.claim(of: scene.name("-\(number)"))))
+            }
+            attempts.add(())
+            if attempts.count < 3 { throw TooSlow() }
+        }
+        #expect(try await check.run(on: StoreFixture { store }) == .passed)
+    }
+
     @Test(arguments: [4, 5])
     func `A wait whose answer came too late is tried five times`(lateAnswers: Int) async throws {
         let check = try #require(StoreConformance.checks.first { $0.name == "services.timeout" })

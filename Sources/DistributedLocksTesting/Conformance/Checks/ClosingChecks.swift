@@ -8,7 +8,6 @@ extension StoreConformance {
             for _ in 0..<3 { waiters.append(try await scene.queue(scene.claim())) }
             let deadline = scene.clock.now.advanced(by: scene.longTTL)
             waiters.append(try await scene.queue(scene.claim(), waitLimit: .until(deadline)))
-            scene.journal.step = "a store can be closed"
             await scene.close(0)
             for waiter in waiters {
                 scene.journal.step = "waits end when the store is closed"
