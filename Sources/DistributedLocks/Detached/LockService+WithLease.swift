@@ -18,7 +18,7 @@ extension LockService {
     ///   those of ``renew(_:ttl:)`` before the body.
     public func withLease<Result: Sendable>(
         _ lease: DetachedLease,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await withLeases([lease]) { try await body($0.leases[0]) }
     }
@@ -26,7 +26,7 @@ extension LockService {
     /// Runs `body` under several detached leases; see ``withLease(_:_:)``. The loss of one cancels it.
     public func withLeases<Result: Sendable>(
         _ leases: [DetachedLease],
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (LeaseGroup) async throws -> Result
     ) async throws -> Result {
         let group = try await borrow(leases).handedOut()
         let result: Result

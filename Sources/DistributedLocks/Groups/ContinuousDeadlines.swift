@@ -12,7 +12,7 @@ extension DistributedLock {
     /// Runs `body` while holding the lock, with a deadline for the wait; see ``DistributedLock/withLock(timeout:_:)``.
     public func withLock<Result: Sendable>(
         until deadline: ContinuousClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await withLock(timeout: deadline - .now, body)
     }
@@ -23,7 +23,7 @@ extension ReadWriteLock {
     /// ``DistributedLock/withLock(timeout:_:)``.
     public func withReadLock<Result: Sendable>(
         until deadline: ContinuousClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await withReadLock(timeout: deadline - .now, body)
     }
@@ -32,7 +32,7 @@ extension ReadWriteLock {
     /// ``DistributedLock/withLock(timeout:_:)``.
     public func withWriteLock<Result: Sendable>(
         until deadline: ContinuousClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await withWriteLock(timeout: deadline - .now, body)
     }
@@ -43,7 +43,7 @@ extension DistributedSemaphore {
     /// ``DistributedLock/withLock(timeout:_:)``.
     public func withPermit<Result: Sendable>(
         until deadline: ContinuousClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await withPermit(timeout: deadline - .now, body)
     }
@@ -61,7 +61,7 @@ extension LockGroup {
     /// Runs `body` while holding all locks, with a deadline for the wait; see ``withLock(timeout:_:)``.
     public func withLock<Result: Sendable>(
         until deadline: ContinuousClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (LeaseGroup) async throws -> Result
     ) async throws -> Result {
         try await withLock(timeout: deadline - .now, body)
     }

@@ -11,7 +11,7 @@ extension LockGroup {
     ///   lease was lost and the body returned anyway, or threw `CancellationError` for that reason.
     public func withLock<Result: Sendable>(
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (LeaseGroup) async throws -> Result
     ) async throws -> Result {
         try await hold { try await $0.acquire(timeout: timeout) }.run(body)
     }
@@ -26,7 +26,7 @@ extension LockGroup {
     /// - Throws: As ``withLock(timeout:_:)``.
     public func withLock<Result: Sendable>(
         until deadline: LeaseClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (LeaseGroup) async throws -> Result
     ) async throws -> Result {
         try await hold { try await $0.acquire(until: deadline) }.run(body)
     }

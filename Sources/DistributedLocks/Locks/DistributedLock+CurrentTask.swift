@@ -5,8 +5,11 @@ extension DistributedLock {
     /// cancel it, since that would cancel the caller: call ``Lease/checkHeld()`` before each step that must not happen
     /// without the lock. If the body can run in a task of its own, prefer ``withLock(timeout:_:)``, which cancels it.
     ///
-    /// Without `NonisolatedNonsendingByDefault`, an async method leaves the caller's actor. To call one on an object
-    /// that is not `Sendable`, write the body as `{ @concurrent lease in … }`.
+    /// Without `NonisolatedNonsendingByDefault`, an async function leaves the caller's actor. To pass it a captured
+    /// value that is not `Sendable`, write the body as `{ @concurrent lease in … }`.
+    ///
+    /// - Warning: Remove that `@concurrent` when you enable `NonisolatedNonsendingByDefault`. The body would leave the
+    ///   caller's actor with its values, and the compiler does not report that data race.
     ///
     /// The lock is released when the body returns or throws; the release is awaited, for at most
     /// ``LockConfiguration/releaseTimeout``.

@@ -68,7 +68,7 @@ public struct DistributedLock: Sendable {
     ///   lease was lost and the body returned anyway, or threw `CancellationError` for that reason.
     public func withLock<Result: Sendable>(
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         if options.reentrant, let lease = HeldLeases.current.join(self) {
             return try await ScopedHold(covering: lease).run(body)
@@ -86,7 +86,7 @@ public struct DistributedLock: Sendable {
     /// - Throws: As ``withLock(timeout:_:)``.
     public func withLock<Result: Sendable>(
         until deadline: LeaseClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         if options.reentrant, let lease = HeldLeases.current.join(self) {
             return try await ScopedHold(covering: lease).run(body)

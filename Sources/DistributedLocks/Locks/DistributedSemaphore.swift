@@ -11,7 +11,7 @@ public struct DistributedSemaphore: Sendable {
     /// Runs `body` while holding one permit; see ``DistributedLock/withLock(timeout:_:)``.
     public func withPermit<Result: Sendable>(
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await permit.withLock(timeout: timeout, body)
     }
@@ -20,7 +20,7 @@ public struct DistributedSemaphore: Sendable {
     /// ``DistributedLock/withLock(timeout:_:)``.
     public func withPermit<Result: Sendable>(
         until deadline: LeaseClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await permit.withLock(until: deadline, body)
     }

@@ -5,7 +5,7 @@ extension LockService {
         _ name: String,
         timeout: Duration? = nil,
         options: LockOptions = LockOptions(),
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await lock(name, options: options).withLock(timeout: timeout, body)
     }
@@ -16,7 +16,7 @@ extension LockService {
         _ name: String,
         timeout: Duration? = nil,
         options: LockOptions = LockOptions(),
-        @_inheritActorContext _ body: sending @escaping @isolated(any) () async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent () async throws -> Result
     ) async throws -> Result {
         try await lock(name, options: options).withLock(timeout: timeout) { _ in try await body() }
     }

@@ -15,7 +15,7 @@ public struct ReadWriteLock: Sendable {
     /// Runs `body` while holding the read lock; see ``DistributedLock/withLock(timeout:_:)``.
     public func withReadLock<Result: Sendable>(
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await read.withLock(timeout: timeout, body)
     }
@@ -23,7 +23,7 @@ public struct ReadWriteLock: Sendable {
     /// Runs `body` while holding the write lock; see ``DistributedLock/withLock(timeout:_:)``.
     public func withWriteLock<Result: Sendable>(
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await write.withLock(timeout: timeout, body)
     }
@@ -32,7 +32,7 @@ public struct ReadWriteLock: Sendable {
     /// ``DistributedLock/withLock(timeout:_:)``.
     public func withReadLock<Result: Sendable>(
         until deadline: LeaseClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await read.withLock(until: deadline, body)
     }
@@ -48,7 +48,7 @@ public struct ReadWriteLock: Sendable {
     /// ``DistributedLock/withLock(timeout:_:)``.
     public func withWriteLock<Result: Sendable>(
         until deadline: LeaseClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await write.withLock(until: deadline, body)
     }

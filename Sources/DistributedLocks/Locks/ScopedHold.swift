@@ -10,8 +10,12 @@ struct ScopedHold<Argument: Sendable> {
     /// The leases of an outer body that this re-entrant one has joined (``HeldLeases/join(_:)``).
     var covering: [Lease] = []
 
+    /// A body that is isolated to an actor moves there by itself.
+    ///
+    /// No form that returns the body's bare result declares it `@isolated(any)`. Under `try?` the compiler converts a
+    /// body without a result to one that returns `Void?`, and then rejects that conversion as a data race.
     func run<Result: Sendable>(
-        _ body: sending @escaping @isolated(any) (Argument) async throws -> Result
+        _ body: sending @escaping @concurrent (Argument) async throws -> Result
     ) async throws -> Result {
         for lease in leases { lease.beginBody(form) }
         let held = HeldLeases.current.adding(leases)

@@ -10,7 +10,7 @@ extension ResourcePool {
     public func withResources<Result: Sendable>(
         count: Int,
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) ([Resource], LeaseGroup) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent ([Resource], LeaseGroup) async throws -> Result
     ) async throws -> Result {
         try await hold(count, locks.service.waitLimit(timeout: timeout)).run { try await body($0, $1) }
     }

@@ -38,7 +38,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     /// - Throws: As ``DistributedLock/withLock(timeout:_:)``.
     public func withResource<Result: Sendable>(
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Resource, Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Resource, Lease) async throws -> Result
     ) async throws -> Result {
         try await hold(1, locks.service.waitLimit(timeout: timeout)).run { try await body($0[0], $1.leases[0]) }
     }
@@ -47,7 +47,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     /// ``withResource(timeout:_:)``.
     public func withResource<Result: Sendable>(
         until deadline: ContinuousClock.Instant,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Resource, Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Resource, Lease) async throws -> Result
     ) async throws -> Result {
         try await withResource(timeout: deadline - .now, body)
     }

@@ -15,7 +15,7 @@ extension DistributedLock {
         sequence: UInt64,
         policy: SequencePolicy = .inOrder,
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (Lease) async throws -> Result
     ) async throws -> Result {
         try await ScopedHold(acquire(sequence: sequence, policy: policy, timeout: timeout)).run(body)
     }
@@ -51,7 +51,7 @@ extension LockGroup {
         of name: String,
         policy: SequencePolicy = .inOrder,
         timeout: Duration? = nil,
-        @_inheritActorContext _ body: sending @escaping @isolated(any) (LeaseGroup) async throws -> Result
+        @_inheritActorContext _ body: sending @escaping @concurrent (LeaseGroup) async throws -> Result
     ) async throws -> Result {
         let held = try await acquire(sequence: sequence, of: name, policy: policy, timeout: timeout)
         return try await ScopedHold(leases: held.leases, argument: held).run(body)
