@@ -4,7 +4,7 @@
     public import Foundation
 #endif
 
-extension LockError: LocalizedError {
+extension GuardedWriteError: LocalizedError {
     /// The same text as ``description``, for `localizedDescription`.
     public var errorDescription: String? { description }
 }
