@@ -34,8 +34,15 @@ public struct LockConfiguration: Sendable {
     /// be unique.
     public var random: RandomSource = .system
 
-    /// The clock that "held since" is read from.
-    public var wallClock: WallClock = .system
+    /// The clock that "held since" is read from. By default it is the system's, or the date of the store's
+    /// `ManualClock`.
+    public var wallClock: WallClock {
+        get { chosenWallClock ?? .system }
+        set { chosenWallClock = newValue }
+    }
+
+    /// `nil` until ``wallClock`` is set.
+    var chosenWallClock: WallClock?
 
     /// Added to each fencing token of the store; 0 by default. After a move from another store, set it to the highest
     /// token of that store, so that new tokens are higher. All programs that lock the same names need the same offset.

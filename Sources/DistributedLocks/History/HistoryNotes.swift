@@ -29,38 +29,58 @@ struct HistoryNotes: Sendable {
         }
     }
 
-    /// Appends a record whose work began at `start`. Idempotent.
-    func add(_ record: HoldRecord, start: LeaseClock.Instant) async throws {
+    /// Applies the changes in order, in one update of the head.
+    func apply(_ changes: [HistoryChange]) async throws {
         try await head.update { note in
-            var page = try page(note.bytes)
-            if page.replace(record.id, with: record) { return page.bytes }
-            var record = record
-            let age = Int64(start.duration(to: service.clock.now) / .microseconds(1))
-            record.began = UnixTime(microseconds: note.storeTime.microseconds &- age)
-            if page.records.isEmpty, page.number == 0 {
-                // The store may have lost only the head.
-                page.number = try await archived().map { $0.number &+ 1 }.max() ?? 0
-            } else if page.records.count == HistoryPage.capacity {
-                try await archives[Int(page.number % UInt64(archives.count))].update { _ in page.bytes }
-                page = HistoryPage(number: page.number &+ 1)
+            var pages = [try await headPage(note.bytes)]
+            // A retry finds a single new record in the head. Of several, it may have archived the first ones.
+            let known = try await changes.count > 1 ? Set(archived().flatMap(\.records).map(\.id)) : []
+            var ofArchives: [HistoryChange] = []
+            for change in changes {
+                if pages.indices.contains(where: { change.apply(to: &pages[$0]) }) { continue }
+                guard case .add(var record, let start) = change, !known.contains(change.id) else {
+                    ofArchives.append(change)
+                    continue
+                }
+                let age = Int64(start.duration(to: service.clock.now) / .microseconds(1))
+                record.began = UnixTime(microseconds: note.storeTime.microseconds &- age)
+                Self.append(record, to: &pages)
             }
-            page.records.append(record)
-            return page.bytes
+            try await applyToArchives(ofArchives)
+            let newest = pages.removeLast()
+            for full in pages.suffix(archives.count) {
+                try await archives[Int(full.number % UInt64(archives.count))].update { _ in full.bytes }
+            }
+            return ofArchives.count < changes.count ? newest.bytes : nil
         }
     }
 
-    /// As ``HistoryPage/replace(_:with:)``, on the page that has the record.
-    func replace(_ id: UInt64, with record: HoldRecord?) async throws {
-        func change(_ bytes: [UInt8]) throws -> [UInt8]? {
-            var page = try page(bytes)
-            return page.replace(id, with: record) ? page.bytes : nil
+    private func headPage(_ bytes: [UInt8]) async throws -> HistoryPage {
+        var head = try page(bytes)
+        if head.records.isEmpty, head.number == 0 {
+            // The store may have lost only the head.
+            head.number = try await archived().map { $0.number &+ 1 }.max() ?? 0
         }
-        try await head.update { note in
-            if let bytes = try change(note.bytes) { return bytes }
-            for archive in archives where try await change(archive.read()) != nil {
-                try await archive.update { try change($0.bytes) }
-            }
-            return nil
+        return head
+    }
+
+    /// Appends a record to the last page, or to a new one if that is full.
+    private static func append(_ record: HoldRecord, to pages: inout [HistoryPage]) {
+        if let last = pages.last, last.records.count == HistoryPage.capacity {
+            pages.append(HistoryPage(number: last.number &+ 1))
+        }
+        pages[pages.count - 1].records.append(record)
+    }
+
+    private func applyToArchives(_ changes: [HistoryChange]) async throws {
+        guard !changes.isEmpty else { return }
+        func changed(_ bytes: [UInt8]) throws -> [UInt8]? {
+            var page = try page(bytes)
+            let count = changes.count { $0.apply(to: &page) }
+            return count > 0 ? page.bytes : nil
+        }
+        for archive in archives where try await changed(archive.read()) != nil {
+            try await archive.update { try changed($0.bytes) }
         }
     }
 

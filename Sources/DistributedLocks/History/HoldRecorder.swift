@@ -75,36 +75,35 @@ package final class HoldRecorder: Sendable {
 
     /// Removes the records of work that has not started.
     package func discard() async -> (any Error)? {
-        await forEach(entries) { try await $0.replace($1.record.id, with: nil) }
+        await apply { .remove(id: $0.record.id) }
     }
 
     private func write(_ outcome: HoldRecord.Outcome) async -> (any Error)? {
         let before = state.withLock { $0 }
-        return await forEach(entries) { [self] notes, entry in
+        return await apply { entry in
             var record = entry.record
-            (record.outcome, record.duration) = (outcome, before.duration)
-            if !before.written.contains(entry.name) {
-                try await notes.add(record, start: before.start)
-            } else {
-                try await notes.replace(record.id, with: record)
-            }
-            state.withLock { _ = $0.written.insert(entry.name) }
+            record.outcome = outcome
+            record.duration = before.duration
+            return before.written.contains(entry.name) ? .update(record) : .add(record, start: before.start)
         }
     }
 
-    /// Works also in a cancelled task, and ends well before the leases do.
-    private func forEach(
-        _ entries: [Entry],
-        _ change: @escaping @Sendable (HistoryNotes, Entry) async throws -> Void
-    ) async -> (any Error)? {
+    private func write(_ change: HistoryChange, to name: LockName) async throws {
+        let notes = try HistoryNotes(of: name, service)
+        try await service.historyWrites.submit(change, to: name) { try await notes.apply($0) }
+        state.withLock { _ = $0.written.insert(name) }
+    }
+
+    /// Changes each history. Works also in a cancelled task, and ends well before the leases do.
+    private func apply(_ change: @escaping @Sendable (Entry) -> HistoryChange) async -> (any Error)? {
         guard !entries.isEmpty else { return nil }
         let (service, now, failure) = (service, service.clock.now, Latch<(any Error)?>())
-        let task = Task.begun(on: service.configuration.taskExecutor) {
+        let task = Task.begun(on: service.configuration.taskExecutor) { [self] in
             var first: (any Error)?
             for batch in entries.batches(of: Self.width) where !Task.isCancelled {
                 await withThrowingTaskGroup(of: Void.self) { group in
                     for entry in batch {
-                        group.addTask { try await change(HistoryNotes(of: entry.name, service), entry) }
+                        group.addTask { try await self.write(change(entry), to: entry.name) }
                     }
                     while let result = await group.nextResult() {
                         if case .failure(let error) = result { first = first ?? error }
@@ -115,11 +114,21 @@ package final class HoldRecorder: Sendable {
         }
         defer { task.cancel() }
         let half = leases.state.isValid ? leases.validUntil.map { now.duration(to: $0) / 2 } : nil
-        let end = now.advanced(by: min(Self.timeout, half ?? Self.timeout))
-        guard let result = await service.keeper.value(of: failure, until: end) else {
-            return LockError.unreachable(store: service.store.label, reason: "it has not answered in time")
+        let timeout = min(Self.timeout, half ?? Self.timeout)
+        guard let result = await service.keeper.value(of: failure, until: now.advanced(by: timeout)) else {
+            return WriteTimeout(store: service.store.label, timeout: timeout)
         }
         return result
+    }
+}
+
+/// The wait does not show whether the store is at fault.
+private struct WriteTimeout: Error, CustomStringConvertible {
+    let store: String
+    let timeout: Duration
+
+    var description: String {
+        "timed out after \(timeout.shortText); \(store) is slow or down, or many processes write this history"
     }
 }
 

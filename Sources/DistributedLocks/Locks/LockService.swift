@@ -18,11 +18,13 @@ public final class LockService: Sendable {
     let hasAllModes: Bool
     let isStoreInterruptible: Bool
     let turns = TaskTurns()
+    let historyWrites = WriteBatcher<HistoryChange>()
 
     /// Makes a service on `store`.
     public init(_ store: any LockStore, configuration: LockConfiguration = LockConfiguration()) {
         var configuration = configuration
         configuration.logger = configuration.logger.escaping
+        configuration.wallClock = configuration.chosenWallClock ?? store.clock.wallClock
         self.store = store
         self.configuration = configuration
         spans = LockSpans(store: store.label, tracer: configuration.tracer)

@@ -103,4 +103,52 @@ import Testing
         }
         await #expect(throws: LockError.self) { try await history() }
     }
+
+    /// Readers that all record their work at the same time.
+    private func readers(_ count: Int) throws -> [Task<FencingToken, any Error>] {
+        let lock = try locks.readWriteLock("nightly")
+        return (0..<count).map { _ in
+            Task {
+                try await lock.withReadLock { lease in
+                    try await locks.record(lease) { try await scene.clock.sleep(for: .seconds(1)) }
+                    return lease.fencingToken
+                }
+            }
+        }
+    }
+
+    @Test func `Many holders share their writes, so a slow store delays none of them for long`() async throws {
+        try clients[0].line.keepInjecting(.delayedReply(.milliseconds(100)), into: [.writeNote])
+        let tasks = try readers(200)
+        await scene.clock.advance(by: .seconds(4))
+        #expect(try await locks.list().isEmpty)
+        #expect(try await history().map(\.outcome) == Array(repeating: .ended(code: 0), count: 10))
+        #expect(clients[0].line.callCount(of: .writeNote) < 40)
+        for task in tasks { task.cancel() }
+    }
+
+    @Test(arguments: 0..<6)
+    func `A shared write that is repeated after a lost reply records each holder once`(_ write: Int) async throws {
+        let faults = Array(repeating: Fault.delayedReply(.milliseconds(10)), count: write + 1) + [.lostReply]
+        for fault in faults { try clients[0].line.inject(fault, into: .writeNote) }
+        let tasks = try readers(10)
+        await scene.clock.advance(by: .seconds(4))
+        var tokens: [FencingToken] = []
+        for task in tasks { tokens.append(try await task.value) }
+        let records = try await history()
+        #expect(records.map(\.token).sorted() == tokens.sorted())
+        #expect(records.allSatisfy { $0.outcome == .ended(code: 0) })
+    }
+
+    @Test func `With a manual clock and the default configuration, a wait is measured on that clock`() async throws {
+        let clock = ManualClock()
+        let locks = LockService(MemoryStore(clock: clock.leaseClock))
+        let lock = try locks.lock("a")
+        let first = try await lock.acquire()
+        let second = Task { try await lock.withLock { lease in try await locks.record(lease) {} } }
+        await clock.advance(by: .seconds(40))
+        await first.release()
+        try await second.value
+        #expect(try await locks.history(of: "a").map(\.waited) == [.seconds(40)])
+    }
 }
