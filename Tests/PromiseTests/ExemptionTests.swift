@@ -50,4 +50,14 @@ import ZooKeeperLocks
         let shrunk = StoryShrinker().shrink(failure.story) { $0.processes > 1 ? StoryFailure($0, "broken") : nil }
         #expect(shrunk?.failure.story.processes == 2)
     }
+
+    @Test func `Options and the wall clock of a configuration are as before`() {
+        let options = LockOptions(ttl: nil, holdAtLeast: nil, holdAtMost: nil, reentrant: true, label: "a")
+        #expect(options.reentrant && !options.cancelsWaitOnShutdown)
+        var configuration = LockConfiguration()
+        let before = WallClock.system.now
+        #expect(configuration.wallClock.now.microseconds >= before.microseconds)
+        configuration.wallClock = WallClock { UnixTime(microseconds: 7) }
+        #expect(configuration.wallClock.now.microseconds == 7)
+    }
 }

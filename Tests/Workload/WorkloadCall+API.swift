@@ -12,7 +12,7 @@ extension WorkloadCall {
         switch kind {
         case .readWrite where hasReaders: try await readAndWrite()
         case .semaphore where capabilities.modes.contains(.permit):
-            try await hold(service.semaphore(name, permits: 2).permit)
+            try await hold(service.semaphore(name, permits: 2, options: options).permit)
         case .group: try await holdGroup()
         case .nested: try await nest()
         case .pool where hasReaders: try await usePool()
@@ -24,7 +24,7 @@ extension WorkloadCall {
         case .holdLimits:
             let term = workload.settings.lease
             try await hold(service.lock(name, options: LockOptions(holdAtLeast: term / 8, holdAtMost: term / 2)))
-        case .lock, .readWrite, .semaphore, .pool, .detached: try await hold(service.lock(name))
+        case .lock, .readWrite, .semaphore, .pool, .detached: try await hold(service.lock(name, options: options))
         }
     }
 
@@ -54,7 +54,7 @@ extension WorkloadCall {
     }
 
     private func readAndWrite() async throws {
-        let locks = try service.readWriteLock(name)
+        let locks = try service.readWriteLock(name, options: options)
         let lock = draw(3) == 0 ? locks.write : locks.read
         guard capabilities.changesModes, draw(2) == 0 else { return try await hold(lock) }
         try await lock.withLock(timeout: timeout) { [self] lease in
@@ -65,7 +65,7 @@ extension WorkloadCall {
     }
 
     private func holdGroup() async throws {
-        let group = try service.lock(all: random.shuffled(kind.names))
+        let group = try service.lock(all: random.shuffled(kind.names), options: options)
         switch draw(5) {
         case 0: try await group.withLockInCurrentTask(timeout: timeout) { try await body($0.leases, .checkHeld) }
         case 1: try await command(group.acquireForLater(timeout: timeout))
@@ -99,7 +99,8 @@ extension WorkloadCall {
     private func runOnce() async throws {
         let period = asked / Int64(workload.settings.lease / .nanoseconds(1))
         let guarantee: OnceGuarantee = period % 3 == 2 ? .atLeastOnce : .atMostOnce
-        try await service.lock(name).once(in: "\(period)", guarantee: guarantee, timeout: timeout) { [self] lease in
+        try await service.lock(name, options: options).once(in: "\(period)", guarantee: guarantee, timeout: timeout) {
+            [self] lease in
             if guarantee == .atMostOnce { workload.record(.ran(slot: "\(period)", asked...workload.now())) }
             try await lastBody([lease])
         }

@@ -5,7 +5,7 @@ extension WorkloadCall {
     func usePool() async throws {
         let list = Array(random.shuffled(["0", "1", "2"]).prefix(1 + Int(draw(3))))
         let count = draw(3) == 0 ? 1 + Int(draw(UInt64(list.count))) : 1
-        let pool = try service.pool("gpu", of: list).picking(draw(2) == 0 ? .first : .random)
+        let pool = try service.pool("gpu", of: list, options: options).picking(draw(2) == 0 ? .first : .random)
         switch draw(12) {
         case 0, 1: try await hold(service.lock("gpu"))
         case 2: try await pool.withResourceInCurrentTask(timeout: timeout) { try await lastBody([$1], .checkHeld) }

@@ -53,6 +53,11 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
 
     package var description: String { "call \(id) (\(kind), timeout \(timeout?.description ?? "none"))" }
 
+    /// Every third call ends its wait on graceful shutdown.
+    var options: LockOptions {
+        LockOptions(cancelsWaitOnShutdown: id.last.map("147".contains) ?? false)
+    }
+
     var service: LockService { workload.service }
 
     /// A random number below `count`.
@@ -105,7 +110,8 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
         switch error {
         case is BodyFailure: return ("threw", true)
         case is CancellationError:
-            return ("cancelled", Task.isCancelled || kind == .election && Task.isShuttingDownGracefully)
+            let obeysShutdown = kind == .election || options.cancelsWaitOnShutdown
+            return ("cancelled", Task.isCancelled || obeysShutdown && Task.isShuttingDownGracefully)
         case let error as SupersededError: return ("superseded", error.supersededBy > error.sequence)
         case let error as OnceMarkError: return judge(error.reason, after: time)
         case LockError.busy: return ("busy", timeout == .zero)

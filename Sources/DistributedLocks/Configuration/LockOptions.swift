@@ -44,6 +44,13 @@ public struct LockOptions: Hashable, Sendable {
     /// (``LockGroup``), cannot deadlock.
     public var yieldsInDeadlock: Bool
 
+    /// Whether graceful shutdown ends a wait for the lock; off by default. The call then throws `CancellationError`,
+    /// and so do later ones. A body that has started is not cancelled.
+    ///
+    /// Set it for the jobs of a `Service`. Without it a waiting call delays the shutdown and still runs its body, as a
+    /// request in progress should.
+    public var cancelsWaitOnShutdown: Bool
+
     /// Describes how to hold a lock.
     public init(
         ttl: Duration? = nil,
@@ -51,7 +58,8 @@ public struct LockOptions: Hashable, Sendable {
         holdAtMost: Duration? = nil,
         reentrant: Bool = false,
         label: String? = nil,
-        yieldsInDeadlock: Bool = false
+        yieldsInDeadlock: Bool = false,
+        cancelsWaitOnShutdown: Bool = false
     ) {
         self.ttl = ttl
         self.holdAtLeast = holdAtLeast
@@ -59,5 +67,6 @@ public struct LockOptions: Hashable, Sendable {
         self.reentrant = reentrant
         self.label = label
         self.yieldsInDeadlock = yieldsInDeadlock
+        self.cancelsWaitOnShutdown = cancelsWaitOnShutdown
     }
 }

@@ -124,7 +124,7 @@ final class DeadlockWatch: Sendable {
         let status = try await lock.service.store.status(of: lock.name)
         if list != nil || status.hasPoolEntries || held.contains(where: isResource) { return try await lookAtPools() }
         let holders = status.holders.compactMap(\.owner).filter { owner in
-            // A task that waits for its own lock has got a warning already.
+            // A task that waits for its own lock gets another warning.
             !held.contains { $0.owner == owner }
         }
         for own in held where !holders.isEmpty {
@@ -159,7 +159,7 @@ final class DeadlockWatch: Sendable {
         let stuck = graph.deadlocked
         guard let mine = stuck.first(where: { $0.claim.owner == owner }) else { return nil }
         let others = stuck.filter { waiter in waiter.claim.owner != owner && held.contains { $0.name == waiter.name } }
-        // A task that waits for its own plain lock has got a warning already.
+        // A task that waits for its own plain lock gets another warning.
         guard let other = others.first(where: graph.isNested) ?? (list == nil ? nil : mine) else { return nil }
         return Finding(
             deadlock: Contention.Deadlock(name: other.name, holder: other.claim.holder.withSequence),

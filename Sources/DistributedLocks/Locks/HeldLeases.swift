@@ -63,7 +63,13 @@ struct HeldLeases: Sendable {
         let modes = live(lock).map(\.mode)
         guard let innermost = modes.last else { return nil }
         if covering(lock) != nil { return lock.options.reentrant ? .unscoped : .notReentrant }
-        return innermost == .shared && lock.mode == .exclusive ? .upgrade : .otherMode
+        let isReader = innermost == .shared && !hasResource(of: lock)
+        return isReader && lock.mode == .exclusive ? .upgrade : .otherMode
+    }
+
+    /// Whether `lock` has the name of a pool that this task uses. Its shared claim there cannot be upgraded.
+    private func hasResource(of lock: DistributedLock) -> Bool {
+        leases.contains { $0.keeper === lock.service.keeper && PoolLayout(ofPart: $0.name)?.name == lock.name }
     }
 
     private func live(_ lock: DistributedLock) -> [Lease] {

@@ -1,5 +1,3 @@
-import Logging
-
 extension LockService {
     /// Acquires, on behalf of all lock types.
     ///
@@ -29,14 +27,17 @@ extension LockService {
         var request = makeRequest(lock, waitLimit: waitLimit, owner: owner, onQueued: queuedAction(watch, onQueued))
         request.beginsLater = !isHandedOut
         let span = spans?.startAcquire(lock.name, lock.mode)
-        if !held.isEmpty, waitLimit != .none, held.blocks(lock), let hold = held.hold(of: lock) {
-            configuration.logger.warning(
-                "This task waits for itself: \(hold.description)",
-                metadata: LockMetadata.of(request.claim)
-            )
-        }
+        let warning = held.isEmpty || waitLimit == .none ? nil : warnOfOwnHold(lock, request.claim, inside: held)
+        defer { warning?.cancel() }
         do {
-            let lease = try await obtain(request, lock: lock, start: start, watch)
+            let lease: Lease
+            if lock.options.cancelsWaitOnShutdown {
+                lease = try await untilShutdown { [request] in
+                    try await self.obtain(request, lock: lock, start: start, watch)
+                }
+            } else {
+                lease = try await obtain(request, lock: lock, start: start, watch)
+            }
             // The lease may have been lost already; no body may begin then.
             if isHandedOut, let loss = lease.handOut() { throw loss }
             let now = lease.record.start

@@ -38,11 +38,7 @@ extension PoolLocks {
                 onQueued?($0.observed(at: service.configuration.wallClock.now))
             }
             do {
-                let leases =
-                    if let watch { try await watch.running { try await request.run() } } else {
-                        try await request.run()
-                    }
-                guard let leases else { continue }
+                guard let leases = try await run(request, watch) else { continue }
                 service.acquireEnded(.acquired, since: start, span)
                 return leases
             } catch {
@@ -51,6 +47,14 @@ extension PoolLocks {
                 throw error
             }
         }
+    }
+
+    private func run(_ request: PoolRequest, _ watch: DeadlockWatch?) async throws -> LeaseGroup? {
+        let watched: @Sendable () async throws -> LeaseGroup? = {
+            guard let watch else { return try await request.run() }
+            return try await watch.running { try await request.run() }
+        }
+        return try await options.cancelsWaitOnShutdown ? service.untilShutdown(watched) : watched()
     }
 
     /// Turns a conflict about one of the locks into one about the pool, with all its holders.

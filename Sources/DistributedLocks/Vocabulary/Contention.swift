@@ -4,7 +4,8 @@ public struct Contention: Hashable, Sendable {
     public enum CallerHold: Hashable, Sendable {
         /// The task holds the name already, and the lock is not re-entrant.
         case notReentrant
-        /// The lock is re-entrant, but the call was `acquire` or `tryAcquire`, which always acquire a new lease.
+        /// The lock is re-entrant, but the call always acquires a new lease: `acquire`, `tryAcquire`, `once`, or a call
+        /// with a sequence number.
         case unscoped
         /// The task holds the name as a reader, and requested it exclusively: it would wait for itself. See
         /// ``Lease/tryUpgrade()``.
@@ -64,7 +65,8 @@ extension Contention.CallerHold: CustomStringConvertible {
     public var description: String {
         switch self {
         case .notReentrant: "this task holds it already, and re-entrancy is off (see LockOptions.reentrant)"
-        case .unscoped: "this task holds it already, and only the scoped forms (withLock and the like) are re-entrant"
+        case .unscoped:
+            "this task holds it already, and acquire, once and calls with a sequence number are never re-entrant"
         case .upgrade: "this task holds it as a reader: release it first, or see Lease.tryUpgrade()"
         case .otherMode: "this task holds it already, in a mode that does not cover this one: release it first"
         }

@@ -1,4 +1,6 @@
 import DistributedLocksTesting
+import InMemoryLogging
+import Logging
 import Testing
 
 @testable import DistributedLocks
@@ -6,12 +8,15 @@ import Testing
 @Suite struct ReentrancyTests {
     let clock = ManualClock()
     let store: MemoryStore
+    let logs = InMemoryLogHandler()
     let service: LockService
 
     init() {
         store = MemoryStore(clock: clock.leaseClock)
-        service = LockService(store, configuration: .testing())
+        service = LockService(store, configuration: .testing(logs))
     }
+
+    private var warnings: [String] { logs.entries.filter { $0.level == .warning }.map { "\($0.message)" } }
 
     /// The error of work that waits for five seconds.
     private func timeOut(_ body: @escaping @Sendable () async throws -> Void) async -> (any Error)? {
@@ -214,6 +219,43 @@ import Testing
                     #expect(await ManualClock().settle { Task.isCancelled })
                 }
             }
+        }
+    }
+
+    @Test func `A task that a body has started gets the lock after it, without a warning`() async throws {
+        let lock = try service.lock("a")
+        let later = try await lock.withLock { _ in
+            let later = Task { try await lock.withLock { _ in } }
+            await clock.advance(by: .seconds(9))
+            return later
+        }
+        try await later.value
+        await clock.advance(by: .seconds(60))
+        #expect(warnings == [])
+    }
+
+    @Test func `A task that waits for its own lock for ten seconds gets one warning`() async throws {
+        let lock = try service.lock("a")
+        let stuck = Task { try await lock.withLock { _ in try await lock.withLock { _ in } } }
+        await clock.advance(by: .seconds(60))
+        #expect(warnings.count == 1)
+        #expect(warnings.first?.contains("may be waiting for itself: this task holds it already") == true)
+        stuck.cancel()
+        _ = await stuck.result
+    }
+
+    @Test func `A sequence inside a re-entrant lock says that sequences are not re-entrant`() async throws {
+        let lock = try service.lock("a", options: LockOptions(reentrant: true))
+        let error = await #expect(throws: LockError.self) {
+            try await lock.withLock { _ in try await lock.withLock(sequence: 1, timeout: .zero) { _ in } }
+        }
+        #expect(error?.description.contains("calls with a sequence number are never re-entrant") == true)
+    }
+
+    @Test func `A drain inside the body of a pool is not advised to upgrade`() async throws {
+        let (pool, drain) = (try service.pool("gpu", of: [1]), try service.lock("gpu"))
+        await expectWaitsForItself(.otherMode) {
+            try await pool.withResource { _, _ in try await drain.withLock(timeout: .seconds(5)) { _ in } }
         }
     }
 }

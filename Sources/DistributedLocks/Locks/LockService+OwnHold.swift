@@ -1,0 +1,23 @@
+import Logging
+
+extension LockService {
+    /// A task that a body has started looks like the body itself, but gets the lock when that body returns. So only a
+    /// long wait is reported.
+    private static let ownHoldDelay = Duration.seconds(10)
+
+    /// Warns if a request keeps waiting for a lock that its own task holds.
+    ///
+    /// - Returns: The timer, to be cancelled when the wait ends; `nil` if the task's leases are not in the way.
+    func warnOfOwnHold(_ lock: DistributedLock, _ claim: LockClaim, inside held: HeldLeases) -> Task<Void, any Error>? {
+        guard held.blocks(lock) else { return nil }
+        let due = clock.now.advanced(by: Self.ownHoldDelay)
+        return Task(executorPreference: configuration.taskExecutor) { [self] in
+            try await clock.sleep(until: due)
+            guard held.blocks(lock), let hold = held.hold(of: lock) else { return }
+            configuration.logger.warning(
+                "This task may be waiting for itself: \(hold.description). Ignore this if the body that holds the lock has started the task, and does not await it",
+                metadata: LockMetadata.of(claim)
+            )
+        }
+    }
+}
