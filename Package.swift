@@ -55,6 +55,10 @@ extension Target.Dependency {
     private static func network(_ name: String, of package: String = "swift-nio") -> Self {
         product(name, of: package, traits: ["Redis", "ZooKeeper", "Postgres", "Kubernetes"])
     }
+
+    static func module(_ name: String, if trait: String) -> Self {
+        .target(name: name, condition: .when(traits: [trait]))
+    }
 }
 
 // MARK: - The libraries and the command
@@ -62,6 +66,18 @@ extension Target.Dependency {
 func module(_ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = []) -> Target {
     .target(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: swiftSettings)
 }
+
+/// A target that does not compile without a trait, and names it in its one error.
+func traitCheck(_ trait: String) -> Target {
+    .target(
+        name: "C\(trait)TraitCheck",
+        path: "Sources/TraitChecks",
+        sources: ["\(trait).c"],
+        cSettings: [.define("TRAIT_IS_ENABLED", .when(traits: [trait]))]
+    )
+}
+
+let traitChecks = ["Redis", "ZooKeeper", "Postgres", "Kubernetes", "Command"].map(traitCheck)
 
 let modules: [Target] = [
     // The C library of the system; not a product.
@@ -85,14 +101,24 @@ let modules: [Target] = [
     .target(name: "CPostgresSchema"),
     module(
         "RedisLocks",
-        ["CRedisScripts", "DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL],
+        [
+            "CRedisScripts", "CRedisTraitCheck", "DistributedLocks", .module("NetworkSupport", if: "Redis"), .deque,
+            .logging, .nioCore, .nioPosix, .nioSSL,
+        ],
         exclude: ["Scripts/Lua"]
     ),
-    module("ZooKeeperLocks", ["DistributedLocks", "NetworkSupport", .deque, .logging, .nioCore, .nioPosix, .nioSSL]),
+    module(
+        "ZooKeeperLocks",
+        [
+            "CZooKeeperTraitCheck", "DistributedLocks", .module("NetworkSupport", if: "ZooKeeper"), .deque, .logging,
+            .nioCore, .nioPosix, .nioSSL,
+        ]
+    ),
     module(
         "PostgresLocks",
         [
-            "CPostgresSchema", "DistributedLocks", "NetworkSupport", "SystemCLibrary", .deque, .logging, .nioCore,
+            "CPostgresSchema", "CPostgresTraitCheck", "DistributedLocks", "SystemCLibrary",
+            .module("NetworkSupport", if: "Postgres"), .deque, .logging, .nioCore,
             .product("Crypto", of: "swift-crypto", traits: ["Postgres"]),
             .product("_CryptoExtras", of: "swift-crypto", traits: ["Postgres"]),
             .product("SwiftASN1", of: "swift-asn1", traits: ["Postgres"]),
@@ -102,19 +128,17 @@ let modules: [Target] = [
     module(
         "KubernetesLocks",
         [
-            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .logging, .nioCore, .nioPosix,
-            .product("NIOHTTP1", of: "swift-nio", traits: ["Kubernetes"]),
+            "CKubernetesTraitCheck", "DistributedLocks", "SystemCLibrary", .module("NetworkSupport", if: "Kubernetes"),
+            .logging, .nioCore, .nioPosix, .product("NIOHTTP1", of: "swift-nio", traits: ["Kubernetes"]),
         ]
     ),
     // All stores of this package behind one URL: for programs that are configured by it.
     module(
         "LockStores",
         [
-            "DistributedLocks", "NetworkSupport", "SystemCLibrary", .configuration, .logging, .nioCore,
-            .target(name: "KubernetesLocks", condition: .when(traits: ["Kubernetes"])),
-            .target(name: "PostgresLocks", condition: .when(traits: ["Postgres"])),
-            .target(name: "RedisLocks", condition: .when(traits: ["Redis"])),
-            .target(name: "ZooKeeperLocks", condition: .when(traits: ["ZooKeeper"])),
+            "DistributedLocks", "SystemCLibrary", .configuration, .logging, .nioCore,
+            .module("KubernetesLocks", if: "Kubernetes"), .module("PostgresLocks", if: "Postgres"),
+            .module("RedisLocks", if: "Redis"), .module("ZooKeeperLocks", if: "ZooKeeper"),
         ]
     ),
     .target(name: "CDLockChild"),
@@ -122,9 +146,8 @@ let modules: [Target] = [
     module(
         "DLockCommands",
         [
-            "CDLockChild", "CDLockExecutor", "DistributedLocks", "HistoryChecking", "LockStores", "SystemCLibrary",
-            .argumentParser, .histogram, .logging,
-            .target(name: "PostgresLocks", condition: .when(traits: ["Postgres"])),
+            "CCommandTraitCheck", "CDLockChild", "CDLockExecutor", "DistributedLocks", "HistoryChecking", "LockStores",
+            "SystemCLibrary", .module("PostgresLocks", if: "Postgres"), .argumentParser, .histogram, .logging,
         ]
     ),
     .executableTarget(name: "dlock", dependencies: ["DLockCommands"], swiftSettings: swiftSettings),
@@ -309,8 +332,7 @@ let package = Package(
         .library(name: "DLockCommands", targets: ["DLockCommands"]),
         .executable(name: "dlock", targets: ["dlock"]),
     ],
-    // Programs that need no server say `traits: []` where they name this package, and resolve neither SwiftNIO nor the packages of the
-    // command then.
+    // A package is fetched only if an enabled trait needs it: `--traits Command` builds dlock without SwiftNIO.
     traits: [
         .trait(name: "Redis", description: "The store on Redis and Valkey."),
         .trait(name: "ZooKeeper", description: "The store on ZooKeeper."),
@@ -336,7 +358,7 @@ let package = Package(
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: modules + portableTests + (hasIntegrationTests ? integrationTests : [])
+    targets: modules + traitChecks + portableTests + (hasIntegrationTests ? integrationTests : [])
 )
 
 // The example that is a package of its own, so that it shares the build of the check. Other builds do not fetch Hummingbird.

@@ -1,7 +1,6 @@
 #if ConfigurationSupport
     public import Configuration
     public import DistributedLocks
-    import NetworkSupport
 
     extension LockService {
         /// Makes a service from a reader of swift-configuration; it connects when it is first used.
@@ -54,7 +53,7 @@
             }
             let password = reader.text("password", isSecret: true)
             let variable = kind(of: url.withoutUnseenEnds)?.passwordVariable
-            return try store(at: url) { name in (name == variable ? password : nil) ?? Password.processVariable(name) }
+            return try store(at: url) { name in (name == variable ? password : nil) ?? processVariable(name) }
         }
     }
 

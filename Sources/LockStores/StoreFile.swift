@@ -1,5 +1,4 @@
 package import DistributedLocks
-import NetworkSupport
 import SystemCLibrary
 
 /// The file that names the default store for all users and services of this machine. Shells, cron, sudo and systemd

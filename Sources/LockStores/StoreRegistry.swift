@@ -1,20 +1,5 @@
 public import DistributedLocks
-public import NIOCore
-import NetworkSupport
 import SystemCLibrary
-
-#if Kubernetes
-    import KubernetesLocks
-#endif
-#if Postgres
-    import PostgresLocks
-#endif
-#if Redis
-    import RedisLocks
-#endif
-#if ZooKeeper
-    import ZooKeeperLocks
-#endif
 
 /// Finds the store that a text names: a URL, or the path of a folder.
 ///
@@ -25,43 +10,39 @@ public struct StoreRegistry: Sendable {
     /// The kinds of stores that are known.
     public let kinds: [StoreKind]
 
-    /// All kinds of stores of this package whose traits (`Redis`, `ZooKeeper`, `Postgres`, `Kubernetes`) are enabled.
-    public static let standard = StoreRegistry(eventLoopGroup: nil)
-
-    /// The kinds of ``standard``, with the stores on servers on the application's event loops.
-    ///
-    /// - Parameter eventLoopGroup: A `MultiThreadedEventLoopGroup`, or one of its loops; SwiftNIO's shared group if
-    ///   `nil`. Close the stores before it shuts down.
-    public init(eventLoopGroup: (any EventLoopGroup)?) {
-        var kinds = [StoreKind.file]
-        #if Redis
-            kinds.append(.redis(eventLoopGroup: eventLoopGroup))
-        #endif
-        #if ZooKeeper
-            kinds.append(.zooKeeper(eventLoopGroup: eventLoopGroup))
-        #endif
-        #if Postgres
-            kinds.append(.postgres(eventLoopGroup: eventLoopGroup))
-        #endif
-        #if Kubernetes
-            kinds.append(.kubernetes(eventLoopGroup: eventLoopGroup))
-        #endif
-        self.init(kinds + [.memory])
-    }
+    /// The stores of this package whose traits are disabled. A URL of one of them is refused with the trait's name.
+    package let disabledStores: [StoreTrait]
 
     /// A registry of some kinds of stores.
     public init(_ kinds: [StoreKind]) {
-        self.kinds = kinds
+        self.init(kinds, disabledStores: [])
     }
+
+    package init(_ kinds: [StoreKind], disabledStores: [StoreTrait]) {
+        self.kinds = kinds
+        self.disabledStores = disabledStores
+    }
+
+    /// The kinds whose URLs are recognized: messages and help name the same ones in every build.
+    package var recognizedKinds: [StoreKind] { kinds + disabledStores.map(\.placeholder) }
 
     /// The environment variables that passwords are taken from.
     public var passwordVariables: [String] { kinds.compactMap(\.passwordVariable) }
 
     /// The kind of store whose URLs begin like `text`; `nil` for paths and texts that are not known.
     public func kind(of text: String) -> StoreKind? {
-        if let colon = text.unicodeScalars.firstIndex(of: ":"), let kind = kind(scheme: text[..<colon]) { return kind }
+        if let colon = text.unicodeScalars.firstIndex(of: ":"), let kind = kinds.first(withScheme: text[..<colon]) {
+            return kind
+        }
         // A folder that exists may be named `user=a/locks`.
         return kinds.first { $0.isOtherNotation(text) && (text.contains("://") || !Self.isFolder(text)) }
+    }
+
+    /// The disabled store that a URL names.
+    package func disabledStore(of text: String) -> StoreTrait? {
+        guard let colon = text.unicodeScalars.firstIndex(of: ":") else { return nil }
+        let scheme = text[..<colon].lowercased()
+        return disabledStores.first { $0.schemes.contains(scheme) }
     }
 
     /// Finds the store that a text names. Nothing is opened.
@@ -75,11 +56,12 @@ public struct StoreRegistry: Sendable {
         at text: String,
         environment: StoreKind.Environment? = nil
     ) throws(LockError) -> NamedStore {
-        let environment = environment ?? Password.processVariable
+        let environment = environment ?? processVariable
         let meant = text.withoutUnseenEnds
         guard !meant.isEmpty else { throw .invalid("the store must not be empty; name a folder, or leave it out") }
         guard !text.utf8.contains(0) else { throw .invalid("the store must not have a zero byte in it") }
         try Self.refuseCommentAndLines(meant)
+        if let store = disabledStore(of: meant) { throw store.disabledError }
         try refuseServerWithoutScheme(meant)
         // A folder may have any name, also one that ends with a blank; opening it warns of that.
         if ["./", "../"].contains(where: { text.utf8.starts(with: $0.utf8) }) { return .folder(text) }
@@ -101,14 +83,18 @@ public struct StoreRegistry: Sendable {
 
     /// The error for a text in no known notation. It does not repeat the text, any part of which may be a password.
     private var notUnderstood: LockError {
-        let forms = kinds.filter { $0.passwordVariable != nil }.map(\.example).joined(separator: " or ")
+        let forms = kindsWithHosts.map(\.example).joined(separator: " or ")
         let server = forms.isEmpty ? "" : ", or \(forms) for a server\(passwordAdvice)"
         return .invalid(
             "the store is neither a URL nor a folder (not shown: it may hold a password); write ./folder for a folder\(server)"
         )
     }
 
-    private var passwordAdvice: String { ", with its password in \(passwordVariables.joined(separator: " or "))" }
+    private var kindsWithHosts: [StoreKind] { recognizedKinds.filter { $0.passwordVariable != nil } }
+
+    private var passwordAdvice: String {
+        ", with its password in " + kindsWithHosts.compactMap(\.passwordVariable).joined(separator: " or ")
+    }
 
     /// Whether a text without a scheme is a path, and not a host or a connection string in another notation.
     private static func isFolder(_ text: String) -> Bool {
@@ -162,7 +148,7 @@ public struct StoreRegistry: Sendable {
     private static func isPlainAddress(_ text: String) -> Bool {
         let parts = text.allPathParts
         let servers = parts[0].split(separator: ",", omittingEmptySubsequences: false)
-        let isName = { (text: Substring) in !text.contains(":") && HostAddress.isHost(String(text)) }
+        let isName = { (text: Substring) in !text.contains(":") && HostName.isValid(String(text)) }
         return parts.dropFirst().allSatisfy { $0.isEmpty || isName($0) }
             && servers.allSatisfy { server in
                 guard let colon = server.firstIndex(of: ":") else { return servers.count == 1 && isName(server) }
@@ -172,7 +158,7 @@ public struct StoreRegistry: Sendable {
 
     /// The URLs of a server, for each kind of server, or for the one that usually has the port.
     private func servers(_ address: String, port: Substring? = nil) -> String {
-        let servers = kinds.filter { $0.passwordVariable != nil }
+        let servers = kindsWithHosts
         let usual = servers.filter { kind in
             guard let port, let url = try? kind.read(kind.example, { _ in nil }).url else { return false }
             return url == "\(kind.example):\(port)"
@@ -185,25 +171,27 @@ public struct StoreRegistry: Sendable {
     private func refuseSpoiledURL(_ text: String) throws(LockError) {
         let word = Substring(text.unicodeScalars.prefix { $0 != ":" && $0 != "/" })
         let rest = text.unicodeScalars[word.endIndex...]
-        if let kind = kind(scheme: word), !rest.isEmpty {
+        if let kind = recognizedKinds.first(withScheme: word), !rest.isEmpty {
             throw .invalid(
                 "a store that begins with \"\(word)\" is written \(kind.example); for a folder of that name write ./\(word)"
             )
         }
         guard rest.first == ":" || rest.starts(with: "//".unicodeScalars) else { return }
-        let examples = kinds.map(\.example).joined(separator: ", ")
-        let nearest = Spelling.nearest(to: String(word), among: kinds.flatMap(\.schemes))
+        let examples = recognizedKinds.map(\.example).joined(separator: ", ")
+        let nearest = Spelling.nearest(to: String(word), among: recognizedKinds.flatMap(\.schemes))
         // Any other word may be a user or a password.
-        let isScheme = rest.starts(with: "://".unicodeScalars) && HostAddress.isHost(String(word.filter { $0 != "+" }))
+        let isScheme = rest.starts(with: "://".unicodeScalars) && HostName.isValid(String(word.filter { $0 != "+" }))
         guard nearest != nil && !mayHoldSecret(word) || isScheme else { throw notUnderstood }
         let guess = nearest.map { "; did you mean \($0)? This" } ?? "; this"
         throw .invalid(
             "unknown store \"\(word):\"\(guess) version knows \(examples); a folder is written ./folder"
         )
     }
+}
 
-    private func kind(scheme: Substring) -> StoreKind? {
+extension [StoreKind] {
+    package func first(withScheme scheme: some StringProtocol) -> StoreKind? {
         let scheme = scheme.lowercased()
-        return kinds.first { $0.schemes.contains(scheme) }
+        return first { $0.schemes.contains(scheme) }
     }
 }

@@ -10,12 +10,19 @@ package struct Password: Hashable, Sendable {
         case variable(String)
         /// The environment variable that counts if the URL names no password.
         case fallback(String)
+        /// A closure, which is asked at each login.
+        case provider(PasswordProvider)
     }
 
-    /// The password, as it was when the configuration was read.
+    /// The password, as it was when the configuration was read; empty for a provider.
     package let text: String
     /// Where it comes from.
     package let source: Source
+
+    /// The closure that returns the password; `nil` for the other sources.
+    package var provider: PasswordProvider? {
+        if case .provider(let provider) = source { provider } else { nil }
+    }
 
     /// A password that has been read.
     package init(_ text: String, source: Source) {

@@ -29,7 +29,7 @@ public struct KubernetesConfiguration: Hashable, Sendable {
 
     /// Describes a namespace, with the environment of this process.
     public init(namespace: String? = nil) {
-        self.init(environment: Password.processVariable)
+        self.init(environment: processVariable)
         self.namespace = namespace
     }
 
@@ -149,7 +149,7 @@ extension KubernetesConfiguration: ServerConfiguration {
         guard !parts.servers.isEmpty || start.hasSuffix(":") else {
             throw .invalid("the namespace is empty; \(Self.forms)")
         }
-        self.init(environment: environment ?? Password.processVariable)
+        self.init(environment: environment ?? processVariable)
         namespace = parts.servers.isEmpty ? nil : String(parts.servers)
         try read(options: parts.options)
         try validate()

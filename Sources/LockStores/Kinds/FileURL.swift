@@ -1,5 +1,4 @@
 import DistributedLocks
-import NetworkSupport
 import SystemCLibrary
 
 /// The URL of a folder (RFC 8089): `file:///folder`, `file://host/folder`, `file:/folder`.

@@ -137,6 +137,13 @@ struct ConnectionPlan: Sendable {
         phase = .connecting(race)
     }
 
+    /// The greeting was delayed, and begins now: the server gives way to another one if it stays silent.
+    mutating func greetingResumed(_ attempt: Int, at now: Instant) {
+        guard case .connecting(var race) = phase else { return }
+        race.greetingResumed(attempt, at: now)
+        phase = .connecting(race)
+    }
+
     /// The server has accepted the client: the connection counts, and all others are dropped.
     mutating func greeted(_ attempt: Int, at now: Instant) -> [Effect] {
         guard case .connecting(let race) = phase, let winner = race.attempts[attempt] else { return [] }

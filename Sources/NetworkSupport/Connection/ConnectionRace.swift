@@ -119,6 +119,11 @@ struct ConnectionRace: Sendable {
         attempts[attempt]?.stage = .greeting(yieldsAt: nil)
     }
 
+    mutating func greetingResumed(_ attempt: Int, at now: Instant) {
+        guard case .greeting? = attempts[attempt]?.stage else { return }
+        attempts[attempt]?.stage = .greeting(yieldsAt: now.advanced(by: terms.delay))
+    }
+
     mutating func failed(_ attempt: Int, _ failure: ConnectionFailure, at now: Instant) -> [Effect] {
         guard let endpoint = attempts.removeValue(forKey: attempt)?.endpoint else { return [] }
         nextStart = now

@@ -7,7 +7,9 @@ package protocol ConnectionOwner: AnyObject {
     func receiver(of link: Int) -> TransportReceiver
 
     /// A connection is open: greet the server, and call ``Reconnector/greeted(_:)`` or ``Reconnector/failed(_:_:)``.
-    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint)
+    ///
+    /// `credentials` replace those of the configuration: their password closure has been asked.
+    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint, as credentials: ServerCredentials?)
 
     /// A connection for which there is a receiver is closed, and the owner has not said so itself: it could not be
     /// opened, or another one is used or greeted, or none is needed.
@@ -45,6 +47,7 @@ package final class Reconnector<Connection: Sendable> {
         var transport: (any Transport)?
         /// Whether the owner has greeted the server, and so reports the end itself.
         var isOwned = false
+        var passwordRequest: PasswordRequest?
     }
 
     private var plan: ConnectionPlan
@@ -54,11 +57,11 @@ package final class Reconnector<Connection: Sendable> {
     private var logins: [Endpoint: LoginBackoff] = [:]
     private let longestLoginPause: Duration
     private let passwords: () -> [String?]
-    private let dialer: any Dialer
+    private let credentials: ServerCredentials?
+    private let platform: ClientPlatform
+    private let timers: Timers
     private let words: NetworkErrorText
-    private let clock: LeaseClock
     private let timer: WakeTimer
-    private let tasks: BackgroundTasks
     /// The driver; to be set before ``start()``.
     package weak var owner: (any ConnectionOwner)?
 
@@ -81,12 +84,21 @@ package final class Reconnector<Connection: Sendable> {
         plan = ConnectionPlan(names: names, terms: terms, random: platform.random)
         longestLoginPause = Configuration.longestLoginPause
         passwords = { configuration.currentPasswords }
-        clock = platform.clock
-        gate = ConnectionGate(configuration, clock: clock, timers: timers, logger: platform.logger, onDenied: onDenied)
-        (dialer, tasks) = (platform.dialer, platform.tasks)
+        credentials = configuration.credentials
+        self.platform = platform
+        self.timers = timers
+        gate = ConnectionGate(
+            configuration,
+            clock: platform.clock,
+            timers: timers,
+            logger: platform.logger,
+            onDenied: onDenied
+        )
         words = NetworkErrorText(tlsScheme: Configuration.tlsScheme)
         timer = WakeTimer(timers: timers, eventLoop: platform.executor.eventLoop)
     }
+
+    private var clock: LeaseClock { platform.clock }
 
     /// The longest pause between rounds.
     package var longestPause: Duration? {
@@ -124,8 +136,7 @@ package final class Reconnector<Connection: Sendable> {
 
     /// An attempt has failed, or the connection has ended; it is closed.
     package func failed(_ link: Int, _ failure: ConnectionFailure) {
-        let former = links.removeValue(forKey: link)
-        former?.transport?.close()
+        let former = close(link)
         if failure.kind == .denied, let endpoint = former?.endpoint {
             // A name can keep changing its addresses.
             if logins.count > 64 { logins = [:] }
@@ -137,7 +148,7 @@ package final class Reconnector<Connection: Sendable> {
 
     /// A connection is closed, and another one to the same server opened at once.
     package func again(_ link: Int) {
-        links.removeValue(forKey: link)?.transport?.close()
+        close(link)
         perform(plan.again(link, at: clock.now))
     }
 
@@ -170,8 +181,8 @@ package final class Reconnector<Connection: Sendable> {
 
     private func resolve(_ name: ServerName, _ round: Int) {
         // The resolver answers on the event loop, which must still run then.
-        tasks.begin()
-        dialer.resolve(name).assumeIsolated().whenComplete { [weak self, tasks] result in
+        platform.tasks.begin()
+        platform.dialer.resolve(name).assumeIsolated().whenComplete { [weak self, tasks = platform.tasks] result in
             tasks.end()
             guard let self else { return }
             let result = result.mapError { ConnectionFailure($0, self.words) }
@@ -188,7 +199,7 @@ package final class Reconnector<Connection: Sendable> {
         let watched = TransportReceiver(onBytes: receiver.onBytes) { [weak self] failure in
             self?.ended(attempt, failure)
         }
-        dialer.open(endpoint, watched).assumeIsolated().whenComplete { [weak self] result in
+        platform.dialer.open(endpoint, watched).assumeIsolated().whenComplete { [weak self] result in
             guard let self, links[attempt] != nil else {
                 // The attempt has been dropped meanwhile.
                 if case .success(let transport) = result { transport.close() }
@@ -204,15 +215,42 @@ package final class Reconnector<Connection: Sendable> {
     }
 
     private func greet(_ attempt: Int) {
+        guard let provider = credentials?.secret.provider else { return greet(attempt, as: credentials) }
+        guard links[attempt] != nil else { return }
+        // The server has not been greeted, so its silence does not count yet.
+        plan.heard(attempt)
+        links[attempt]?.passwordRequest = PasswordRequest(provider, on: platform, timers: timers) { [weak self] in
+            self?.passwordArrived($0, for: attempt)
+        }
+    }
+
+    private func passwordArrived(_ outcome: PasswordRequest.Outcome, for attempt: Int) {
+        switch outcome {
+        case .success(let password):
+            plan.greetingResumed(attempt, at: clock.now)
+            reschedule()
+            greet(attempt, as: ServerCredentials(user: credentials?.user, secret: password))
+        case .failure(let failure): failed(attempt, failure)
+        }
+    }
+
+    private func greet(_ attempt: Int, as credentials: ServerCredentials?) {
         guard let link = links[attempt], let transport = link.transport else { return }
         links[attempt]?.isOwned = true
-        owner?.greet(attempt, on: transport, at: link.endpoint)
+        owner?.greet(attempt, on: transport, at: link.endpoint, as: credentials)
     }
 
     private func drop(_ attempt: Int) {
-        guard let link = links.removeValue(forKey: attempt) else { return }
-        link.transport?.close()
+        guard close(attempt) != nil else { return }
         owner?.dropped(attempt)
+    }
+
+    @discardableResult
+    private func close(_ attempt: Int) -> Link? {
+        let link = links.removeValue(forKey: attempt)
+        link?.passwordRequest?.cancel()
+        link?.transport?.close()
+        return link
     }
 
     private func ended(_ attempt: Int, _ failure: ConnectionFailure) {

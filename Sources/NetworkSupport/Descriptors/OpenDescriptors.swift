@@ -1,4 +1,5 @@
 #if os(Linux)
+    import DistributedLocks
     import SystemCLibrary
 
     /// The descriptors of this process, as /proc lists them

@@ -48,15 +48,27 @@ extension Password {
     ///
     /// - Parameter environment: Looks environment variables up; those of this process if left out.
     /// - Returns: The password.
-    /// - Throws: `LockError.invalid` if the file cannot be used now.
+    /// - Throws: `LockError.invalid` if the file cannot be used now; also for a provider, which ``Reconnector`` asks.
     package func current(
-        environment: (String) -> String? = Password.processVariable
+        environment: (String) -> String? = processVariable
     ) throws(LockError) -> String {
         switch source {
         case .given: text
         case .file(let path): try Self.firstLine(of: path)
         case .variable(let name), .fallback(let name): Self.value(of: name, environment) ?? text
+        case .provider: throw .invalid("the password closure has not been asked")
         }
+    }
+
+    /// Checks the result of a provider.
+    ///
+    /// - Throws: `LockError.invalid`, without the text.
+    static func provided(_ result: String) throws(LockError) -> Password {
+        let bytes = withoutUnmeant(result.utf8)
+        guard (1...maximumLength).contains(bytes.count), !bytes.contains(0) else {
+            throw .invalid("the password closure must return 1 to \(maximumLength) bytes, and no zero byte")
+        }
+        return Password(String(Substring(bytes)), source: .given)
     }
 
     /// The password in an environment variable, without the line ends that a command may have written behind it; `nil`
@@ -95,10 +107,5 @@ extension Password {
         }
         guard !text.isEmpty else { throw .invalid("the first line of \(what) \(path) is empty") }
         return text
-    }
-
-    /// An environment variable of this process; `nil` if it is not set, or not UTF-8.
-    package static func processVariable(_ name: String) -> String? {
-        getenv(name).flatMap { String(validatingCString: $0) }
     }
 }

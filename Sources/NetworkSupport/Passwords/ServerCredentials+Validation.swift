@@ -8,7 +8,11 @@ extension ServerCredentials {
     ///   - needsUser: Whether the server has no default user, and takes no colon in the name of a user.
     /// - Throws: `LockError.invalid`, which contains neither the user nor the password.
     func validate(service: String, needsUser: Bool) throws(LockError) {
-        guard !password.isEmpty else {
+        if let provider = secret.provider {
+            guard provider.timeout > .zero, provider.timeout <= .seconds(3_600) else {
+                throw .invalid("the timeout of the password closure for \(service) must be above 0, and at most 1h")
+            }
+        } else if password.isEmpty {
             throw .invalid("the password for \(service) is empty; leave the credentials out if there is none")
         }
         guard let user else {

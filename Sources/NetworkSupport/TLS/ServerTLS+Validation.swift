@@ -17,7 +17,7 @@ extension ServerTLS {
         }
         try validateFingerprints()
         guard let serverName else { return }
-        guard HostAddress.isHost(serverName), case .name = ServerIdentity(serverName) else {
+        guard HostName.isValid(serverName), case .name = ServerIdentity(serverName) else {
             throw .invalid(
                 "server-name is the name in the server's certificate, such as db1.example.org, not an address"
             )

@@ -29,7 +29,8 @@ package protocol ServerConfiguration: Sendable {
     var serverNames: [ServerName] { get }
     /// The user and password; `nil` for none.
     var credentials: ServerCredentials? { get set }
-    /// The passwords that a login would use now. Files and variables are reread.
+    /// The passwords that a login would use now. Files and variables are reread. A closure is not asked: its tokens
+    /// may differ each time, which would defeat the backoff of rejected logins.
     var currentPasswords: [String?] { get }
     /// How connections are encrypted; `nil` if they are not.
     var tls: ServerTLS? { get set }

@@ -1,4 +1,5 @@
 import Crypto
+import DistributedLocks
 import NetworkSupport
 import _CryptoExtras
 

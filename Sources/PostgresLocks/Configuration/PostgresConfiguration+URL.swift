@@ -15,7 +15,7 @@ extension PostgresConfiguration {
 
     package init(url: String, fallbackPasswordVariable: String?, environment: ((String) -> String?)?) throws(LockError)
     {
-        let environment = environment ?? Password.processVariable
+        let environment = environment ?? processVariable
         let settings = try LibpqSettings(url, environment)
         let values = settings.values
         self.init(serverNames: try settings.servers())

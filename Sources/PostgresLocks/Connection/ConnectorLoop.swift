@@ -76,7 +76,9 @@ final class ConnectorLoop<Ready: Sendable>: ConnectionOwner {
         )
     }
 
-    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint) {
+    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint, as credentials: ServerCredentials?) {
+        var configuration = configuration
+        configuration.credentials = credentials
         let login = Login(configuration, isLocal: endpoint.name.isLocal, nonce: "\(OwnerID(from: platform.random))") {
             [configuration] () throws(LockError) in try configuration.password(for: endpoint.name)
         }

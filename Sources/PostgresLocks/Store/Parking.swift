@@ -59,9 +59,9 @@ final class Parking: Sendable {
 
     private func canReturn(_ procedure: Procedure) -> Bool {
         guard procedure.installed?.version ?? 0 >= 3 else { return false }
-        // A clear-text password may be a token that expires. Only a file gets a new one.
+        // A clear-text password may be a token that expires. Only a file or a closure gets a new one.
         return switch client.configuration.credentials?.secret.source {
-        case nil, .file: true
+        case nil, .file, .provider: true
         default: procedure.server.connection.method != .clearText
         }
     }

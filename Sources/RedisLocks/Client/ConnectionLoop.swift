@@ -9,6 +9,7 @@ final class ConnectionLoop: ConnectionOwner {
         let connection: RedisConnection
         let reader: ReplyReader
         var endpoint: Endpoint?
+        var credentials: ServerCredentials?
         var isGreeted = false
     }
 
@@ -17,7 +18,6 @@ final class ConnectionLoop: ConnectionOwner {
     private let platform: ClientPlatform
     private let timers: Timers
     private let handlers: RedisClient.Handlers
-    private let greeter: Greeter
     private let reconnector: Reconnector<RedisConnection>
     private var links: [Int: Link] = [:]
     /// The last connection that was accepted.
@@ -46,7 +46,6 @@ final class ConnectionLoop: ConnectionOwner {
         self.platform = platform
         self.timers = timers
         self.handlers = handlers
-        greeter = Greeter(configuration: configuration, purpose: purpose, platform: platform)
         reconnector = Reconnector(
             configuration,
             names: names,
@@ -88,11 +87,20 @@ final class ConnectionLoop: ConnectionOwner {
         )
     }
 
-    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint) {
+    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint, as credentials: ServerCredentials?) {
         guard let connection = links[link]?.connection else { return }
         links[link]?.endpoint = endpoint
         links[link]?.reader.transport = transport
+        links[link]?.credentials = credentials
+        let greeter = Greeter(configuration: configuration(of: link), purpose: purpose, platform: platform)
         greeter.greet(connection, after: former) { self.greeted(link, $0) }
+    }
+
+    /// The configuration with the password of a link's login.
+    private func configuration(of link: Int) -> RedisConfiguration {
+        var configuration = configuration
+        configuration.credentials = links[link]?.credentials
+        return configuration
     }
 
     func dropped(_ link: Int) {
@@ -148,7 +156,7 @@ final class ConnectionLoop: ConnectionOwner {
             onTimeout: { [weak self] in self?.accept(number, profile) },
             onFinished: { [weak self] in self?.surveyFinished(number, isUnited: $0) }
         )
-        let survey = GroupSurvey(own, except: members, configuration, platform, timers, handlers)
+        let survey = GroupSurvey(own, except: members, configuration(of: number), platform, timers, handlers)
         surveys[number] = survey
         survey.start(timeout: conflicts.isOpen ? nil : GroupSurvey.usualTimeout)
     }

@@ -203,9 +203,9 @@ extension ClientLoop: ConnectionOwner {
         )
     }
 
-    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint) {
+    func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint, as credentials: ServerCredentials?) {
         do {
-            if let credentials = configuration.credentials, let user = credentials.user {
+            if let credentials, let user = credentials.user {
                 machine.options.digest = Array("\(user):\(try credentials.secret.current())".utf8)
             }
         } catch {

@@ -303,4 +303,14 @@ import Testing
         #expect(script.nextWake == nil && script.open(1) == ["drop 1"] && script.fail(2).isEmpty)
         #expect(script.start().isEmpty && script.stop().isEmpty)
     }
+
+    @Test func `The silence of a server counts from its greeting, not from the request for a password`() {
+        var script = Script.opening("10.0.0.1", "10.0.0.2", greetsOneByOne: true)
+        #expect(script.open(1) == ["greet 1"])
+        script.plan.heard(1)
+        #expect(script.wait(3_000).isEmpty && script.nextWake == nil)
+        script.resumeGreeting(1)
+        #expect(script.wake() == ["open 2 10.0.0.2"] && script.now == 3_250)
+        #expect(script.open(2) == ["drop 1", "greet 2"])
+    }
 }

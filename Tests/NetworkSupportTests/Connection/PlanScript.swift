@@ -75,6 +75,8 @@ struct PlanScript {
 
     mutating func greet(_ attempt: Int) -> [String] { words(plan.greeted(attempt, at: instant)) }
 
+    mutating func resumeGreeting(_ attempt: Int) { plan.greetingResumed(attempt, at: instant) }
+
     mutating func fail(_ attempt: Int, _ kind: ConnectionFailure.Kind = .passing, _ reason: String = "gone")
         -> [String]
     {

@@ -23,7 +23,7 @@ HEIGHT, GAP = 42, 8
 def check(package: str) -> None:
     """Fails if a module is missing, or uses one that is not below it."""
     rows = {module: number for number, row in enumerate(ROWS) for module, _ in row}
-    if rows.keys() != {path.parts[1] for path in pathlib.Path("Sources").rglob("*.*")}:
+    if rows.keys() != {path.parts[1] for path in pathlib.Path("Sources").rglob("*.*")} - {"TraitChecks"}:
         raise SystemExit("modules.py does not have the modules of Sources")
     modules = package.partition("let modules: [Target] = [")[2].partition("\n]")[0]
     targets = re.split(r"^ {4}(?:module\(|\.(?:executableT|t)arget\(\s*name: )", modules, flags=re.MULTILINE)[1:]

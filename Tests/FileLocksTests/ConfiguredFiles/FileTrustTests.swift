@@ -1,6 +1,6 @@
 import Testing
 
-@testable import NetworkSupport
+@testable import DistributedLocks
 
 @Suite struct FileTrustTests {
     private static func objection(

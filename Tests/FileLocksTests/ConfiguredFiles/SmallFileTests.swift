@@ -1,6 +1,5 @@
 import DistributedLocks
 import Foundation
-import NetworkSupport
 import TestSupport
 import Testing
 

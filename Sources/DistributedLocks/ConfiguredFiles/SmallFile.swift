@@ -1,4 +1,3 @@
-package import DistributedLocks
 import SystemCLibrary
 
 /// A small file, read as a whole: a password, a key, certificates.
@@ -63,7 +62,7 @@ package struct SmallFile {
     }
 
     /// The text of a file in /proc; empty if it cannot be read.
-    static func systemText(_ path: String) -> String {
+    package static func systemText(_ path: String) -> String {
         let file = SmallFile(path, what: "what the system says", protection: .none)
         return String(decoding: (try? file.read(atMost: 1 << 20)) ?? [], as: UTF8.self)
     }

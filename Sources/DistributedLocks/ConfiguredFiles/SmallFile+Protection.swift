@@ -1,4 +1,3 @@
-import DistributedLocks
 import SystemCLibrary
 
 extension SmallFile {

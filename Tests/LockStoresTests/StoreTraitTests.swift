@@ -1,0 +1,36 @@
+import DistributedLocks
+import Testing
+
+@testable import LockStores
+
+/// scripts/first-command tries a real build without these stores.
+@Suite struct StoreTraitTests {
+    private let registry = StoreRegistry([.file, .memory], disabledStores: StoreTrait.all)
+
+    @Test func `What a build knows of a disabled store is what that store says`() {
+        let servers = StoreRegistry.standard.kinds.filter { !registry.kinds.map(\.name).contains($0.name) }
+        #expect(servers.map(\.name) == StoreTrait.all.map(\.storeName))
+        #expect(servers.map(\.schemes) == StoreTrait.all.map(\.schemes))
+        #expect(servers.map(\.example) == StoreTrait.all.map(\.example))
+        #expect(servers.map(\.passwordVariable) == StoreTrait.all.map(\.passwordVariable))
+        #expect(StoreRegistry.standard.disabledStores.isEmpty)
+    }
+
+    @Test(arguments: [
+        ("redis://:PW@db1", "traits: [\"Redis\"]"), (" Valkeys://db1\n", "traits: [\"Redis\"]"),
+        ("postgresql://app:PW@db1/shop", "traits: [\"Postgres\"]"), ("kubernetes:", "traits: [\"Kubernetes\"]"),
+        ("zookeeper://zk1/locks", "traits: [\"ZooKeeper\"]"), ("db1:6379", "redis://db1:6379"),
+        ("redis//db1", "redis://host"), ("redis/0", "redis://host"), ("reddis://db1", "did you mean redis?"),
+        ("host=/run/postgresql dbname=shop password=PW", "postgres://host"),
+        ("jdbc:postgresql://db1/shop?password=PW", "postgres://host"),
+    ])
+    func `A disabled store is refused with advice, and never taken for a folder`(_ text: String, _ says: String) {
+        let error = #expect(throws: LockError.self) { try registry.store(at: text.replacing("PW", with: "S3cr3t")) }
+        #expect(error?.description.contains(says) == true, "\(String(describing: error))")
+        #expect(error?.description.contains("S3cr3t") == false)
+    }
+
+    @Test func `A disabled store is none of the registry's kinds`() {
+        #expect(registry.kind(of: "redis://db1") == nil && registry.passwordVariables.isEmpty)
+    }
+}
