@@ -11,7 +11,11 @@ extension DLock {
         let commands = configuration.subcommands.compactMap { $0.configuration.commandName } + ["help"]
         guard let first = words.first else { return }
         if first.utf8.first == UInt8(ascii: "-") {
-            guard let command = words.first(where: commands.contains), !isForRoot(first) else { return }
+            guard !isForRoot(first) else { return }
+            guard let command = words.first(where: commands.contains) else {
+                if ["-v", "-V"].contains(first) { throw ValidationError("unknown option '\(first)'; use --version") }
+                throw ValidationError("'\(printable(name(ofOption: first)))' needs a command before it. \(runAdvice)")
+            }
             throw ValidationError(
                 "options go after the command: dlock \(command) \(printable(name(ofOption: first))) ..."
             )
@@ -22,7 +26,7 @@ extension DLock {
         let guess = suggestion(Spelling.nearest(to: word, among: commands))
         throw ValidationError(
             "there is no command '\(printable(word))'"
-                + (guess.isEmpty ? "; the commands are \(commands.joined(separator: ", "))" : guess)
+                + (guess.isEmpty ? "; the commands are \(commands.joined(separator: ", ")). \(runAdvice)" : guess)
         )
     }
 
@@ -46,6 +50,7 @@ extension DLock {
         {
             shown += "; a store is named with --store"
         }
+        if let hint = hint(forUnknownOptionIn: message, words) { shown = hint }
         return lowercased(_errorPrefix + shown) + usage
     }
 
@@ -70,6 +75,17 @@ extension DLock {
         // An abbreviation stays as it is.
         guard text.dropFirst().first?.isLowercase == true else { return message }
         return _errorPrefix + text.prefix(1).lowercased() + text.dropFirst()
+    }
+
+    private static let runAdvice = "To hold a lock, use: dlock run [OPTIONS] NAME -- COMMAND"
+
+    /// A better text for the parser's message, if that is about an option of another program.
+    private static func hint(forUnknownOptionIn message: String, _ words: [String]) -> String? {
+        guard let command = words.first else { return nil }
+        for option in words.map(name(ofOption:)) where message.hasPrefix("Unknown option '\(option)'") {
+            return OptionHint.text(for: option, of: command).map { "unknown option '\(option)'; \($0)" }
+        }
+        return nil
     }
 
     private static func suggestion(_ guess: String?) -> String { guess.map { ". Did you mean '\($0)'?" } ?? "" }

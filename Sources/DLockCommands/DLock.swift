@@ -18,10 +18,11 @@ public struct DLock: AsyncParsableCommand {
               dlock status backup
 
             By default locks are kept in a folder of your user on this machine. To share them between machines, name a server with --store or \
-            DLOCK_STORE, or in the file \(StoreFile.system.path): \(StoreList.servers).
+            DLOCK_STORE, or in the file \(StoreFile.system.path). 'dlock stores' lists the URLs.
 
             Exit codes ('run' has that of the command, or 128+n if signal n ended it):
-              1         'release --force', 'status': the lock is not held
+              1         'release --force': the lock is not held
+              1         'status --held-here', 'status --inside': the answer is no
               1, 2      'doctor': there are warnings; the store is not fit
               64        usage error
               69        the store cannot be reached, or has failed
@@ -33,11 +34,20 @@ public struct DLock: AsyncParsableCommand {
               126, 127  the command cannot be executed, or found
             """,
         version: VersionText.text(commit: dlock_built_commit()),
-        subcommands: [
-            RunCommand.self, LeadCommand.self, WaitCommand.self, AcquireCommand.self, RenewCommand.self,
-            CheckCommand.self, ReleaseCommand.self,
-            StatusCommand.self, ListCommand.self, WatchCommand.self, HistoryCommand.self, StoresCommand.self,
-            DoctorCommand.self, SchemaCommand.self, BenchCommand.self,
+        groupedSubcommands: [
+            CommandGroup(name: "Locking", subcommands: [RunCommand.self, LeadCommand.self, WaitCommand.self]),
+            CommandGroup(
+                name: "Pipeline",
+                subcommands: [AcquireCommand.self, RenewCommand.self, CheckCommand.self, ReleaseCommand.self]
+            ),
+            CommandGroup(
+                name: "Status",
+                subcommands: [StatusCommand.self, ListCommand.self, WatchCommand.self, HistoryCommand.self]
+            ),
+            CommandGroup(
+                name: "Store",
+                subcommands: [StoresCommand.self, DoctorCommand.self, SchemaCommand.self, BenchCommand.self]
+            ),
         ]
     )
 

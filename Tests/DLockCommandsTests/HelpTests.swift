@@ -12,10 +12,10 @@ import Testing
     }
 
     @Test(arguments: commands, [60, 80])
-    func `Help fits the terminal, and is no longer than two screens`(_ command: String, _ columns: Int) throws {
+    func `Help fits the terminal, and has at most 105 lines`(_ command: String, _ columns: Int) throws {
         let lines = try Self.help(command, columns: columns)
         #expect(lines.filter { $0.count > columns } == [])
-        #expect(columns == 60 || lines.count <= 90, "\(lines.count) lines")
+        #expect(columns == 60 || lines.count <= 105, "\(lines.count) lines")
     }
 
     @Test(arguments: commands.filter { $0 != "list" })
@@ -46,5 +46,28 @@ import Testing
                 "x redis://", "[user[:pass]@]host", "[:port] y",
             ]
         )
+    }
+
+    /// The headings of a help page, each with its options.
+    private static func sections(_ command: String) throws -> [(title: Substring, options: [Substring])] {
+        var sections: [(title: Substring, options: [Substring])] = []
+        for line in try help(command, columns: 80) {
+            if line.hasSuffix(":"), line == line.uppercased() { sections.append((line, [])) }
+            guard line.hasPrefix("  -"), let name = line.split(separator: " ").first(where: { $0.hasPrefix("--") })
+            else { continue }
+            sections[sections.count - 1].options.append(name)
+        }
+        return sections.filter { !$0.options.isEmpty }
+    }
+
+    @Test func `The help of run begins with the six common options`() throws {
+        let first = try #require(try Self.sections("run").first)
+        #expect(first.title == "COMMON OPTIONS:")
+        #expect(first.options == ["--wait", "--no-wait", "--store", "--command", "--hold-at-most", "--quiet"])
+    }
+
+    @Test(arguments: commands)
+    func `No heading has more than nine options`(_ command: String) throws {
+        for section in try Self.sections(command) { #expect(section.options.count <= 9, "\(section.title)") }
     }
 }

@@ -54,6 +54,8 @@ class Option:
     name: str
     spellings: str
     text: str
+    section: str = dataclasses.field(compare=False)
+    """Its heading in the help; empty if it has none."""
 
     @staticmethod
     def read(argument: dict[str, Any]) -> "Option":
@@ -61,7 +63,7 @@ class Option:
         value = f" Ar {argument['valueName']}" if argument["kind"] == "option" else ""
         default = argument.get("defaultValue")
         text = argument["abstract"] + (f" (default: {default})" if default else "")
-        return Option(names[-1].lstrip("-"), " , ".join(f"Fl {name}" for name in names) + value, text)
+        return Option(names[-1].lstrip("-"), " , ".join(f"Fl {name}" for name in names) + value, text, argument.get("sectionTitle", ""))
 
     @property
     def lines(self) -> list[str]:
@@ -103,13 +105,16 @@ class Page:
         common = [option for option in first if option.name in COMMON]
         lines = ["All commands have these options:", *option_list(common)]
         for command in self.commands:
-            options = [option for option in self.options(command) if option not in common]
-            known = [] if command is self.commands[0] else [option for option in options if option in first]
+            options = [option for option in self.options(command) if option.section or option not in common]
             lines += [f".Ss dlock {command['commandName']}", escaped(command["abstract"]), *paragraphs(command.get("discussion", ""))]
-            lines += option_list([option for option in options if option not in known])
-            if known:
-                names = ", ".join(f"\\-\\-{escaped(option.name)}" for option in known)
-                lines += [".Pp", f"{names}: as with dlock run."]
+            for section in dict.fromkeys(option.section for option in options):
+                lines += [".Pp", f".Sy {section}"] if section else []
+                members = [option for option in options if option.section == section]
+                known = [option for option in members if option in first and command is not self.commands[0]]
+                lines += option_list([option for option in members if option not in known])
+                if known:
+                    names = ", ".join(f"\\-\\-{escaped(option.name)}" for option in known)
+                    lines += [".Pp", f"{names}: as with dlock run."]
         return lines
 
     @staticmethod

@@ -21,6 +21,14 @@ enum ChildLaunchError: Error, Sendable, Hashable {
         case .system, .thread: 71
         }
     }
+
+    /// Whether the word may not be a command at all.
+    var isAboutCommand: Bool {
+        switch self {
+        case .notFound, .notExecutable: true
+        case .noInterpreter, .system, .thread: false
+        }
+    }
 }
 
 extension ChildLaunchError: CustomStringConvertible {

@@ -20,72 +20,39 @@ struct AcquireCommand: AsyncParsableCommand {
             """
     )
 
-    @OptionGroup var store: StoreOptions
-    @Option(
-        help: ArgumentHelp("The lock expires after this long, unless it is renewed.", valueName: "duration"),
-        transform: DurationArgument.read
-    )
-    var ttl: Duration
-    @Option(.also) var also: [String] = []
-    @Option(
-        help: ArgumentHelp(
-            "Reserve one resource of this pool. 'dlock run --lease' sets DLOCK_RESOURCE.",
-            valueName: "a,b,..."
-        ),
-        transform: PoolArguments.readList
-    )
-    var oneOf: [[String]] = []
-    @Option(help: ArgumentHelp(RunOption.count.help, valueName: "number"))
-    var count: Int?
-    @Option(help: ArgumentHelp(RunOption.pick.help, valueName: "rule"), transform: PoolArguments.readPick)
-    var pick: ResourcePick?
-    @OptionGroup var waiting: WaitOptions
-    @Flag(help: "Share the lock with other commands that use --shared.")
-    var shared = false
-    @Option(help: ArgumentHelp("Use a semaphore: allow at most this many holders.", valueName: "number"))
-    var permits: Int?
-    @Option(help: ArgumentHelp(RunOption.sequence.help, valueName: "number"), transform: SequenceArguments.readNumber)
-    var sequence: UInt64?
-    @Flag(.newestOnly) var newestOnly = false
-    @Option(
-        help: ArgumentHelp(
-            "Exit with this code if a higher number supersedes this one. (default: 75)",
-            valueName: "code"
-        )
-    )
-    var supersededExitCode: Int32?
-    @Flag(.resetSequence) var resetSequence = false
-    @Flag(help: "With --sequence: acquire even if a higher number has started.")
-    var rerun = false
-    @Option(help: ArgumentHelp("The holder label that other users see.", valueName: "text"))
-    var label: String?
-    @Flag(help: "Print JSON, a document for each lock.")
-    var json = false
+    @OptionGroup(title: HelpSection.common) var term: Term
+    @OptionGroup(title: HelpSection.common) var store: StoreOptions
+    @OptionGroup(title: HelpSection.common) var waiting: WaitOptions
+    @OptionGroup(title: HelpSection.kinds) var kind: Kind
+    @OptionGroup(title: HelpSection.pools) var poolOptions: Pool
+    @OptionGroup(title: HelpSection.sequences) var sequenceOptions: Sequences
+    @OptionGroup(title: HelpSection.reporting) var reporting: Reporting
     @OptionGroup var lock: NameArgument
 
-    private var pool: PoolArguments { PoolArguments(resources: oneOf.flatMap(\.self), count: count, pick: pick) }
-    private var order: SequenceArguments {
-        SequenceArguments(number: sequence, newestOnly: newestOnly, reset: resetSequence, exitCode: supersededExitCode)
-    }
+    private var ttl: Duration { term.ttl }
+    private var pool: PoolArguments { poolOptions.arguments }
+    private var order: SequenceArguments { sequenceOptions.arguments }
 
     func validate() throws {
-        guard !(shared && permits != nil) else { throw ValidationError("--shared and --permits contradict each other") }
-        try NameArgument.check([lock.name] + also)
-        guard oneOf.isEmpty || also.isEmpty && !shared && permits == nil else {
+        guard !(kind.shared && kind.permits != nil) else {
+            throw ValidationError("--shared and --permits contradict each other")
+        }
+        try NameArgument.check([lock.name] + kind.also)
+        guard !pool.isGiven || kind.also.isEmpty && kind.isExclusive else {
             throw ValidationError("--one-of cannot be combined with --also, --shared or --permits")
         }
         try pool.check(lock.lockName)
-        try order.check(isPlain: !shared && permits == nil && oneOf.isEmpty, rerun: rerun)
-        guard !rerun || sequence != nil else { throw ValidationError("--rerun needs --sequence") }
+        try order.check(isPlain: kind.isExclusive && !pool.isGiven, rerun: sequenceOptions.rerun)
+        guard !sequenceOptions.rerun || order.number != nil else { throw ValidationError("--rerun needs --sequence") }
     }
 
     func run() async throws {
         let signals = try SignalSource.started()
-        if !waiting.quiet { NameArgument.warn(of: [lock.name] + also) }
+        if !waiting.quiet { NameArgument.warn(of: [lock.name] + kind.also) }
         let service = try store.openService(quiet: waiting.quiet) { configuration in
             // This process ends at once, and others would look for it in vain.
             configuration.holder.processID = nil
-            configuration.holder.label = label
+            configuration.holder.label = reporting.label
         }
         try service.checkDetaching()
         let (leases, signal) = await signals.interrupting { try await acquire(service) }
@@ -102,14 +69,14 @@ struct AcquireCommand: AsyncParsableCommand {
         } catch let error as SupersededError {
             if !waiting.quiet { Console.error(error.description) }
             await service.close()
-            throw ExitCode(supersededExitCode ?? DLockExit.conflict)
+            throw ExitCode(order.exitCode ?? DLockExit.conflict)
         }
         await service.close()
     }
 
     /// The leases, in the order of the command line.
     private func acquire(_ service: LockService) async throws -> [DetachedLease] {
-        let names = try ([lock.name] + also).map(NameArgument.lockName)
+        let names = try ([lock.name] + kind.also).map(NameArgument.lockName)
         try service.check(ttl: ttl)
         // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
         let options = LockOptions(ttl: min(ttl, LockConfiguration().ttl))
@@ -117,7 +84,7 @@ struct AcquireCommand: AsyncParsableCommand {
         let heir = LockHeir()
         defer { heir.dismiss() }
         if pool.isGiven { return try await reserve(names[0], options, service, heir).detach(ttl: ttl) }
-        let group = try service.group(names, permits: permits, isShared: shared, options: options)
+        let group = try service.group(names, permits: kind.permits, isShared: kind.shared, options: options)
         let held = try await wait(for: group, service, heir)
         let leases = try await held.detach(ttl: ttl)
         return LeaseArgument.unique(names.compactMap { name in leases.first { $0.name == name } })
@@ -138,7 +105,7 @@ struct AcquireCommand: AsyncParsableCommand {
         return try await line.whileWaiting(status: StatusCache(service).status) { onQueued in
             let limit = service.waitLimit(timeout: waiting.timeout)
             return try await locks.acquire(
-                count: count ?? 1,
+                count: pool.count ?? 1,
                 limit,
                 onQueued: { onQueued(name, $0) },
                 beforeWaiting: appointing(heir)
@@ -149,7 +116,9 @@ struct AcquireCommand: AsyncParsableCommand {
     /// Queues again if an outage outlasts the ordinary lease of one lock while another is awaited.
     private func wait(for group: LockGroup, _ service: LockService, _ heir: LockHeir) async throws -> LeaseGroup {
         let start = service.clock.now
-        let (sequenced, appoint) = (try order.request(group, lock.lockName, rerun: rerun), appointing(heir))
+        let (sequenced, appoint) = (
+            try order.request(group, lock.lockName, rerun: sequenceOptions.rerun), appointing(heir)
+        )
         var timeout = waiting.timeout
         while true {
             do {
@@ -177,8 +146,8 @@ struct AcquireCommand: AsyncParsableCommand {
     /// Prints the leases. If that fails, releases the locks, since no user knows their leases.
     private func hand(out leases: [DetachedLease], _ service: LockService) async throws {
         let shown = ShownLease.all(of: leases)
-        let lines = shown.map { (json ? JSONValue($0, remaining: ttl).document : $0.text) + "\n" }
-        if pool.isGiven, !waiting.quiet, !json {
+        let lines = shown.map { (reporting.json ? JSONValue($0, remaining: ttl).document : $0.text) + "\n" }
+        if pool.isGiven, !waiting.quiet, !reporting.json {
             Console.error("reserved \(printable(shown.compactMap(\.resource).joined(separator: ",")))")
         }
         let error = Console.write(lines.joined(), to: 1)

@@ -75,7 +75,7 @@ extension StoreNaming {
     ///   - environment: Looks environment variables up.
     ///   - file: The file that names the default store.
     /// - Returns: The store.
-    /// - Throws: ``LockError`` with the place that names the store.
+    /// - Throws: ``LockError`` with the place that names the store, or ``DisabledStoreError``.
     func find(_ environment: @escaping (String) -> String?, _ file: StoreFile) throws -> StoreChoice {
         if let store {
             return try Self.find(String(decoding: ForeignText.decode(store), as: UTF8.self), .argument, environment)
@@ -83,7 +83,7 @@ extension StoreNaming {
         if let text = environment("DLOCK_STORE"), !text.isEmpty {
             do {
                 return try Self.find(text, .variable, environment)
-            } catch {
+            } catch let error as LockError {
                 throw LockError.invalid("\(error) (from DLOCK_STORE)")
             }
         }
@@ -94,7 +94,7 @@ extension StoreNaming {
         let choice: StoreChoice
         do {
             choice = try Self.find(text, .file, environment)
-        } catch {
+        } catch let error as LockError {
             throw LockError.invalid("\(error) (from \(file.path))")
         }
         guard !choice.store.hasWrittenPassword else {
@@ -112,8 +112,9 @@ extension StoreNaming {
         _ text: String,
         _ source: StoreChoice.Source,
         _ environment: @escaping (String) -> String?
-    ) throws(LockError) -> StoreChoice {
+    ) throws -> StoreChoice {
         let registry = StoreRegistry.standard
+        if let store = registry.disabledStore(of: text.withoutUnseenEnds) { throw DisabledStoreError(store: store) }
         let store = try registry.store(at: text, environment: environment)
         return StoreChoice(store: store, kind: registry.kind(of: text), source: source, text: text)
     }

@@ -3,7 +3,8 @@ import DistributedLocks
 
 /// The options of commands that wait for a lock, but for `dlock run`, which reads its own.
 struct WaitOptions: ParsableArguments {
-    static let waitHelp = "Wait at most this long (default: no timeout)."
+    static let waitHelp =
+        "Wait at most this long, such as 500ms, 30s, 5m, 2h or 1d; a bare number is seconds (default: no timeout)."
     static let noWaitHelp = "Do not wait: exit with 75 if the lock is held."
     static let conflictHelp = "Exit with this code if the lock is still held."
     static let quietHelp = "Print only errors."

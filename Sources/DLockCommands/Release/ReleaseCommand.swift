@@ -16,8 +16,10 @@ struct ReleaseCommand: AsyncParsableCommand {
               dlock release --if-held "$lease"
               dlock release --force backup
 
-            With --force a command under 'dlock run' is terminated. Other programs may continue without the lock. In a pool \
-            it can remove a paused waiter: the one that --owner names, or the first one if there is no holder.
+            --force frees the lock before its holder knows, so the next holder can overlap with it. A command under 'dlock run' \
+            is terminated afterwards; other programs may continue without the lock. To avoid the overlap, stop the holder instead.
+
+            In a pool --force can remove a paused waiter: the one that --owner names, or the first one if there is no holder.
 
             The exit code is 80 if a lease no longer held its lock. With --force it is 1 if the lock was not held, and 75 if its holder \
             is not the one that --token or --owner names.
@@ -25,7 +27,7 @@ struct ReleaseCommand: AsyncParsableCommand {
     )
 
     @OptionGroup var store: StoreOptions
-    @Flag(help: "Release the locks, whichever client holds them.")
+    @Flag(help: "Release the locks, whichever client holds them. It may still be running.")
     var force = false
     @Flag(help: "Exit with 0 even if a lease has ended or is empty: for cleanup steps.")
     var ifHeld = false

@@ -96,6 +96,9 @@ struct CommandRunner {
         } catch let error as SupersededError {
             if !request.quiet { Console.error(error.description) }
             end = .exited(request.sequence.exitCode ?? 0)
+        } catch let error as ChildLaunchError {
+            Console.error(request.explain(error))
+            end = .exited(error.exitCode)
         } catch {
             Console.error("\(error)")
             end = .exited((error as? any ExitingError)?.exitCode ?? 1)

@@ -17,15 +17,35 @@ extension Invocation {
     /// The words to execute if `SHELL` has this value. A line is run as flock(1) does it for `-c`.
     func command(shell: ByteString?) -> [ByteString] {
         let shell = shell.flatMap { $0.bytes.isEmpty ? nil : $0 } ?? "/bin/sh"
-        if let shellLine { return [shell, "-c", ByteString(ForeignText.decode(shellLine))] }
-        if words.count == 2, Self.shellOptions.contains(words[0]) { return [shell, "-c", words[1]] }
+        if let line { return [shell, "-c", line] }
         return words.first == "--" ? Array(words.dropFirst()) : words
+    }
+
+    /// The line of `-c`, before or after the name.
+    private var line: ByteString? {
+        if let shellLine { return ByteString(ForeignText.decode(shellLine)) }
+        return words.count == 2 && Self.shellOptions.contains(words[0]) ? words[1] : nil
+    }
+
+    /// The message for a command that could not be started. Without `--` the name may have been forgotten.
+    func explain(_ error: ChildLaunchError) -> String {
+        guard error.isAboutCommand, leases.isEmpty, line == nil, words.first != "--" else { return error.description }
+        return "\(error); \"\(name)\" was taken as the name of the lock: dlock \(verb.rawValue) NAME -- COMMAND"
+    }
+
+    /// Whether the name looks like a file that flock(1) locks, and the command does not lock it too.
+    var isNameMeantAsLockFile: Bool {
+        let path = name.text
+        guard leases.isEmpty, path.isAbsolutePath else { return false }
+        let isLockFile = path.hasSuffix(".lock") || path.hasPrefix("/var/lock/") || path.hasPrefix("/run/lock/")
+        return isLockFile && !commandBytes.contains { $0.text.contains("flock") }
     }
 
     /// The label that others see: `--label`, or the name of the command.
     var holderLabel: String? {
         if let label { return label.isEmpty ? nil : label }
-        let name = commandBytes.first.map { $0.bytes.split(separator: UInt8(ascii: "/")).last ?? [] } ?? []
+        let program = line.flatMap(ShellLine.firstProgram) ?? commandBytes.first?.bytes ?? []
+        let name = program.split(separator: UInt8(ascii: "/")).last ?? []
         let text = String(decoding: name, as: UTF8.self)
         var end = text.startIndex
         while end < text.endIndex, text[...end].utf8.count <= Self.longestCommandName { end = text.index(after: end) }

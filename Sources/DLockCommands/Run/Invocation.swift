@@ -89,6 +89,14 @@ struct Invocation: StoreNaming, Sendable {
         guard !quiet else { return }
         if verb == .lead { try? warnOfDefaultStore() }
         for name in [name] + also { NameArgument.warn(ofDecoded: name.text) }
+        if isNameMeantAsLockFile {
+            Console.error(
+                """
+                warning: "\(name)" is only a name: dlock does not lock that file, and does not exclude flock(1). To hold \
+                both, write dlock \(verb.rawValue) NAME -- flock FILE COMMAND
+                """
+            )
+        }
         if let slot { NameArgument.warn(of: [slot]) }
         if runsOnce || sequence.number != nil { try warnOfDefaultStore() }
         if leases.isEmpty { pool.warn(names: [name] + also) }

@@ -166,6 +166,9 @@ struct OptionReader {
     /// The error for an unknown option, with the one that may be meant by the whole word.
     private func unknown(_ option: String, in word: String? = nil) -> any Error {
         if let option = ParserOption(option) { return option }
+        if let hint = OptionHint.text(for: word ?? option, of: verb.rawValue) {
+            return ValidationError("unknown option '\(option)'; \(hint)")
+        }
         let name = String((word ?? option).drop { $0 == "-" })
         let guess = name.count > 1 ? Spelling.nearest(to: name, among: verb.options.map(\.name)) : nil
         return ValidationError(

@@ -16,41 +16,76 @@ struct RunCommand: ParsableCommand {
               dlock run --wait 30s --store redis://db1 backup -- ./job
               dlock run --once-each day report -- ./report.sh
 
-            dlock waits in a queue for the lock. Then it runs the command with the same terminal, signals and exit code as without dlock. \
-            If the lock is lost, dlock terminates the command before another client can acquire it, and exits with 80.
+            dlock waits in a queue for the lock, and runs the command with the same terminal, signals and exit code as without \
+            dlock. It sets DLOCK_NAME to the name, and DLOCK_TOKEN to the fencing token.
 
-            The command finds the name of the lock in DLOCK_NAME, and its fencing token in DLOCK_TOKEN.
-
-            Durations are written 500ms, 30s, 5m, 2h or 1d; a bare number counts seconds.
+            If the lock is lost, dlock terminates the command and exits with 80. It does so before the lease expires; after a \
+            forced release, the next holder may already run.
             """
     )
 
-    @Option(.store) var store: String?
-    @Option(.also) var also: [String] = []
-    @Option(.oneOf) var oneOf: [String] = []
-    @Option(.count) var count: String?
-    @Option(.pick) var pick: String?
-    @Option(.lease) var lease: [String] = []
-    @Option(.wait) var wait: String?
-    @Flag(.noWait) var noWait = false
-    @Flag(.shared) var shared = false
-    @Flag(.exclusive) var exclusive = false
-    @Option(.permits) var permits: String?
-    @Option(.holdAtLeast) var holdAtLeast: String?
-    @Option(.holdAtMost) var holdAtMost: String?
-    @Option(.yieldSignal) var yieldSignal: String?
-    @Option(.conflictExitCode) var conflictExitCode: String?
-    @Option(.onceEach) var onceEach: String?
-    @Option(.zone) var zone: String?
-    @Option(.oncePer) var oncePer: String?
-    @Option(.slot) var slot: String?
-    @Flag(.atLeastOnce) var atLeastOnce = false
-    @Option(.alreadyDoneExitCode) var alreadyDoneExitCode: String?
-    @Flag(.waitForEnd) var waitForEnd = false
-    @Option(.sequence) var sequence: String?
-    @Flag(.newestOnly) var newestOnly = false
-    @Option(.supersededExitCode) var supersededExitCode: String?
-    @Flag(.resetSequence) var resetSequence = false
-    @Flag(.rerun) var rerun = false
-    @OptionGroup var common: CommandOptions
+    @OptionGroup(title: HelpSection.common) var common: Common
+    @OptionGroup(title: HelpSection.kinds) var kinds: Kinds
+    @OptionGroup(title: HelpSection.pools) var pools: Pools
+    @OptionGroup(title: HelpSection.once) var once: Once
+    @OptionGroup(title: HelpSection.sequences) var sequences: Sequences
+    @OptionGroup(title: HelpSection.holding) var holding: Holding
+    @OptionGroup(title: HelpSection.reporting) var reporting: Reporting
+    @OptionGroup var arguments: CommandArguments
+}
+
+extension RunCommand {
+    struct Common: ParsableArguments {
+        @Option(.wait) var wait: String?
+        @Flag(.noWait) var noWait = false
+        @Option(.store) var store: String?
+        @Option(.command) var shellLine: String?
+        @Option(.holdAtMost) var holdAtMost: String?
+        @Flag(.quiet) var quiet = false
+    }
+
+    struct Kinds: ParsableArguments {
+        @Flag(.exclusive) var exclusive = false
+        @Flag(.shared) var shared = false
+        @Option(.permits) var permits: String?
+        @Option(.also) var also: [String] = []
+        @Option(.lease) var lease: [String] = []
+    }
+
+    struct Pools: ParsableArguments {
+        @Option(.oneOf) var oneOf: [String] = []
+        @Option(.count) var count: String?
+        @Option(.pick) var pick: String?
+    }
+
+    struct Once: ParsableArguments {
+        @Option(.onceEach) var onceEach: String?
+        @Option(.zone) var zone: String?
+        @Option(.oncePer) var oncePer: String?
+        @Option(.slot) var slot: String?
+        @Flag(.atLeastOnce) var atLeastOnce = false
+        @Flag(.waitForEnd) var waitForEnd = false
+        @Flag(.rerun) var rerun = false
+        @Option(.alreadyDoneExitCode) var alreadyDoneExitCode: String?
+    }
+
+    struct Sequences: ParsableArguments {
+        @Option(.sequence) var sequence: String?
+        @Flag(.newestOnly) var newestOnly = false
+        @Flag(.resetSequence) var resetSequence = false
+        @Option(.supersededExitCode) var supersededExitCode: String?
+    }
+
+    struct Holding: ParsableArguments {
+        @Option(.ttl) var ttl: String?
+        @Option(.holdAtLeast) var holdAtLeast: String?
+        @Option(.yieldSignal) var yieldSignal: String?
+        @Option(.killAfter) var killAfter: String?
+    }
+
+    struct Reporting: ParsableArguments {
+        @Option(.conflictExitCode) var conflictExitCode: String?
+        @Option(.label) var label: String?
+        @Flag(.record) var record = false
+    }
 }

@@ -14,6 +14,9 @@ struct StatusCommand: AsyncParsableCommand {
             Example:
               dlock status backup
 
+            The exit code is 0 whether the lock is held or free. Scripts test that with 'dlock wait -n', --held-here or \
+            --inside.
+
             These lines at the beginning of a script run all of it under a lock:
               dlock status --inside backup ||
                 exec dlock run -n backup -- "$0" "$@"

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DistributedLocks
+import LockStores
 import Logging
 
 #if Postgres
@@ -72,6 +73,6 @@ struct SchemaCommand: AsyncParsableCommand {
             }
         }
     #else
-        func run() async throws { throw LockError.invalid("this dlock was built without the trait Postgres") }
+        func run() async throws { throw DisabledStoreError(store: .postgres) }
     #endif
 }

@@ -183,4 +183,15 @@ import Testing
         }
         #expect(error?.message == "unknown option '--wait'")
     }
+
+    @Test(arguments: [
+        ("pg_dump mydb | gzip", "pg_dump"), ("  /usr/bin/make; ls", "make"), ("cd /srv && exec ./job.sh -v", "job.sh"),
+        ("PASSWORD='a secret' psql", nil), ("cd 'a && secret' && ls", "cd"), ("$(cat secret)", nil), ("", nil),
+    ])
+    func `The label of a shell line is its first program, or else the shell`(_ line: String, _ label: String?) throws {
+        for request in [try command("-c", line, "x"), try command("x", "-c", line)] {
+            let shell = request.commandBytes[0].text.split(separator: "/").last.map(String.init)
+            #expect(request.holderLabel == label ?? shell)
+        }
+    }
 }

@@ -129,20 +129,28 @@ import Testing
         #expect(help.output.split(separator: "\n").count < 50, "the options of stores are not in the overview")
     }
 
-    @Test func `The command stores shows each form and each option of a URL`() async throws {
-        let stores = try await tool.run("stores", environment: ["COLUMNS": "60"])
-        #expect(stores.exitCode == 0 && stores.errors == "")
-        #expect(stores.output.split(separator: "\n").allSatisfy { $0.count <= 60 })
+    @Test func `The command stores shows each form of a URL, and the options of the store that is named`() async throws
+    {
+        func page(_ arguments: String...) async throws -> String {
+            let stores = try await tool.run(["stores"] + arguments, environment: ["COLUMNS": "60"])
+            #expect(stores.exitCode == 0 && stores.errors == "")
+            #expect(stores.output.split(separator: "\n").allSatisfy { $0.count <= 60 })
+            return plain(stores.output)
+        }
         // Without the ends of lines.
         func plain(_ text: String) -> String { text.lowercased().filter { !$0.isWhitespace } }
-        let page = plain(stores.output)
+        let overview = try await page()
         for kind in StoreRegistry.standard.kinds {
-            #expect(stores.output.contains("\n\(kind.name):\n"))
-            for form in kind.forms { #expect(page.contains(plain("\(form.url)\(form.meaning)."))) }
-            for option in kind.options {
-                let text = "\(option.name)=\(option.example)\(option.meaning). Takes \(option.takes)"
-                #expect(page.components(separatedBy: plain(text)).count == 2, "\(text)")
+            let own = try await page(kind.name)
+            for form in kind.forms {
+                let text = plain("\(form.url)\(form.meaning).")
+                #expect(overview.contains(text) && own.contains(text))
             }
+            for option in kind.options {
+                let text = plain("\(option.name)=\(option.example)\(option.meaning). Takes \(option.takes)")
+                #expect(own.components(separatedBy: text).count == 2 && !overview.contains(text), "\(text)")
+            }
+            #expect(own.contains("memory:") == kind.isWithinProcess)
         }
     }
 }

@@ -99,4 +99,40 @@ import Testing
         #expect(finished.exitCode == exitCode, "\(finished)")
         #expect(finished.output == (exitCode == 0 ? "file://\(tool.store)\n" : ""))
     }
+
+    @Test(arguments: [
+        ("-n backup true", "dlock run [OPTIONS] NAME -- COMMAND"), ("backup true", "dlock run [OPTIONS] NAME"),
+        ("lock backup true", "dlock run [OPTIONS] NAME"), ("-V", "use --version"),
+        ("run --timeout 5 a true", "--wait limits the wait for the lock, and --hold-at-most"),
+        ("run --max-time=5 a true", "--hold-at-most limits the command"), ("run --verbose a true", "'dlock status'"),
+        ("run --once a true", "--once-each PERIOD"), ("wait --timeout 5 a", "--wait limits"),
+        ("release -f a", "needs --force"),
+    ])
+    func `What other programs take is answered with the way of dlock`(_ line: String, _ says: String) async throws {
+        let finished = try await tool.run(line.split(separator: " ").map(String.init))
+        #expect(finished.exitCode == 64 && finished.errors.contains(says), "\(finished.errors)")
+    }
+
+    @Test func `A command that is not found names the lock, if the name may have been forgotten`() async throws {
+        let forgotten = try await tool.run("run", "./job.sh", "arg1")
+        #expect(forgotten.exitCode == 127)
+        #expect(forgotten.errors.contains("arg1: command not found; \"./job.sh\" was taken as the name of the lock"))
+        #expect(try await tool.run("run", "job", "--", "arg1").errors == "dlock: arg1: command not found\n")
+    }
+
+    @Test func `A name that looks like a file of flock gets a warning, unless flock locks it too`() async throws {
+        let file = "/var/lock/backup.lock"
+        let alone = try await tool.run("run", file, "true")
+        #expect(alone.exitCode == 0 && alone.errors.contains("does not exclude flock(1)"))
+        #expect(try await tool.run("run", file, "--", "flock", "--version").errors == "")
+        #expect(try await tool.run("run", "-q", file, "true").errors == "")
+        #expect(try await tool.run("run", "/srv/data", "true").errors == "")
+    }
+
+    @Test func `The exit codes of status are those of its help`() async throws {
+        #expect(try await tool.run("status", "free").exitCode == 0)
+        #expect(try await tool.run("status", "--held-here", "free").exitCode == 1)
+        let lines = try await tool.run("--help").output.split(separator: "\n").filter { $0.contains("'status") }
+        #expect(lines.map { $0.contains("'status --held-here', 'status --inside'") } == [true])
+    }
 }

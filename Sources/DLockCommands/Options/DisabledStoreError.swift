@@ -1,0 +1,28 @@
+import LockStores
+
+/// A command names a store that this `dlock` was built without.
+struct DisabledStoreError: ExitingError {
+    let store: StoreTrait
+    /// The stores that this build lacks.
+    var disabledStores = StoreRegistry.standard.disabledStores
+
+    var exitCode: Int32 { DLockExit.usage }
+
+    var description: String {
+        "this dlock was built without \(store.storeName). To add it, run this in its checkout: \(buildCommand)"
+    }
+
+    /// Builds `dlock` with the traits of this build, and with that of the store.
+    var buildCommand: String {
+        let stores = StoreTrait.all.filter { $0 == store || !disabledStores.contains($0) }
+        var traits = ["Command"] + stores.map(\.name)
+        if Self.hasFingerprints { traits.append("Fingerprints") }
+        return "swift build --traits \(traits.joined(separator: ",")) --product dlock"
+    }
+
+    #if Fingerprints
+        private static let hasFingerprints = true
+    #else
+        private static let hasFingerprints = false
+    #endif
+}

@@ -1,0 +1,10 @@
+/// The headings in the help of `dlock run`, `dlock lead` and `dlock acquire`, and in the manual page.
+enum HelpSection {
+    static let common = "Common options"
+    static let kinds = "Kinds of locks"
+    static let pools = "Resource pools"
+    static let once = "Running once"
+    static let sequences = "Sequences"
+    static let holding = "Holding and stopping"
+    static let reporting = "Reporting"
+}

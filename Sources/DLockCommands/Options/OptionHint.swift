@@ -1,0 +1,17 @@
+/// What to use in place of an option that other programs have, and `dlock` lacks.
+enum OptionHint {
+    /// The advice for an unknown option of a command; `nil` if there is none.
+    static func text(for option: String, of command: String) -> String? {
+        switch (option, command) {
+        case ("--timeout", "run"): "--wait limits the wait for the lock, and --hold-at-most the command"
+        case ("--timeout", "acquire"), ("--timeout", "wait"): "--wait limits the wait for the lock"
+        case ("--max-time", "run"): "--hold-at-most limits the command, and --wait the wait for the lock"
+        case ("--nonblock", "run"), ("--nb", "run"): "use --no-wait"
+        case ("--once", "run"): "use --once-each PERIOD, --once-per DURATION or --slot TEXT"
+        case ("--verbose", "run"), ("--verbose", "lead"), ("-v", "run"), ("-v", "lead"):
+            "'dlock status' and 'dlock watch' show holders and waiters"
+        case ("-f", "release"): "a forced release needs --force, written in full"
+        default: nil
+        }
+    }
+}
