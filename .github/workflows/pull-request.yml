@@ -20,8 +20,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - run: test "$(swift run --traits Command dlock run hello -- echo ok)" = ok
       - run: swift build
-      - run: test "$(swift run dlock run hello -- echo ok)" = ok
       - run: swift test
 
   macos:
@@ -33,8 +33,8 @@ jobs:
           persist-credentials: false
       - name: Select the newest Xcode, for Swift 6.3
         run: sudo xcode-select --switch "$(printf '%s\n' /Applications/Xcode_*.app | grep -vi beta | sort -V | tail -n 1)"
+      - run: test "$(swift run --traits Command dlock run hello -- echo ok)" = ok
       - run: swift build
-      - run: test "$(swift run dlock run hello -- echo ok)" = ok
       - run: swift test
 
   # The whole check. It needs namespaces, mounts and an init that reaps orphans.

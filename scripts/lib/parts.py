@@ -61,6 +61,9 @@ SILENCE_LIMIT = 86_400 if IS_SOAK else 600
 HAS_IDLE_TIME = threading.Event()
 """Set when all other parts have ended. Until then a simulation may get no time at all, and its silence does not count."""
 
+RUNNING: set[str] = set()
+"""The names of the parts that have begun, and not ended."""
+
 # The longest first. Those that mostly wait, for servers, sessions and elections, stand between those that compute.
 PARTS = [
     Part("zookeeper-simulation", ("ZooKeeperSimulationTests",), only_computes=True),
@@ -173,6 +176,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     limit = SILENCE_LIMIT * (3 if part.only_computes else 1)
     log = logs / f"{part.name}.log"
     start = time.monotonic()
+    RUNNING.add(part.name)
     with log.open("w") as output:
         process = subprocess.Popen(
             command,
@@ -186,11 +190,23 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
             process.wait()
             output.write(f"\nerror: {part.name} hangs: no test has begun or ended for {minutes(limit)}\n")
     cpu = float(process.communicate()[0] or 0)
+    RUNNING.discard(part.name)
     outcome = Outcome(part, log, process.returncode, time.monotonic() - start)
     total, failed = outcome.counts()
     verdict = f"   {failed} FAILED" if failed else ""
     print(f"{part.name:22}{total:6} tests {minutes(outcome.seconds):>7} {cpu:6.0f} CPU s{verdict}", flush=True)
     return outcome
+
+
+def wait_for(some: list[concurrent.futures.Future[Outcome]], runs: list[concurrent.futures.Future[Outcome]], start: float) -> None:
+    """Waits for some of the runs. Says how far all of them are, whenever none has ended for a minute."""
+    pending = set(some)
+    while pending:
+        ended, pending = concurrent.futures.wait(pending, timeout=60, return_when=concurrent.futures.FIRST_COMPLETED)
+        if not ended:
+            done = sum(one.done() for one in runs)
+            names = ", ".join(sorted(RUNNING.copy()))
+            print(f"testing {minutes(time.monotonic() - start):>6}  {done} of {len(runs)} parts are done; running: {names}", flush=True)
 
 
 def main() -> int:
@@ -205,11 +221,14 @@ def main() -> int:
     parts = [part for part in PARTS if part.is_quick or not options.quick]
     # The largest loads of the soak need a core: 2,000 clients in one process cannot keep up their heartbeats with less.
     lanes = 1 if IS_SOAK else 2
+    print(f"Running the tests in {len(parts)} parts; their output is in {options.logs}.", flush=True)
+    start = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(max_workers=lanes) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=2) as idle:
         runs = [(idle if part.only_computes else pool).submit(run, part, options.bundle, options.logs) for part in parts]
         try:
-            concurrent.futures.wait([one for one, part in zip(runs, parts) if not part.only_computes])
+            wait_for([one for one, part in zip(runs, parts) if not part.only_computes], runs, start)
             HAS_IDLE_TIME.set()
+            wait_for(runs, runs, start)
             outcomes = [one.result() for one in runs]
         finally:
             # After Ctrl-C no further part begins.

@@ -1,65 +1,6 @@
 # shellcheck shell=bash
 # Sourced by the other scripts: makes sure that a program is there, or says what to do.
 
-# SwiftPM names the traits of a package to the compiler in the order of a set, which is another one in each process, and compiles
-# everything anew when that order has changed. With this the order stays.
-export SWIFT_DETERMINISTIC_HASHING=1
-
-# build_with_checks [OPTION...]: `swift build` with all traits, the integration tests, the examples, and warnings as errors.
-# Of its thousands of lines only errors are shown.
-build_with_checks() {
-    mkdir -p .build
-    [ ! -t 2 ] || echo "building (the first time for some minutes); the output is in .build/build.log" >&2
-    DISTRIBUTED_LOCKS_CHECK=1 swift build --enable-all-traits "$@" >.build/build.log 2>&1 && return 0
-    grep -a -A 6 'error:' .build/build.log >&2 || tail -n 30 .build/build.log >&2
-    echo "the build has failed; all of it is in .build/build.log" >&2
-    return 1
-}
-
-# build_quietly [OPTION...]: the debug build of scripts/test. The other scripts share it, since other options would recompile
-# everything. DLOCK_IS_BUILT says that the caller has run `scripts/test --build`, and that other scripts may be using it.
-build_quietly() {
-    [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
-    precompile_headers
-    local options=(
-        -Xcxx -include-pch -Xcxx "$PWD/.build/std.pch"
-        # A first build is fastest with one compiler run for each module.
-        -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -no-emit-module-separately-wmo
-        # This verifier checks the compiler's output, not our code.
-        -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify
-        # SwiftPM needs an index to discover tests, but none of C++ or of the system's modules.
-        --disable-index-store -Xswiftc -index-ignore-system-modules
-        -Xswiftc -index-store-path -Xswiftc "$(swift build --show-bin-path)/index/store"
-    )
-    # Debug information takes time to write and to link.
-    [ -n "${DLOCK_DEBUG_INFO:-}" ] || options+=(-debug-info-format none)
-    build_with_checks "${options[@]}" "$@"
-}
-
-# The 500 C++ files of BoringSSL spend most of their time in these headers. The options have to match SwiftPM's.
-precompile_headers() {
-    mkdir -p .build
-    printf '#include <%s>\n' algorithm array atomic functional iterator limits memory new optional string string_view \
-        type_traits utility variant vector >.build/std.new
-    # A newer file would recompile all of them.
-    cmp -s .build/std.new .build/std.h || cp .build/std.new .build/std.h
-    "$(swift_resources)/../../bin/clang" -O0 -fblocks -fPIC -std=c++17 -fpch-instantiate-templates \
-        -x c++-header .build/std.h -o .build/std.pch
-}
-
-# The program with all tests, which `build_quietly --build-tests` makes.
-test_bundle=.build/debug/swift-distributed-locksPackageTests.xctest
-
-# run_tests OPTION...: runs tests of that program. A background job of a shell ignores signals, and tests must not inherit that.
-run_tests() {
-    env --default-signal -u SWIFT_DETERMINISTIC_HASHING "$test_bundle" --testing-library swift-testing "$@"
-}
-
-# The folder `lib/swift` of the toolchain.
-swift_resources() {
-    swift -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p'
-}
-
 # Runs a command as root, with sudo where that is needed and possible.
 as_root() {
     if [ "$(id -u)" = 0 ]; then

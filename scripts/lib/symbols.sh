@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced after requirements.sh by the scripts that read the public declarations.
+# Sourced after requirements.sh and build.sh by the scripts that read the public declarations.
 
 libraries=(DistributedLocks LockStores RedisLocks ZooKeeperLocks PostgresLocks KubernetesLocks DistributedLocksTesting HistoryChecking)
 
@@ -10,10 +10,10 @@ extract_symbols() {
     shift
     require_swift
     require_command python3 python3
-    build_quietly
-    build=$(swift build --show-bin-path)
+    build_debug
+    build=$(realpath "${test_build:?}/debug")
     target=$(swift -print-target-info | python3 -c 'import json, sys; print(json.load(sys.stdin)["target"]["unversionedTriple"])')
-    while IFS= read -r map; do includes+=(-I "$(dirname "$map")"); done < <(find .build/checkouts -path '*/include/module.modulemap')
+    while IFS= read -r map; do includes+=(-I "$(dirname "$map")"); done < <(find "$test_build/checkouts" -path '*/include/module.modulemap')
     for map in "$build"/*.build/module.modulemap; do includes+=(-Xcc "-fmodule-map-file=$map"); done
     for library in "${libraries[@]}"; do
         swift symbolgraph-extract -module-name "$library" -minimum-access-level public -skip-synthesized-members "$@" \

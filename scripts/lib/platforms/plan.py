@@ -10,7 +10,7 @@ import re
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-BUILD = ROOT / ".build"
+BUILD = ROOT / ".build/tests"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -35,7 +35,7 @@ class Plan:
 def portable_targets() -> dict[str, pathlib.Path]:
     """The targets of the manifest without the switch of the check, with their folders."""
     environment = {name: value for name, value in os.environ.items() if name != "DISTRIBUTED_LOCKS_CHECK"}
-    text = subprocess.run(["swift", "package", "dump-package"], cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE).stdout
+    text = subprocess.run(["swift", "package", "--scratch-path", BUILD, "dump-package"], cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE).stdout
     return {
         target["name"]: ROOT / (target.get("path") or f"{'Tests' if target['type'] == 'test' else 'Sources'}/{target['name']}")
         for target in json.loads(text)["targets"]
