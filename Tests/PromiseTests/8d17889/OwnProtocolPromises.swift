@@ -140,6 +140,26 @@ private protocol OwnResourcePool {
 
 extension ResourcePool: OwnResourcePool {}
 
+/// Without `NonisolatedNonsendingByDefault`, as here, this is also today's signature.
+private protocol PlainLock {
+    func withLock<Result: Sendable>(
+        timeout: Duration?,
+        _ body: sending @escaping (Lease) async throws -> Result
+    ) async throws -> Result
+}
+
+extension DistributedLock: PlainLock {}
+
+private protocol PlainPool {
+    associatedtype Resource
+    func withResource<Result: Sendable>(
+        timeout: Duration?,
+        _ body: sending @escaping @concurrent (Resource, Lease) async throws -> Result
+    ) async throws -> Result
+}
+
+extension ResourcePool: PlainPool {}
+
 @Suite struct OwnProtocolPromises {
     @Test func `A lock behind a protocol with the former signatures runs its body under the lock`() async throws {
         let lock = try LockService(MemoryStore()).lock("job")
