@@ -29,30 +29,52 @@ struct HistoryNotes: Sendable {
         }
     }
 
-    /// Applies the changes in order, in one update of the head.
+    /// Applies changes of different records.
     func apply(_ changes: [HistoryChange]) async throws {
+        var rest = changes.count > 1 ? try await reduced(changes) : changes
+        while !rest.isEmpty { rest = try await updateHead(rest) }
+    }
+
+    /// The changes without the additions that need no write.
+    private func reduced(_ changes: [HistoryChange]) async throws -> [HistoryChange] {
+        // An earlier attempt may have added some of them, and moved them on into an archive.
+        let stored = Set(try await allRecords().map(\.id))
+        let (additions, others) = Self.split(changes.map { stored.contains($0.id) ? $0.asUpdate : $0 })
+        // Earlier additions would be pushed out at once.
+        return others + additions.suffix(archives.count * HistoryPage.capacity)
+    }
+
+    /// Changes the stored records, and adds as many as fit into the head.
+    ///
+    /// Only a head as it is stored moves into an archive. So an update that is interrupted loses no record.
+    ///
+    /// - Returns: The additions that are left.
+    private func updateHead(_ changes: [HistoryChange]) async throws -> [HistoryChange] {
+        var rest: [HistoryChange] = []
         try await head.update { note in
-            var pages = [try await headPage(note.bytes)]
-            // A retry finds a single new record in the head. Of several, it may have archived the first ones.
-            let known = try await changes.count > 1 ? Set(archived().flatMap(\.records).map(\.id)) : []
-            var ofArchives: [HistoryChange] = []
-            for change in changes {
-                if pages.indices.contains(where: { change.apply(to: &pages[$0]) }) { continue }
-                guard case .add(var record, let start) = change, !known.contains(change.id) else {
-                    ofArchives.append(change)
-                    continue
-                }
+            var page = try await headPage(note.bytes)
+            let missing = changes.filter { !$0.apply(to: &page) }
+            let isUnchanged = missing.count == changes.count
+            let (additions, others) = Self.split(missing)
+            try await applyToArchives(others)
+            if isUnchanged, !additions.isEmpty, page.records.count == HistoryPage.capacity {
+                try await archives[Int(page.number % UInt64(archives.count))].update { _ in page.bytes }
+                page = HistoryPage(number: page.number &+ 1)
+            }
+            let room = HistoryPage.capacity - page.records.count
+            for case .add(var record, let start) in additions.prefix(room) {
                 let age = Int64(start.duration(to: service.clock.now) / .microseconds(1))
                 record.began = UnixTime(microseconds: note.storeTime.microseconds &- age)
-                Self.append(record, to: &pages)
+                page.records.append(record)
             }
-            try await applyToArchives(ofArchives)
-            let newest = pages.removeLast()
-            for full in pages.suffix(archives.count) {
-                try await archives[Int(full.number % UInt64(archives.count))].update { _ in full.bytes }
-            }
-            return ofArchives.count < changes.count ? newest.bytes : nil
+            rest = Array(additions.dropFirst(room))
+            return isUnchanged && additions.isEmpty ? nil : page.bytes
         }
+        return rest
+    }
+
+    private static func split(_ changes: [HistoryChange]) -> (additions: [HistoryChange], others: [HistoryChange]) {
+        (changes.filter(\.isAddition), changes.filter { !$0.isAddition })
     }
 
     private func headPage(_ bytes: [UInt8]) async throws -> HistoryPage {
@@ -62,14 +84,6 @@ struct HistoryNotes: Sendable {
             head.number = try await archived().map { $0.number &+ 1 }.max() ?? 0
         }
         return head
-    }
-
-    /// Appends a record to the last page, or to a new one if that is full.
-    private static func append(_ record: HoldRecord, to pages: inout [HistoryPage]) {
-        if let last = pages.last, last.records.count == HistoryPage.capacity {
-            pages.append(HistoryPage(number: last.number &+ 1))
-        }
-        pages[pages.count - 1].records.append(record)
     }
 
     private func applyToArchives(_ changes: [HistoryChange]) async throws {
@@ -84,10 +98,12 @@ struct HistoryNotes: Sendable {
         }
     }
 
-    private func read() async throws -> [HoldRecord] {
+    private func read() async throws -> [HoldRecord] { try await allRecords().suffix(Self.length) }
+
+    private func allRecords() async throws -> [HoldRecord] {
         // The head first: a record that moves meanwhile is read twice, and not missed.
         let newest = try await page(head.read())
-        return try await HistoryPage.merge(archived() + [newest]).suffix(Self.length)
+        return try await HistoryPage.merge(archived() + [newest])
     }
 
     private func archived() async throws -> [HistoryPage] {

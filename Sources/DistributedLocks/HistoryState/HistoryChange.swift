@@ -13,6 +13,15 @@ enum HistoryChange: Sendable {
         }
     }
 
+    var isAddition: Bool {
+        if case .add = self { true } else { false }
+    }
+
+    /// The same change for a record that is stored already.
+    var asUpdate: HistoryChange {
+        if case .add(let record, _) = self { .update(record) } else { self }
+    }
+
     /// Changes the record if the page has it, and returns whether it does.
     func apply(to page: inout HistoryPage) -> Bool {
         switch self {

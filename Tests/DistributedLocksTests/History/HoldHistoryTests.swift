@@ -127,17 +127,37 @@ import Testing
         for task in tasks { task.cancel() }
     }
 
-    @Test(arguments: 0..<6)
-    func `A shared write that is repeated after a lost reply records each holder once`(_ write: Int) async throws {
-        let faults = Array(repeating: Fault.delayedReply(.milliseconds(10)), count: write + 1) + [.lostReply]
+    @Test(arguments: 1..<9, [Fault.lostReply, .lostRequest])
+    func `A shared write that is repeated records each holder once`(_ write: Int, _ fault: Fault) async throws {
+        let faults = Array(repeating: Fault.delayedReply(.milliseconds(10)), count: write) + [fault]
         for fault in faults { try clients[0].line.inject(fault, into: .writeNote) }
-        let tasks = try readers(10)
+        let tasks = try readers(8)
         await scene.clock.advance(by: .seconds(4))
         var tokens: [FencingToken] = []
         for task in tasks { tokens.append(try await task.value) }
+        tokens.sort()
+        for _ in 0..<2 { tokens.append(try await recordOne(on: locks)) }
         let records = try await history()
-        #expect(records.map(\.token).sorted() == tokens.sorted())
+        #expect(records.map(\.token) == tokens)
         #expect(records.allSatisfy { $0.outcome == .ended(code: 0) })
+    }
+
+    @Test(arguments: 1..<8)
+    func `A process that dies in a shared write hides no later record`(_ writes: Int) async throws {
+        try clients[0].line.keepInjecting(.delayedReply(.milliseconds(100)), into: [.writeNote])
+        let tasks = try readers(40)
+        await scene.clock.advance(by: .milliseconds(100 * writes + 50))
+        clients[0].line.cutOff()
+        await scene.clock.advance(by: .seconds(60))
+        for _ in 0..<4 {
+            let token = try await recordOne(on: clients[1].service)
+            #expect(try await history().last?.token == token)
+        }
+        for task in tasks { task.cancel() }
+    }
+
+    private func recordOne(on locks: LockService) async throws -> FencingToken {
+        try await locks.lock("nightly").withLock { lease in try await locks.record(lease) { lease.fencingToken } }
     }
 
     @Test func `With a manual clock and the default configuration, a wait is measured on that clock`() async throws {
