@@ -147,7 +147,7 @@ import ZooKeeperLocks
                 return "first"
             }
             try await closing(LockService(store)) { locks in
-                await expectError("unreachable", saying: "the password closure has not returned within") {
+                await expectError("unreachable", saying: "the password closure has not returned") {
                     try await locks.lock("a").acquire(timeout: .seconds(3))
                 }
                 isStuck.withLock { $0 = false }
@@ -169,6 +169,9 @@ import ZooKeeperLocks
             let locks = LockService(store)
             let waiter = Task { try await locks.lock("a").acquire() }
             try await waitUntil("the call") { running.withLock { $0 > 0 } }
+            await expectError("unreachable", saying: "the password closure has not returned in time") {
+                try await locks.lock("b").acquire(timeout: .milliseconds(100))
+            }
             await locks.close()
             await #expect(throws: LockError.closed(store: store.label)) { try await waiter.value }
             try await waitUntil("its cancellation") { running.withLock { $0 == 0 } }

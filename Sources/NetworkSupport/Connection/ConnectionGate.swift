@@ -22,6 +22,7 @@ public import Synchronization
         var isFull = false
         var isHopeless = false
         var isPaused = false
+        var awaitsPassword = false
         var isClosed = false
         /// How many requests wait for longer than a round, and whether a warning about that has been logged.
         var patientCount = 0
@@ -162,6 +163,11 @@ public import Synchronization
         state.withLock { $0.isInRound = true }
     }
 
+    /// Whether a login waits for its password closure.
+    func setAwaitsPassword(_ awaitsPassword: Bool) {
+        state.withLock { $0.awaitsPassword = awaitsPassword }
+    }
+
     /// One address has failed.
     func attemptFailed(_ failure: ConnectionFailure) { log("Cannot connect", failure) }
 
@@ -238,7 +244,11 @@ public import Synchronization
         }
         if Task.isCancelled { throw RequestFailure.cancelled }
         if let result { return try result.get() }
-        let error = lastError ?? LockError.unreachable(store: store, reason: "no connection in time")
+        let error = state.withLock { state in
+            let late = LockError.unreachable(store: store, reason: "the password closure has not returned in time")
+            if state.awaitsPassword { return late }
+            return state.lastError ?? .unreachable(store: store, reason: "no connection in time")
+        }
         guard case .unreachable(_, let reason) = error, let note else { throw error }
         throw LockError.unreachable(store: store, reason: "\(reason); \(note)")
     }

@@ -15,6 +15,9 @@ package protocol ConnectionOwner: AnyObject {
     /// opened, or another one is used or greeted, or none is needed.
     func dropped(_ link: Int)
 
+    /// A connection has ended before its greeting. Returns the reason, with what the server has said unasked.
+    func explain(_ end: ConnectionFailure, of link: Int) -> ConnectionFailure
+
     /// All names are being looked up, and all addresses tried.
     func roundBegan()
 
@@ -28,6 +31,9 @@ package protocol ConnectionOwner: AnyObject {
 }
 
 extension ConnectionOwner {
+    /// The reason as it is.
+    package func explain(_ end: ConnectionFailure, of link: Int) -> ConnectionFailure { end }
+
     /// Does nothing.
     package func roundBegan() {}
 
@@ -222,9 +228,16 @@ package final class Reconnector<Connection: Sendable> {
         links[attempt]?.passwordRequest = PasswordRequest(provider, on: platform, timers: timers) { [weak self] in
             self?.passwordArrived($0, for: attempt)
         }
+        notePasswordRequests()
+    }
+
+    private func notePasswordRequests() {
+        gate.setAwaitsPassword(links.values.contains { $0.passwordRequest != nil })
     }
 
     private func passwordArrived(_ outcome: PasswordRequest.Outcome, for attempt: Int) {
+        links[attempt]?.passwordRequest = nil
+        notePasswordRequests()
         switch outcome {
         case .success(let password):
             plan.greetingResumed(attempt, at: clock.now)
@@ -248,14 +261,18 @@ package final class Reconnector<Connection: Sendable> {
     @discardableResult
     private func close(_ attempt: Int) -> Link? {
         let link = links.removeValue(forKey: attempt)
-        link?.passwordRequest?.cancel()
+        if let request = link?.passwordRequest {
+            request.cancel()
+            notePasswordRequests()
+        }
         link?.transport?.close()
         return link
     }
 
     private func ended(_ attempt: Int, _ failure: ConnectionFailure) {
         guard let link = links[attempt] else { return }
-        if link.isOwned { link.receiver.onEnd(failure) } else { failed(attempt, failure) }
+        if link.isOwned { return link.receiver.onEnd(failure) }
+        failed(attempt, owner?.explain(failure, of: attempt) ?? failure)
     }
 
     private func reschedule() {

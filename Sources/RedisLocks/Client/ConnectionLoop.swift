@@ -108,6 +108,11 @@ final class ConnectionLoop: ConnectionOwner {
         end(link, ConnectionFailure(.passing, "the connection was closed"))
     }
 
+    func explain(_ end: ConnectionFailure, of link: Int) -> ConnectionFailure {
+        guard let reader = links[link]?.reader else { return end }
+        return Greeter.explain(reader.failure ?? end, hasHeard: reader.hasHeard)
+    }
+
     func roundBegan() { conflicts.roundBegan() }
 
     func roundFailed() -> LockError? {

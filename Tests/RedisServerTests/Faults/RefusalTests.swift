@@ -121,6 +121,15 @@ import Testing
                 let text = await expectError("unreachable") { try await scene.store.acquire(FaultScene.request(.none)) }
                 return text.contains("max number of clients")
             }
+            // The same while the login waits for its password.
+            var configuration = try RedisConfiguration(url: "redis://\(scene.server.address)")
+            configuration.credentials = ServerCredentials(timeout: .seconds(600)) {
+                try await Task.sleep(for: .seconds(600))
+                return "never"
+            }
+            _ = try await closing(LockService(try RedisStore(configuration))) { locks in
+                await expectError("unreachable", saying: "max number of clients") { try await locks.list() }
+            }
             others.removeAll()
             try await scene.expectHealthy()
         }
