@@ -12,13 +12,7 @@ extension DLock {
         guard let first = words.first else { return }
         if first.utf8.first == UInt8(ascii: "-") {
             guard !isForRoot(first) else { return }
-            guard let command = words.first(where: commands.contains) else {
-                if ["-v", "-V"].contains(first) { throw ValidationError("unknown option '\(first)'; use --version") }
-                throw ValidationError("'\(printable(name(ofOption: first)))' needs a command before it. \(runAdvice)")
-            }
-            throw ValidationError(
-                "options go after the command: dlock \(command) \(printable(name(ofOption: first))) ..."
-            )
+            throw ValidationError(explainOptionFirst(words, commands))
         }
         guard let word = first == "help" ? words.dropFirst().first : first, word.utf8.first != UInt8(ascii: "-"),
             !commands.contains(word)
@@ -75,6 +69,36 @@ extension DLock {
         // An abbreviation stays as it is.
         guard text.dropFirst().first?.isLowercase == true else { return message }
         return _errorPrefix + text.prefix(1).lowercased() + text.dropFirst()
+    }
+
+    /// The message for a command line that begins with an option.
+    private static func explainOptionFirst(_ words: [String], _ commands: [String]) -> String {
+        let option = printable(name(ofOption: words[0]))
+        if let command = command(after: words, among: commands) {
+            return "options go after the command: dlock \(command) \(option) ..."
+        }
+        if runOption(words[0]) != nil { return "'\(option)' needs a command before it. \(runAdvice)" }
+        let nearest = Spelling.nearest(to: String(option.drop { $0 == "-" }), among: ["help", "version"])
+        let guess = ["-v", "-V"].contains(option) ? "version" : nearest
+        return "unknown option '\(option)'" + (guess.map { suggestion("--\($0)") } ?? ". \(runAdvice)")
+    }
+
+    /// The first word that is neither an option nor its value, if that is a command.
+    private static func command(after words: [String], among commands: [String]) -> String? {
+        var rest = words[...]
+        while let word = rest.popFirst(), word != "--" {
+            guard word.hasPrefix("-") else { return commands.contains(word) ? word : nil }
+            let hasOwnValue = word.hasPrefix("--") ? word.contains("=") : word.count > 2
+            if runOption(word)?.value != nil, !hasOwnValue { rest = rest.dropFirst() }
+        }
+        return nil
+    }
+
+    /// The option of `dlock run` that a word such as `-w`, `-w5` or `--wait=5` begins with.
+    private static func runOption(_ word: String) -> RunOption? {
+        RunOption.ofRun.first { option in
+            name(ofOption: word) == "--\(option.name)" || option.letters.contains { word.hasPrefix("-\($0)") }
+        }
     }
 
     private static let runAdvice = "To hold a lock, use: dlock run [OPTIONS] NAME -- COMMAND"

@@ -40,8 +40,11 @@ public struct StoreRegistry: Sendable {
 
     /// The disabled store that a URL names.
     package func disabledStore(of text: String) -> StoreTrait? {
-        guard let colon = text.unicodeScalars.firstIndex(of: ":") else { return nil }
-        let scheme = text[..<colon].lowercased()
+        guard !disabledStores.isEmpty, kind(of: text) == nil else { return nil }
+        // PostgreSQL also reads `jdbc:postgresql://` and `postgresql+psycopg://`.
+        let url = text.lowercased().trimmingPrefix("jdbc:").unicodeScalars
+        guard let colon = url.firstIndex(of: ":") else { return nil }
+        let scheme = String(url[..<colon].prefix { $0 != "+" })
         return disabledStores.first { $0.schemes.contains(scheme) }
     }
 

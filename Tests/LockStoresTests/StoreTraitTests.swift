@@ -22,7 +22,8 @@ import Testing
         ("zookeeper://zk1/locks", "traits: [\"ZooKeeper\"]"), ("db1:6379", "redis://db1:6379"),
         ("redis//db1", "redis://host"), ("redis/0", "redis://host"), ("reddis://db1", "did you mean redis?"),
         ("host=/run/postgresql dbname=shop password=PW", "postgres://host"),
-        ("jdbc:postgresql://db1/shop?password=PW", "postgres://host"),
+        ("jdbc:postgresql://db1/shop?password=PW", "traits: [\"Postgres\"]"),
+        ("postgresql+psycopg://db1", "traits: [\"Postgres\"]"),
     ])
     func `A disabled store is refused with advice, and never taken for a folder`(_ text: String, _ says: String) {
         let error = #expect(throws: LockError.self) { try registry.store(at: text.replacing("PW", with: "S3cr3t")) }

@@ -3,13 +3,19 @@ import LockStores
 /// A command names a store that this `dlock` was built without.
 struct DisabledStoreError: ExitingError {
     let store: StoreTrait
+    /// The variable or file that names the store; `nil` for the command line.
+    var source: String?
     /// The stores that this build lacks.
     var disabledStores = StoreRegistry.standard.disabledStores
 
     var exitCode: Int32 { DLockExit.usage }
 
     var description: String {
-        "this dlock was built without \(store.storeName). To add it, run this in its checkout: \(buildCommand)"
+        let origin = source.map { ", which \($0) names" } ?? ""
+        return """
+            this dlock was built without \(store.storeName)\(origin). In its checkout, run '\(buildCommand)', and then \
+            call .build/debug/dlock
+            """
     }
 
     /// Builds `dlock` with the traits of this build, and with that of the store.

@@ -114,7 +114,15 @@ extension StoreNaming {
         _ environment: @escaping (String) -> String?
     ) throws -> StoreChoice {
         let registry = StoreRegistry.standard
-        if let store = registry.disabledStore(of: text.withoutUnseenEnds) { throw DisabledStoreError(store: store) }
+        if let store = registry.disabledStore(of: text.withoutUnseenEnds) {
+            let place: String? =
+                switch source {
+                case .variable: "DLOCK_STORE"
+                case .file: StoreFile.system.path
+                case .argument, .none: nil
+                }
+            throw DisabledStoreError(store: store, source: place)
+        }
         let store = try registry.store(at: text, environment: environment)
         return StoreChoice(store: store, kind: registry.kind(of: text), source: source, text: text)
     }

@@ -27,7 +27,7 @@ struct ReleaseCommand: AsyncParsableCommand {
     )
 
     @OptionGroup var store: StoreOptions
-    @Flag(help: "Release the locks, whichever client holds them. It may still be running.")
+    @Flag(help: "Release the locks, whichever client holds them. The holder may still be running.")
     var force = false
     @Flag(help: "Exit with 0 even if a lease has ended or is empty: for cleanup steps.")
     var ifHeld = false

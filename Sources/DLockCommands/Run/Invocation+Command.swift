@@ -30,6 +30,8 @@ extension Invocation {
     /// The message for a command that could not be started. Without `--` the name may have been forgotten.
     func explain(_ error: ChildLaunchError) -> String {
         guard error.isAboutCommand, leases.isEmpty, line == nil, words.first != "--" else { return error.description }
+        // A file that only lacks its mode is the more likely mistake, unless the name is a program too.
+        if case .notExecutable = error, !isNameAProgram { return error.description }
         return "\(error); \"\(name)\" was taken as the name of the lock: dlock \(verb.rawValue) NAME -- COMMAND"
     }
 
@@ -44,7 +46,8 @@ extension Invocation {
     /// The label that others see: `--label`, or the name of the command.
     var holderLabel: String? {
         if let label { return label.isEmpty ? nil : label }
-        let program = line.flatMap(ShellLine.firstProgram) ?? commandBytes.first?.bytes ?? []
+        let ofLine = line.flatMap { ShellLine.firstProgram(of: $0.text) }
+        let program = ofLine.map { Array($0.utf8) } ?? commandBytes.first?.bytes ?? []
         let name = program.split(separator: UInt8(ascii: "/")).last ?? []
         let text = String(decoding: name, as: UTF8.self)
         var end = text.startIndex
@@ -62,7 +65,11 @@ extension Invocation {
     /// Whether the name may have been left out, as in `dlock run -- echo hi`: a program follows the only `--`.
     var isNameMeantAsCommand: Bool {
         guard nameFollowsDashes, let first = words.first, first != "--" else { return false }
-        return ExecutableSearch.candidates(for: ByteString(name.bytes), path: ChildEnvironment.inherited["PATH"])
+        return isNameAProgram
+    }
+
+    private var isNameAProgram: Bool {
+        ExecutableSearch.candidates(for: ByteString(name.bytes), path: ChildEnvironment.inherited["PATH"])
             .contains { Self.isProgram($0.text) }
     }
 

@@ -1,27 +1,29 @@
 /// The line of `dlock run -c`.
 enum ShellLine {
-    private static let blanks = Set(" \t\n".utf8)
-    private static let signs = Set("_-+./".utf8)
+    /// Commands that only prepare the work.
+    private static let preparations: Set<Substring> = ["cd", "set", "umask", ".", "source"]
+    /// Words before a program.
+    private static let prefixes: Set<Substring> = ["exec", "time"]
+    /// Words of the shell, after which only a shell can find the program.
+    private static let keywords: Set<Substring> = ["if", "for", "while", "until", "case", "export", "trap", "eval"]
 
-    /// The first program of a line, after `cd FOLDER &&` and `exec`.
+    /// The first program of a line, after such commands as `cd /srv &&` and `set -e;`.
     ///
-    /// - Returns: `nil` if only a shell can tell. Quotes and assignments are never read, since they may hold a secret.
-    static func firstProgram(of line: ByteString) -> [UInt8]? {
-        var words = line.bytes.split(whereSeparator: blanks.contains).map { Array($0) }[...]
-        let start = Array(words.prefix(3))
-        if start.count == 3, start[0] == Array("cd".utf8), isPlain(start[1]), start[2] == Array("&&".utf8) {
-            words.removeFirst(3)
+    /// - Returns: `nil` if only a shell can tell. Nothing after a quote or an assignment is read: it may be a secret.
+    static func firstProgram(of line: String) -> Substring? {
+        for command in line.replacing("&&", with: ";").split(whereSeparator: { $0 == ";" || $0.isNewline }) {
+            let words = command.split(whereSeparator: \.isWhitespace).drop(while: prefixes.contains)
+            guard let first = words.first else { continue }
+            if preparations.contains(first) {
+                guard words.allSatisfy(isPlain) else { return nil }
+                continue
+            }
+            return isPlain(first) && !keywords.contains(first) && !first.hasPrefix("-") ? first : nil
         }
-        if words.first == Array("exec".utf8) { words.removeFirst() }
-        guard var program = words.first else { return nil }
-        if program.last == UInt8(ascii: ";") { program.removeLast() }
-        return isPlain(program) ? program : nil
+        return nil
     }
 
-    private static func isPlain(_ word: [UInt8]) -> Bool {
-        word.allSatisfy { byte in
-            let character = Character(Unicode.Scalar(byte))
-            return signs.contains(byte) || character.isASCII && (character.isLetter || character.isNumber)
-        }
+    private static func isPlain(_ word: Substring) -> Bool {
+        word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-+./~".contains($0)) }
     }
 }

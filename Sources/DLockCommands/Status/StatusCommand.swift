@@ -14,8 +14,8 @@ struct StatusCommand: AsyncParsableCommand {
             Example:
               dlock status backup
 
-            The exit code is 0 whether the lock is held or free. Scripts test that with 'dlock wait -n', --held-here or \
-            --inside.
+            The exit code is 0 whether the lock is held or free. In a script, 'dlock wait -n backup' exits with 75 if \
+            it is held.
 
             These lines at the beginning of a script run all of it under a lock:
               dlock status --inside backup ||

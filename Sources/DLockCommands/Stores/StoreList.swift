@@ -19,7 +19,8 @@ struct StoreList {
             lines += ["", "\(store.storeName):", "  Not in this build. To add it:"]
             lines.append("  " + DisabledStoreError(store: store).buildCommand)
         }
-        let more = "For the options of a store's URLs, name the store: dlock stores redis"
+        guard let example = kinds.first(where: { !$0.options.isEmpty })?.schemes.first else { return lines }
+        let more = "For the options of a store's URLs, name the store: dlock stores \(example)"
         return lines + [""] + TextWidth.wrap(more, to: columns)
     }
 

@@ -35,6 +35,11 @@ import Testing
         (["help", "statsu"], "there is no command 'statsu'. Did you mean 'status'?"),
         (["backup"], "there is no command 'backup'; the commands are run, lead, "),
         (["--store=redis://:secret@db1", "run", "x"], "options go after the command: dlock run --store ..."),
+        (["--store", "/x", "status", "x"], "options go after the command: dlock status --store ..."),
+        (["-n", "backup", "--", "git", "status"], "'-n' needs a command before it. To hold a lock, use: dlock run"),
+        (["-w", "5", "backup", "make", "check"], "'-w' needs a command before it."),
+        (["--hlep"], "unknown option '--hlep'. Did you mean '--help'?"),
+        (["-version"], "unknown option '-version'. Did you mean '--version'?"),
         (["-n", "run", "x"], "options go after the command: dlock run -n ..."),
     ])
     func `A command line without its command is answered with the one that may be meant`(

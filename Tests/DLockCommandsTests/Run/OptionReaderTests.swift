@@ -186,7 +186,8 @@ import Testing
 
     @Test(arguments: [
         ("pg_dump mydb | gzip", "pg_dump"), ("  /usr/bin/make; ls", "make"), ("cd /srv && exec ./job.sh -v", "job.sh"),
-        ("PASSWORD='a secret' psql", nil), ("cd 'a && secret' && ls", "cd"), ("$(cat secret)", nil), ("", nil),
+        ("PASSWORD='a secret' psql", nil), ("cd 'a && secret' && ls", nil), ("set -e; cd ~\n./job", "job"),
+        ("for a in b; do c; done", nil), ("exec -a b c", nil), ("$(cat secret)", nil), ("", nil),
     ])
     func `The label of a shell line is its first program, or else the shell`(_ line: String, _ label: String?) throws {
         for request in [try command("-c", line, "x"), try command("x", "-c", line)] {

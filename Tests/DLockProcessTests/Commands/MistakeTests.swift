@@ -102,7 +102,7 @@ import Testing
 
     @Test(arguments: [
         ("-n backup true", "dlock run [OPTIONS] NAME -- COMMAND"), ("backup true", "dlock run [OPTIONS] NAME"),
-        ("lock backup true", "dlock run [OPTIONS] NAME"), ("-V", "use --version"),
+        ("lock backup true", "dlock run [OPTIONS] NAME"), ("-V", "Did you mean '--version'?"),
         ("run --timeout 5 a true", "--wait limits the wait for the lock, and --hold-at-most"),
         ("run --max-time=5 a true", "--hold-at-most limits the command"), ("run --verbose a true", "'dlock status'"),
         ("run --once a true", "--once-each PERIOD"), ("wait --timeout 5 a", "--wait limits"),
