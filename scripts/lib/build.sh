@@ -30,23 +30,23 @@ build_with_checks() {
 }
 
 # report_progress FOLDER: prints a line about the build in that folder every 15 seconds, until its input ends.
+# SwiftPM's own counter is no guide: there a module counts as little as a C file.
 report_progress() {
-    local start=$SECONDS status elapsed
+    local folder=$1 start=$SECONDS size='' text='fetching packages and planning' status elapsed plan
     while true; do
         status=0
         read -r -t 15 || status=$?
         # Above 128 is a timeout.
         [ "$status" -gt 128 ] || return 0
+        if [ -z "$size" ] && grep -aq '^Building for' "$folder/build.log"; then
+            for plan in "$folder"/{debug,release}.yaml; do
+                [ ! -f "$plan" ] || size=$(awk -f scripts/lib/build-size.awk "$plan")
+            done
+        fi
+        [ -z "$size" ] || text=$(awk -v size="$size" -f scripts/lib/build-progress.awk "$folder/build.log")
         elapsed=$((SECONDS - start))
-        printf 'building %2d:%02d  %s\n' $((elapsed / 60)) $((elapsed % 60)) "$(describe_build "$1")"
+        printf 'building %2d:%02d  %s\n' $((elapsed / 60)) $((elapsed % 60)) "$text"
     done
-}
-
-# describe_build FOLDER: how far the build is. SwiftPM's own counter is no guide: a module counts as little as a C file.
-describe_build() {
-    local plan
-    for plan in "$1"/{debug,release}.yaml /dev/null; do [ ! -f "$plan" ] || break; done
-    awk -f scripts/lib/progress.awk "$plan" "$1/build.log"
 }
 
 # build_debug [OPTION...]: the debug build of scripts/test. The other scripts share it, since other options would recompile

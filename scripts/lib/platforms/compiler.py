@@ -72,7 +72,7 @@ class Compiler:
 
     def clang(self, path: pathlib.Path) -> list[str]:
         command: list[Word] = [TOOLCHAIN / "../../bin/clang", "-target", self.system.triple, "-fsyntax-only", "-Wall"]
-        return problems([*command, "-fno-color-diagnostics", *self.c_options, f"-I{path.parent}/include", path])
+        return problems([*command, "-fno-color-diagnostics", "-DTRAIT_IS_ENABLED", *self.c_options, f"-I{path.parent}/include", path])
 
     def prepare(self) -> list[str]:
         """Makes everything that the modules of this package import."""

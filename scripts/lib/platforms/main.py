@@ -72,7 +72,7 @@ def main() -> int:
     package = plan.read()
     compilers = [Compiler(name, SYSTEMS[name], package, options.headers.resolve()) for name in options.systems or SYSTEMS]
     largest_first = sorted(package.modules.values(), key=lambda module: -len(module.files))
-    c_files = [path for folder in package.c_folders.values() for path in folder.glob("*.c")]
+    c_files = {path for folder in package.c_folders.values() for path in folder.glob("*.c")}
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         jobs = {compiler: [pool.submit(declare, compiler)] for compiler in compilers}
         for compiler in compilers:
