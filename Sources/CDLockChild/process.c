@@ -70,6 +70,22 @@ int dlock_process_prepare(void) {
     return dlock_signals_prepare();
 }
 
+static void *call_function(void *function) {
+    ((void (*)(void))function)();
+    return NULL;
+}
+
+void dlock_process_leave_forked_thread(void (*rest)(void)) {
+    pthread_t thread;
+    if (dlock_first_number() == getpid() || pthread_create(&thread, NULL, call_function, (void *)rest) != 0) {
+        return;
+    }
+    // It stays, since /proc/self is of no use once the first thread has ended.
+    for (;;) {
+        pause();
+    }
+}
+
 void dlock_process_share_heap(void) {
 #ifdef __GLIBC__
     mallopt(M_ARENA_MAX, 1);

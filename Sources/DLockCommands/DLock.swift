@@ -70,6 +70,11 @@ public struct DLock: AsyncParsableCommand {
     /// To be called first thing on the main thread: signals must be blocked before any other thread exists.
     public static func runAndExit() -> Never {
         SignalSource.blockAll()
+        dlock_process_leave_forked_thread { DLock.runTasks() }
+        runTasks()
+    }
+
+    private static func runTasks() -> Never {
         dlock_executor_install()
         LeaseClock.useAsContinuous(TimerThread())
         Task {

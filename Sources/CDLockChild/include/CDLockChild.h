@@ -24,6 +24,14 @@
 /// @return 0, or an `errno` value; signals cannot be received then. `EMFILE` if the limit of open files is too low.
 int dlock_process_prepare(void);
 
+/// If `dlock_process_prepare` has returned in a forked process: calls `rest` on a new thread, and parks the calling one for good.
+///
+/// The Swift runtime remembers each thread's id, and its locks give that id to the kernel. The thread that has forked still
+/// has the id of its parent, so it would spin or trap at its first contended lock.
+///
+/// It returns if this process is not forked, or if there is no thread to be had; then nothing contends with the caller either.
+void dlock_process_leave_forked_thread(void (*rest)(void));
+
 /// Lets all threads of this process share one heap.
 ///
 /// For a process that lives for some milliseconds, a heap for each thread takes longer to make than it saves. Only the C library

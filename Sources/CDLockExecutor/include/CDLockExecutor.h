@@ -8,10 +8,10 @@
 /// By default tasks run on the queues of libdispatch. Its event thread wakes once a second, and aborts the process if a task waits
 /// while /proc cannot be read, or no descriptor is left to read it. Does nothing outside Linux.
 ///
-/// Call it on the main thread, before the first task.
+/// Call it before the first task.
 void dlock_executor_install(void);
 
-/// Runs tasks on the calling thread until the process ends. The main thread calls it after `dlock_executor_install`.
+/// Runs tasks on the calling thread until the process ends. Call it after `dlock_executor_install`.
 void dlock_executor_run(void) __attribute__((noreturn));
 
 /// Makes a timer that keeps counting while the machine is suspended.

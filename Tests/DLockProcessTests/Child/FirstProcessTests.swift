@@ -36,6 +36,17 @@ struct FirstProcessTests {
         #expect(try await run("trap 'exit 8' USR1; kill -USR1 1; while :; do sleep 0.01; done").exitCode == 8)
     }
 
+    /// `dlock run` has the same threads, but they seldom meet.
+    @Test func `Its threads can contend for the locks of the Swift runtime`() async throws {
+        let bench = [
+            CommandLineTool.path, "bench", "--store", "memory:", "--scenario", "handoff", "--duration", "300ms",
+        ]
+        for _ in 0..<6 {
+            let result = try await runProgram(["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"] + bench)
+            #expect(result.exitCode == 0, "\(result.output)")
+        }
+    }
+
     @Test func `The lock is free afterwards`() async throws {
         _ = try await run("exit 0")
         #expect(try await tool.run("run", "--no-wait", "name", "--", "true").exitCode == 0)
