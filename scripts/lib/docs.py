@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 # The longest that the first page may be.
-README_LINES = 130
+README_LINES = 120
 # The most words, as `wc -w` counts them, that a page in docs/ or in the root may have.
 PAGE_WORDS = 2_600
 
