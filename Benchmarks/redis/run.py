@@ -7,17 +7,17 @@ meanwhile. The clients of one scenario follow each other, so that they meet the 
     run.py SECONDS ROUNDS LIMIT DLOCK
 """
 
-import ctypes
 import json
 import os
 import re
-import signal
 import socket
 import subprocess
 import sys
-import tempfile
-import time
+from contextlib import ExitStack
 from pathlib import Path
+
+from Benchmarks.servers import redis
+from Benchmarks.servers.processes import temporary_folder
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -44,45 +44,16 @@ def note(text: str) -> None:
     print(text, file=sys.stderr, flush=True)
 
 
-class Server:
-    """A redis-server on a free port of the loopback interface, which ends with this process."""
+class Server(redis.Server):
+    """A server with one lasting connection for its statistics, so that asking for them costs it little."""
 
-    def __init__(self, folder: str) -> None:
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            self.port = probe.getsockname()[1]
-        self.process = subprocess.Popen(
-            ["redis-server", "--port", str(self.port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"],
-            cwd=folder,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL,
-            preexec_fn=Server.die_with_parent,
-        )
+    def __init__(self, stack: ExitStack) -> None:
+        super().__init__(stack)
         self.connection = self.connect()
         self.stream = self.connection.makefile("rb")
 
-    @staticmethod
-    def die_with_parent() -> None:
-        pr_set_pdeathsig = 1
-        ctypes.CDLL(None).prctl(pr_set_pdeathsig, signal.SIGTERM)
-
     def connect(self) -> socket.socket:
-        for _ in range(200):
-            if self.process.poll() is not None:
-                sys.exit("run.py: redis-server did not start")
-            try:
-                return socket.create_connection(("127.0.0.1", self.port), timeout=10)
-            except ConnectionRefusedError:
-                time.sleep(0.05)
-        sys.exit("run.py: redis-server does not answer")
-
-    def stop(self) -> None:
-        self.process.terminate()
-        try:
-            self.process.wait(10)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+        return socket.create_connection(("127.0.0.1", self.port), timeout=10)
 
     def command(self, *words: str) -> str:
         self.connection.sendall(" ".join(words).encode() + b"\r\n")
@@ -97,10 +68,6 @@ class Server:
     def calls(self) -> dict[str, int]:
         found = re.findall(r"^cmdstat_(\S+?):calls=(\d+)", self.command("INFO", "commandstats"), re.M)
         return {name: int(calls) for name, calls in found if name not in OVERHEAD}
-
-    def pin(self, cores: set[int]) -> None:
-        for thread in os.listdir(f"/proc/{self.process.pid}/task"):
-            os.sched_setaffinity(int(thread), cores)
 
 
 def expanded(path: Path) -> str:
@@ -130,7 +97,7 @@ class Bench:
     def run(self, name: str, command: list[str], pinned: bool) -> None:
         if name in self.refused:
             return
-        self.server.pin({self.cores[1]} if pinned else set(self.cores))
+        self.server.process.pin({self.cores[1]} if pinned else set(self.cores))
         self.server.command("FLUSHALL")
         self.server.command("CONFIG", "RESETSTAT")
         cpu = self.server.cpu_seconds()
@@ -210,19 +177,13 @@ class Bench:
 
 def main() -> None:
     seconds, rounds, limit, dlock = sys.argv[1:]
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: sys.exit(1))
     if os.getloadavg()[0] > 0.5:
         note("the machine is busy with something else (load {:.1f}): expect nonsense".format(os.getloadavg()[0]))
-    with tempfile.TemporaryDirectory() as folder:
-        server = Server(folder)
-        try:
-            bench = Bench(server, seconds, limit, dlock, folder)
-            for index in range(int(rounds)):
-                note(f"redis: round {index + 1} of {rounds}")
-                bench.round()
-        finally:
-            server.stop()
+    with ExitStack() as stack:
+        bench = Bench(Server(stack), seconds, limit, dlock, str(temporary_folder(stack)))
+        for index in range(int(rounds)):
+            note(f"redis: round {index + 1} of {rounds}")
+            bench.round()
 
 
 if __name__ == "__main__":

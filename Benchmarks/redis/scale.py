@@ -8,14 +8,12 @@ one with few and one with many, do the same work in turn; each factor is the med
 """
 
 import contextlib
-import signal
 import socket
 import statistics
 import sys
-import tempfile
 import threading
 
-from run import LUA, Server, expanded
+from Benchmarks.redis.run import LUA, Server, expanded
 
 HELD, WAITERS, CLIENTS = 100_000, 10_000, 2_000
 STEPS = 1_000
@@ -116,8 +114,7 @@ class Stage:
     """A server with so many held names, waiters for one name, and clients."""
 
     def __init__(self, stack: contextlib.ExitStack, held: int = 0, waiters: int = 10, clients: int = 1) -> None:
-        self.server = Server(stack.enter_context(tempfile.TemporaryDirectory()))
-        stack.callback(self.server.stop)
+        self.server = Server(stack)
         self.line, self.waiters, self.next_owner = Line(self.server), waiters, 1
         stack.callback(Listeners(self.server, clients).close)
         self.held = self.owners(max(held, STEPS))
@@ -172,7 +169,6 @@ def compare(few: Stage, many: Stage, pairs: int) -> dict[str, list[tuple[float, 
 
 def main() -> None:
     pairs = PAIRS_PER_ROUND * (int(sys.argv[1]) if len(sys.argv) > 1 else 3)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     with contextlib.ExitStack() as stack:
         few, held, awaited = Stage(stack), Stage(stack, held=HELD), Stage(stack, waiters=WAITERS)
         stages = {

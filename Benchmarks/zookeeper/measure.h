@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What limit.c and wire.c measure with. One thread at a time writes here.
+// What wire.c measures with. One thread at a time writes here.
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@ static uint32_t *samples;  // nanoseconds
 static double cpu;         // seconds
 
 static void fail(const char *what, const char *why) {
-    fprintf(stderr, "limit: %s: %s\n", what, why);
+    fprintf(stderr, "wire: %s: %s\n", what, why);
     exit(1);
 }
 

@@ -5,7 +5,7 @@ Prints one line of JSON per ensemble, client, scenario and round, with the field
 time of all servers meanwhile; then one per client with the requests that it sent for each operation. The clients of one
 scenario follow each other, so that they meet the same weather.
 
-    run.py SECONDS ROUNDS WIRE LIMIT DLOCK
+    run.py SECONDS ROUNDS WIRE DLOCK
 
 A client with one session connects to one server, the same for all of them, a follower if there is one. Where there are many
 sessions each client is given all addresses, of which it takes one at random for each session.
@@ -13,16 +13,16 @@ sessions each client is given all addresses, of which it takes one at random for
 
 import json
 import os
-import signal
 import subprocess
 import sys
 import tempfile
 import threading
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable
 
-from counter import Counter
-from ensemble import JARS, Ensemble
+from Benchmarks.servers.zookeeper import JARS, Ensemble
+from Benchmarks.zookeeper.counter import Counter
 
 HERE = Path(__file__).resolve().parent
 PYTHON = HERE.parent.parent / ".venv/bin/python"
@@ -35,7 +35,7 @@ CURATOR = [
 ENSEMBLES = [("one server, sync not forced", 1, False), ("3 servers, sync not forced", 3, False), ("3 servers, sync forced", 3, True)]
 HANDOFFS = (2, 10, 100)
 KEYS = 64
-# What limit.c and wire.c call what the tables call so. They have no other scenarios, nor has kazoo_peer.py.
+# What wire.c calls what the tables call so. It has no other scenarios, nor has kazoo_peer.py.
 FORMS = {
     "cycle": {"plain": "plain", "listed": "listed"},
     "parallel": {"plain": "plain", "listed": "listed"},
@@ -55,8 +55,8 @@ def note(text: str) -> None:
 class Clients:
     """The programs to measure, each with what to call it."""
 
-    def __init__(self, wire: str, limit: str, dlock: str, folder: Path) -> None:
-        self.limits = {"sockets": wire, "libzookeeper": limit}
+    def __init__(self, wire: str, dlock: str, folder: Path) -> None:
+        self.wire = wire
         self.dlock = dlock
         class_path = [f"{JARS}/{name}.jar" for name in CURATOR]
         source = str(HERE / "CuratorPeer.java")
@@ -71,8 +71,7 @@ class Clients:
         if scenario not in FORMS:
             return ours | curator
         limits = {
-            f"{name} ({form})": [limit, hosts, scenario, seconds, str(number), word]
-            for name, limit in self.limits.items()
+            f"sockets ({form})": [self.wire, hosts, scenario, seconds, str(number), word]
             for form, word in FORMS[scenario].items()
         }
         return limits | ours | curator | {"kazoo": [str(PYTHON), str(HERE / "kazoo_peer.py"), *arguments]}
@@ -83,7 +82,8 @@ def listing(ports: list[int]) -> str:
 
 
 class Bench:
-    def __init__(self, ensemble: Ensemble, clients: Clients, seconds: str, refused: set[str]) -> None:
+    def __init__(self, name: str, ensemble: Ensemble, clients: Clients, seconds: str, refused: set[str]) -> None:
+        self.ensemble_name = name
         self.ensemble, self.clients, self.seconds, self.refused = ensemble, clients, seconds, refused
         self.failures: dict[str, int] = {}
         self.succeeded: set[str] = set()
@@ -133,7 +133,7 @@ class Bench:
             self.complain(name, command)
             return
         self.succeeded.add(name)
-        line |= {"client": name, "ensemble": self.ensemble.name, "pinned": pinned}
+        line |= {"client": name, "ensemble": self.ensemble_name, "pinned": pinned}
         line["server_cpu_seconds"] = round(self.ensemble.cpu_seconds() - cpu, 3)
         print(json.dumps(line), flush=True)
 
@@ -157,7 +157,7 @@ class Bench:
         work += [("cycle", 1, "listed", listing([port])) for port in self.ensemble.ports]
         work.append(("handoff", 10, "queue", everywhere))
         for scenario, number, form, hosts in work:
-            command = [self.clients.limits["libzookeeper"], hosts, scenario, seconds, str(number), form]
+            command = [self.clients.wire, hosts, scenario, seconds, str(number), form]
             subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
     def round(self) -> None:
@@ -191,35 +191,31 @@ class Bench:
             self.complain(name, command)
             return
         entry = {key: line[key] for key in ("scenario", "clients", "operations")}
-        print(json.dumps({"client": name, "ensemble": self.ensemble.name, **entry, "requests": counter.calls}), flush=True)
+        print(json.dumps({"client": name, "ensemble": self.ensemble_name, **entry, "requests": counter.calls}), flush=True)
 
 
-def measure(clients: Clients, seconds: str, rounds: int, folder: Path) -> None:
+def measure(clients: Clients, seconds: str, rounds: int) -> None:
     refused: set[str] = set()
-    for index, (name, size, forced_sync) in enumerate(ENSEMBLES):
-        ensemble = Ensemble(name, folder / str(index), size, forced_sync)
-        try:
-            bench = Bench(ensemble, clients, seconds, refused)
+    for name, size, forced_sync in ENSEMBLES:
+        with ExitStack() as stack:
+            ensemble = Ensemble(stack, size, forced_sync)
+            bench = Bench(name, ensemble, clients, seconds, refused)
             note(f"zookeeper: {name}: {', '.join(ensemble.modes)}; getting warm")
             bench.warm_up()
             for number in range(1, rounds + 1):
                 note(f"zookeeper: {name}: round {number} of {rounds}")
                 bench.round()
             bench.count()
-        finally:
-            ensemble.stop()
 
 
 def main() -> None:
-    seconds, rounds, wire, limit, dlock = sys.argv[1:]
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: sys.exit(1))
+    seconds, rounds, wire, dlock = sys.argv[1:]
     if os.getloadavg()[0] > 0.5:
         note("the machine is busy with something else (load {:.1f}): expect nonsense".format(os.getloadavg()[0]))
     with tempfile.TemporaryDirectory() as folder:
         classes = Path(folder, "classes")
         classes.mkdir()
-        measure(Clients(wire, limit, dlock, classes), seconds, int(rounds), Path(folder))
+        measure(Clients(wire, dlock, classes), seconds, int(rounds))
 
 
 main()

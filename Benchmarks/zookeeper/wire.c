@@ -1,8 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The same as limit.c with nothing but sockets: one thread that writes the frames of the protocol and blocks until there is an
-// answer. No client can be faster than this one where it waits for the server. Called as limit.c is; it does not ping, so that
-// a measurement must be shorter than the timeout of a session, half a minute.
+// What the servers and the loopback allow: one thread that writes the frames of the protocol to sockets and blocks until there
+// is an answer. No client can be faster than this one where it waits for the server. Prints one line of JSON with the fields of
+// `dlock bench --json`.
+//
+//   wire HOSTS cycle    SECONDS 1     plain    a node is created and deleted
+//   wire HOSTS cycle    SECONDS 1     listed   the same; the list of the nodes beside it is asked for together with the creation
+//   wire HOSTS parallel SECONDS DEPTH plain    DEPTH folders, in each of which one node is created and deleted, each on
+//   wire HOSTS parallel SECONDS DEPTH listed   its own; all on one session
+//   wire HOSTS handoff  SECONDS SIDES pass     as many sessions, each with a node in one folder and a watch on the node of the
+//                                              one before it. From the deletion by one until the next has had the event and
+//                                              then a list of the folder. Only then the first queues again.
+//   wire HOSTS handoff  SECONDS SIDES queue    the same, but the first queues again together with its deletion
+//
+// HOSTS is a list of address:port, of which each session takes one at random. It does not ping, so that a measurement must be
+// shorter than the timeout of a session, half a minute.
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -25,7 +37,7 @@ struct reply {
     const uint8_t *body;
 };
 
-struct slot {  // one folder and node in it, as in limit.c
+struct slot {  // one folder and node in it: in handoff one of the sides, which has a session of its own
     struct session *session;
     char folder[64], node[PATH];
     uint64_t start;

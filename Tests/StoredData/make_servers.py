@@ -7,20 +7,21 @@ Leases into FOLDER.
 """
 
 import json
-import os
-import signal
 import subprocess
 import sys
-import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 
 import redis
-from cluster import cluster
 from kazoo.client import KazooClient
-from processes import PATIENCE, free_port, listens, server, wait_until
 from scene import TTL, Client, write
+
+sys.path.append(str(Path(__file__).resolve().parents[2]))
+
+from Benchmarks.servers import kubernetes, postgres, zookeeper
+from Benchmarks.servers.processes import TIMEOUT_SECONDS
+from Benchmarks.servers.redis import Server as RedisServer
 
 # What each recipe has beside exclusive locks.
 RECIPES = {
@@ -79,17 +80,15 @@ def key_commands(client: redis.Redis, key: str) -> Iterator[list[str]]:
 
 
 def make_redis(dlock: str, folder: Path) -> None:
-    port = free_port()
-    with tempfile.TemporaryDirectory() as data:
-        words = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--dir", data, "--save", ""]
-        with server(words, data), redis.Redis(port=port, decode_responses=True) as connection:
-            wait_until("Redis", lambda: listens(port))
-            client = Client(dlock, f"redis://127.0.0.1:{port}")
-            hold_leases(client, folder)
-            seconds, microseconds = connection.execute_command("TIME")
-            keys = sorted(connection.execute_command("KEYS", "*"))
-            commands = [command for key in keys for command in key_commands(connection, key)]
-            client.end()
+    with ExitStack() as stack:
+        server = RedisServer(stack)
+        connection = stack.enter_context(redis.Redis("127.0.0.1", server.port, decode_responses=True))
+        client = Client(dlock, server.url)
+        hold_leases(client, folder)
+        seconds, microseconds = connection.execute_command("TIME")
+        keys = sorted(connection.execute_command("KEYS", "*"))
+        commands = [command for key in keys for command in key_commands(connection, key)]
+        client.end()
     title = "The time of the server in microseconds since 1970, and the commands that make its keys"
     write(folder / "keys", title, [["TIME", f"{seconds}{int(microseconds):06}"], *commands])
 
@@ -116,76 +115,45 @@ def nodes(client: KazooClient, path: str) -> Iterator[tuple[int, str, str, str]]
 
 
 def make_zookeeper(dlock: str, folder: Path) -> None:
-    port = free_port()
-    with tempfile.TemporaryDirectory() as data:
-        settings = {
-            "dataDir": data,
-            "clientPort": port,
-            "clientPortAddress": "127.0.0.1",
-            "admin.enableServer": "false",
-            "tickTime": 1000,
-            "maxClientCnxns": 0,
-        }
-        configuration = Path(data) / "zoo.cfg"
-        configuration.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-        jars = ":".join(f"/usr/share/java/{name}.jar" for name in ["zookeeper", "slf4j-simple"])
-        words = ["java", "-cp", jars, "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(configuration)]
-        with server(words, data):
-            wait_until("ZooKeeper", lambda: listens(port))
-            connection = KazooClient(f"127.0.0.1:{port}")
-            connection.start(timeout=PATIENCE)
-            client = Client(dlock, f"zookeeper://127.0.0.1:{port}/default")
-            clients = [client]
+    with ExitStack() as stack:
+        hosts = zookeeper.Ensemble(stack, 1, forced_sync=True).hosts
+        connection = KazooClient(hosts)
+        connection.start(timeout=TIMEOUT_SECONDS)
+        client = Client(dlock, f"zookeeper://{hosts}/default")
+        clients = [client]
+        client.remember()
+        client.deploy()
+        client.share()
+        client.report(folder)
+        for recipe, modes in RECIPES.items():
+            client = Client(dlock, f"zookeeper://{hosts}/{recipe}?recipe={recipe}")
+            clients.append(client)
             client.remember()
-            client.deploy()
-            client.share()
-            client.report(folder)
-            for recipe, modes in RECIPES.items():
-                client = Client(dlock, f"zookeeper://127.0.0.1:{port}/{recipe}?recipe={recipe}")
-                clients.append(client)
-                client.remember()
-                hold_on_zookeeper(client, modes)
-            found = sorted(nodes(connection, "/"))
-            for client in clients:
-                client.end()
-            connection.stop()
-            connection.close()
+            hold_on_zookeeper(client, modes)
+        found = sorted(nodes(connection, "/"))
+        for client in clients:
+            client.end()
+        connection.stop()
+        connection.close()
     title = "The nodes: the transaction that made each, its kind, its path, its data"
     write(folder / "nodes", title, [[str(transaction), *rest] for transaction, *rest in found])
 
 
-@contextmanager
-def postgres(programs: Path) -> Iterator[str]:
-    """Yields the URL of an empty database."""
-    port = free_port()
-    with tempfile.TemporaryDirectory() as folder:
-        user = ["env", "--chdir=/"]
-        if os.geteuid() == 0:
-            os.chown(folder, 65534, 65534)
-            user += ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
-        data = f"{folder}/data"
-        subprocess.check_output([*user, programs / "initdb", "--username=app", "--auth=trust", "--encoding=UTF8", data])
-        words = [*user, f"{programs}/postgres", "-D", data, "-h", "127.0.0.1", "-p", str(port), "-k", folder]
-        with server(words, folder, signal.SIGQUIT):
-            url = f"postgres://app@127.0.0.1:{port}/postgres"
-            wait_until("PostgreSQL", lambda: subprocess.call([programs / "pg_isready", "--quiet", "-d", url]) == 0)
-            yield url
-
-
 def make_postgres(dlock: str, folder: Path) -> None:
-    programs = max(Path("/usr/lib/postgresql").glob("*/bin"))
-    with postgres(programs) as url:
+    with ExitStack() as stack:
+        url = postgres.start(stack)
         client = Client(dlock, url)
         hold_leases(client, folder)
-        dump = subprocess.check_output([programs / "pg_dump", "--data-only", "--column-inserts", url], text=True)
+        dump = subprocess.check_output([postgres.program("pg_dump"), "--data-only", "--column-inserts", url], text=True)
         client.end()
     (folder / "schema.sql").write_bytes(subprocess.check_output([dlock, "schema"]))
     (folder / "rows.sql").write_text("".join(f"{line}\n" for line in dump.splitlines() if line.startswith("INSERT ")))
 
 
 def make_kubernetes(dlock: str, folder: Path) -> None:
-    with cluster() as api:
-        client = Client(dlock, f"kubernetes://default?kubeconfig={api.kubeconfig}")
+    with ExitStack() as stack:
+        api = kubernetes.Cluster(stack)
+        client = Client(dlock, api.url)
         hold_leases(client, folder)
         leases = json.loads(api.get("/apis/coordination.k8s.io/v1/namespaces/default/leases"))["items"]
         client.end()

@@ -8,7 +8,9 @@ import time
 from collections.abc import Iterable
 from pathlib import Path
 
-from processes import wait_until
+sys.path.append(str(Path(__file__).resolve().parents[2]))
+
+from Benchmarks.servers.processes import wait_until
 
 # Longer than it takes to write everything down.
 TTL = "10m"

@@ -5,22 +5,20 @@ STORE is redis, cluster, postgres, zookeeper or kubernetes. PART is rates, waite
 Each part has new servers. CPU time is that of all server processes, replicas included.
 """
 
-import importlib
 import json
 import os
 import re
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from types import ModuleType
 
-import kubernetes_bench
-import topologies
+from Benchmarks.redis import scale
+from Benchmarks.servers import kubernetes, postgres, redis, zookeeper
+from Benchmarks.servers.processes import temporary_folder, wait_until
 
 # The usual sizes. Each is also measured at ten times that.
 SIZES = {
@@ -78,34 +76,26 @@ def connections(pids: list[int]) -> int:
     return len(tcp & {file.resolve().name for pid in pids for file in Path(f"/proc/{pid}/fd").glob("*")})
 
 
-def benchmark_module(folder: str, name: str) -> ModuleType:
-    sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Benchmarks" / folder))
-    return importlib.import_module(name)
-
-
-def serve(stack: ExitStack, store: str, dlock: str, folder: Path) -> tuple[str, Callable[[], int]]:
+def serve(stack: ExitStack, store: str) -> tuple[str, Callable[[], int]]:
     """Starts servers. Returns their URL, and a function that measures their bytes."""
     if store == "redis":
-        server = topologies.Server(stack)
-        return f"redis://{server.address}", lambda: total(r"used_memory:(\d+)", server.ask("INFO", "memory"))
+        server = redis.Server(stack)
+        return server.url, lambda: total(r"used_memory:(\d+)", server.ask("INFO", "memory"))
     if store == "cluster":
-        cluster = stack.enter_context(topologies.with_cluster())
+        cluster = redis.start_cluster(stack)
         call = ["--cluster", "call", cluster.primary.address]
         # Redis's default, so that load causes no failover.
         output("redis-cli", *call, "CONFIG", "SET", "cluster-node-timeout", 15_000)
         return cluster.url, lambda: total(r"used_memory:(\d+)", output("redis-cli", "--cluster-only-masters", *call, "INFO"))
     if store == "postgres":
-        import postgres_bench  # It needs PostgreSQL and psycopg.
-
-        url = stack.enter_context(postgres_bench.server())
-        return url, lambda: int(output(postgres_bench.PROGRAMS / "psql", "-XAtc", "SELECT pg_database_size('postgres')", url))
+        url = postgres.start(stack)
+        return url, lambda: int(output(postgres.program("psql"), "-XAtc", "SELECT pg_database_size('postgres')", url))
     if store == "zookeeper":
-        ensemble = benchmark_module("zookeeper", "ensemble").Ensemble("the ensemble", folder, 3, forced_sync=True)
-        stack.callback(ensemble.stop)
+        ensemble = zookeeper.Ensemble(stack, 3, forced_sync=True)
         live_heap = ["jcmd", ensemble.processes[0].pid, "GC.class_histogram"]
-        hosts = ",".join(f"127.0.0.1:{port}" for port in ensemble.ports)
-        return f"zookeeper://{hosts}/locks", lambda: total(r"Total +\d+ +(\d+)", output(*live_heap))
-    url, pids = kubernetes_bench.Cluster(stack, dlock).environment["DLOCK_STORE"], children(os.getpid())
+        return f"zookeeper://{ensemble.hosts}/locks", lambda: total(r"Total +\d+ +(\d+)", output(*live_heap))
+    url = kubernetes.Cluster(stack).url
+    pids = children(os.getpid())
     return url, lambda: resident(pids)
 
 
@@ -126,8 +116,8 @@ class Stage:
 
     def __init__(self, stack: ExitStack, dlock: str, store: str) -> None:
         self.dlock, self.store, self.sizes = dlock, store, SIZES[store]
-        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
-        self.url, self.server_bytes = serve(stack, store, dlock, self.folder)
+        self.folder = temporary_folder(stack)
+        self.url, self.server_bytes = serve(stack, store)
         self.servers = children(os.getpid())
         self.clients: list[subprocess.Popen[bytes]] = []
         stack.callback(self.kill_clients)
@@ -154,7 +144,7 @@ class Stage:
                 sys.exit(f"a client has failed: {log.read_text()[-1000:]}")
             return log.read_text().count(sign) >= len(new)
 
-        topologies.wait_until("clients", are_ready)
+        wait_until("clients", are_ready)
 
     def hold(self, names: list[str]) -> None:
         options = [f"--also={name}" for name in names[1:]]
@@ -214,7 +204,7 @@ class Stage:
 
 def million(stack: ExitStack) -> None:
     """Sends the client's scripts from here, without tracking: so many real holders need several machines."""
-    stage = benchmark_module("redis", "scale").Stage(stack)
+    stage = scale.Stage(stack)
     line, count = stage.line, 0
     head("held locks", "server, MB", "acquire, µs", "renewal, µs")
     for goal in (100_000, 1_000_000):
@@ -234,7 +224,6 @@ def million(stack: ExitStack) -> None:
 
 
 def main(dlock: str, wanted: list[str]) -> None:
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     runs = [[store, part] for store in SIZES for part in ("rates", "waiters", "held")] + [["redis", "million"]]
     runs = [run for run in runs if run[: len(wanted)] == wanted]
     if not runs:

@@ -9,15 +9,14 @@ Each figure is the difference of a long and a short run, divided by the differen
 import json
 import os
 import re
-import socket
 import subprocess
 import sys
-import tempfile
-import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 from typing import NamedTuple
+
+from Benchmarks.servers import redis
+from Benchmarks.servers.processes import temporary_folder
 
 ALLOCATORS = {"malloc", "calloc", "realloc", "posix_memalign", "aligned_alloc"}
 
@@ -26,25 +25,6 @@ class Count(NamedTuple):
     locks: int
     instructions: int
     allocations: int
-
-
-@contextmanager
-def redis_server(folder: str) -> Iterator[str]:
-    """Runs a server on a free loopback port, and yields its URL."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
-    command = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", ""]
-    with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL) as server:
-        try:
-            for _ in range(200):
-                with socket.socket() as probe:
-                    if probe.connect_ex(("127.0.0.1", port)) == 0:
-                        break
-                time.sleep(0.05)
-            yield f"redis://127.0.0.1:{port}"
-        finally:
-            server.terminate()
 
 
 def count(dlock: str, library: str, options: list[str], milliseconds: int, profile: Path) -> Count:
@@ -62,7 +42,9 @@ def count(dlock: str, library: str, options: list[str], milliseconds: int, profi
 def main() -> None:
     dlock, library = sys.argv[1:]
     print("| store | scenario | instructions for each lock | allocations |\n|---|---|---|---|")
-    with tempfile.TemporaryDirectory() as folder, redis_server(folder) as url:
+    with ExitStack() as stack:
+        folder = temporary_folder(stack)
+        url = redis.Server(stack).url
         cases = [(url, "parallel"), (url, "scoped"), (url, "fresh"), (url, "cycle"), ("memory:", "cycle")]
         for store, scenario in cases:
             options = ["--store", store, "--scenario", scenario]

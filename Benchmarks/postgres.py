@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the PostgreSQL store beside a row lock and advisory locks, and prints Markdown tables.
 
-    postgres_bench.py DLOCK SECONDS ROUNDS    the comparison
-    postgres_bench.py DLOCK                   a million cycles, and what they leave in the tables
+    postgres.py DLOCK SECONDS ROUNDS    the comparison
+    postgres.py DLOCK                   a million cycles, and what they leave in the tables
 
 The server is the system's, with its default settings: commits are durable.
 """
@@ -12,48 +12,21 @@ import multiprocessing
 import os
 import re
 import signal
-import socket
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 from collections import defaultdict
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack
 from itertools import pairwise
-from pathlib import Path
 
 import psycopg
+
+from Benchmarks.servers import postgres
 
 TAKE_ROW = """INSERT INTO row_locks VALUES (%s, 'me', now() + '30 s') ON CONFLICT (name)
               DO UPDATE SET owner = excluded.owner, expires = excluded.expires WHERE row_locks.expires <= now()"""
 FREE_ROW = "UPDATE row_locks SET expires = now() WHERE name = %s AND owner = 'me'"
-PROGRAMS = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
-
-
-@contextmanager
-def server() -> Iterator[str]:
-    """Runs a server on a free loopback port, and yields its URL. /tmp may be in memory, so it uses /var/tmp."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
-    url = f"postgres://bench@127.0.0.1:{port}/postgres?sslmode=disable"
-    user = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] if os.geteuid() == 0 else []
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as data:
-        if user:
-            os.chown(data, 65534, 65534)
-        subprocess.check_output([*user, f"{PROGRAMS}/initdb", "-U", "bench", "-A", "trust", "--no-locale", data], cwd="/")
-        command = [*user, f"{PROGRAMS}/postgres", "-D", data, "-h", "127.0.0.1", "-p", str(port), "-k", ""]
-        with subprocess.Popen(command, cwd="/", stderr=subprocess.DEVNULL) as process:
-            try:
-                for _ in range(200):
-                    if subprocess.call([f"{PROGRAMS}/pg_isready", "--quiet", "-d", url]) == 0:
-                        break
-                    time.sleep(0.05)
-                yield url
-            finally:
-                process.send_signal(signal.SIGQUIT)
 
 
 def ours(dlock: str, url: str, scenario: str, clients: int, seconds: float) -> dict[str, float]:
@@ -82,7 +55,7 @@ def row_lock(url: str, names: int, seconds: float) -> float:
 def row_lock_in_c(url: str, seconds: float) -> float:
     """The mean cycle without Python's share."""
     script = f"{TAKE_ROW};\n{FREE_ROW};\n".replace("%s", "'c'")
-    command = [f"{PROGRAMS}/pgbench", "-n", "-M", "prepared", "-T", str(max(1, round(seconds))), "-f", "-", url]
+    command = [postgres.program("pgbench"), "-n", "-M", "prepared", "-T", str(max(1, round(seconds))), "-f", "-", url]
     return 1e6 / float(re.findall(r"tps = ([\d.]+)", subprocess.check_output(command, input=script, text=True))[0])
 
 
@@ -99,7 +72,8 @@ def contend(url: str, end: float) -> list[tuple[float, int]]:
 
 
 def advisory_hand_over(url: str, clients: int, seconds: float) -> float:
-    with multiprocessing.Pool(clients) as pool:
+    # The pool ends its workers with SIGTERM, so they must not inherit our handler.
+    with multiprocessing.Pool(clients, signal.signal, (signal.SIGTERM, signal.SIG_DFL)) as pool:
         runs = pool.starmap(contend, [(url, time.monotonic() + seconds)] * clients)
     holds = sorted(hold for run in runs for hold in run)
     return statistics.median(late - early for (early, one), (late, other) in pairwise(holds) if one != other) * 1e6
@@ -139,7 +113,8 @@ def endure(dlock: str, url: str) -> None:
 
 
 def main() -> None:
-    with server() as url:
+    with ExitStack() as stack:
+        url = postgres.start(stack)
         if len(sys.argv) > 2:
             compare(sys.argv[1], url, float(sys.argv[2]), int(sys.argv[3]))
         else:
