@@ -159,11 +159,17 @@ final class APIClient: Sendable {
             state.withLock {
                 ($0.isConnected, $0.isHopeless, $0.lastOutage) = (wasOpen, failure.kind != .passing, clock.now)
             }
+            self.credentials.connectionFailed()
             // The usual advice names options that this URL does not have.
             if failure.kind == .unusable {
                 failure.reason = failure.reason.prefix { $0 != ";" } + "; check the cluster's address and certificates"
             }
             throw failure.at("\(cluster.address)").lockError(store: label)
+        } catch LockError.invalid(let reason) where !wasOpen && health.hasBeenConnected {
+            // The files were read in the middle of a rotation.
+            state.withLock { $0.isConnected = false }
+            self.credentials.connectionFailed()
+            throw LockError.unreachable(store: label, reason: reason)
         }
     }
 

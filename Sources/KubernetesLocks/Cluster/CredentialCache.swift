@@ -2,7 +2,8 @@ import DistributedLocks
 import NIOPosix
 import Synchronization
 
-/// Keeps credentials fresh. Files are reread every minute, and a plugin is rerun before its credentials expire.
+/// Keeps credentials fresh. Files are reread every minute and after a failed connection. A plugin is rerun before its
+/// credentials expire.
 final class CredentialCache: Sendable {
     private typealias Load = Latch<Result<Credentials, LockError>>
 
@@ -29,6 +30,12 @@ final class CredentialCache: Sendable {
         guard let current, current != rejected else { return try await load(source).value().get() }
         if let due, due <= clock.now { _ = load(source) }
         return current
+    }
+
+    /// The certificates may have been rotated. A plugin is not rerun for that: an outage would rerun it all the time.
+    func connectionFailed() {
+        guard let source = cluster.source, !source.hasPlugin else { return }
+        _ = load(source)
     }
 
     private func load(_ source: CredentialSource) -> Load {
