@@ -163,152 +163,124 @@ let modules: [Target] = [
 
 // MARK: - Tests
 
-/// Tests, or what several of them share. Shared code is a test target too: `swift build` leaves it out, and it can use
-/// `@testable`. A target with tests also needs an entry in scripts/lib/parts.py.
-func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], corpus: String? = nil) -> Target
-{
+/// A test target in a folder of `Tests`. `scripts/test` finds it there, so it needs no other entry.
+func tests(
+    _ path: String,
+    _ dependencies: [Target.Dependency],
+    exclude: [String] = [],
+    corpus: String? = nil,
+    settings: [SwiftSetting] = swiftSettings
+) -> Target {
     .testTarget(
-        name: name,
+        name: String(path.drop { $0 != "/" }.dropFirst()),
         dependencies: dependencies,
+        path: "Tests/\(path)",
         exclude: exclude,
         resources: corpus.map { [.copy($0)] },
-        swiftSettings: swiftSettings
+        swiftSettings: settings
     )
 }
 
-/// What reads untrusted input, with what has to hold for any bytes, and a corpus of such bytes.
-let fuzzTests = tests(
-    "FuzzTests",
-    [
-        "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "KubernetesLocks", "LockStores",
-        "NetworkSupport",
-        "PostgresLocks", "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore,
-    ],
-    exclude: ["Fuzzer"],
-    corpus: "Corpus"
-)
-
-/// What `swift test` runs. They need only Swift, on Linux or macOS.
+/// What `swift test` builds. It needs only Swift, on Linux or macOS.
 let portableTests: [Target] = [
-    // Runs all tasks on one thread, for the tests with a manual clock.
-    .target(name: "COneThread", path: "Tests/COneThread", cSettings: isCheck ? [] : [.define("ALWAYS_ONE_THREAD")]),
-    // Random calls of the whole API. Not a test target, since StoreProbe runs it too.
-    .target(
-        name: "Workload",
-        dependencies: ["DistributedLocksTesting", .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle")],
-        path: "Tests/Workload",
-        swiftSettings: swiftSettings
-    ),
+    // Without the settings of this package, as in most others.
+    tests("Portable/DefaultSettingsTests", ["DistributedLocks"], settings: warnings),
+    tests("Portable/DistributedLocksTestingTests", ["TestSupport"]),
     tests(
-        "TestSupport",
+        "Portable/DistributedLocksTests",
         [
-            "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", "Workload", .logging,
-            .nioCore, .nioPosix,
-        ]
-    ),
-    tests("FileTestSupport", ["TestSupport"]),
-    tests("RedisTestSupport", ["RedisLocks", "TestSupport", .nioEmbedded]),
-    tests("ZooKeeperTestSupport", ["TestSupport", "ZooKeeperLocks", .nioEmbedded]),
-
-    tests(
-        "DistributedLocksTests",
-        [
-            "COneThread", "DistributedLocks", "DistributedLocksTesting",
+            "COneThread", "DistributedLocks", "DistributedLocksTesting", "Examples",
             .product("InMemoryLogging", of: "swift-log"),
             .product("InMemoryTracing", of: "swift-distributed-tracing"),
             .product("MetricsTestKit", of: "swift-metrics"),
             .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle"),
         ]
     ),
-    tests("DistributedLocksTestingTests", ["DistributedLocksTesting", "HistoryChecking", "Workload"]),
-    tests("DLockCommandsTests", ["DLockCommands", "TestSupport"]),
-    tests("ExamplesTests", ["DistributedLocksTesting", "Examples"]),
-    tests("FileLocksTests", ["FileTestSupport"]),
-    fuzzTests,
-    tests("HistoryCheckingTests", ["TestSupport"]),
-    tests("KubernetesLocksTests", ["KubernetesLocks", "TestSupport"]),
-    tests("LockStoresTests", ["LockStores", "TestSupport", .configuration]),
-    tests("NetworkSupportTests", ["TestSupport", .nioSSL]),
-    tests("PostgresLocksTests", ["PostgresLocks", "TestSupport"]),
-    tests("RedisLocksTests", ["RedisTestSupport"], corpus: "RESP/Corpus"),
-    // Reports the integration tests as skipped, with the reasons.
-    tests("SkippedTests", []),
-    tests("ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperTestSupport"], corpus: "Jute/Corpus"),
-    // Without the settings of this package, as in most others.
-    .testTarget(name: "DefaultSettingsTests", dependencies: ["DistributedLocks"], swiftSettings: warnings),
+    tests("Portable/DLockCommandsTests", ["DLockCommands", "TestSupport"]),
+    tests("Portable/FileLocksTests", ["TestSupport"]),
+    // What reads untrusted input, with what has to hold for any bytes, and a corpus of such bytes.
+    tests(
+        "Portable/FuzzTests",
+        [
+            "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "KubernetesLocks", "LockStores",
+            "NetworkSupport", "PostgresLocks", "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore,
+        ],
+        exclude: ["Fuzzer"],
+        corpus: "Corpus"
+    ),
+    tests("Portable/KubernetesLocksTests", ["KubernetesLocks", "TestSupport"]),
+    tests("Portable/LockStoresTests", ["LockStores", "TestSupport", .configuration]),
+    tests("Portable/NetworkSupportTests", ["TestSupport", .nioSSL]),
+    tests("Portable/PostgresLocksTests", ["PostgresLocks", "TestSupport"]),
     // The programs that the documentation of former versions showed. A deprecated name is no error there.
-    .testTarget(
-        name: "PromiseTests",
-        dependencies: [
+    tests(
+        "Portable/PromiseTests",
+        [
             "DistributedLocksTesting", "FileLocks", "HistoryChecking", "KubernetesLocks", "LockStores", "PostgresLocks",
             "RedisLocks", "ZooKeeperLocks", .logging, .serviceLifecycle,
         ],
-        swiftSettings: warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)]
+        settings: warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)]
+    ),
+    tests("Portable/RedisLocksTests", ["TestSupport"], corpus: "RESP/Corpus"),
+    tests("Portable/ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperFake"], corpus: "Jute/Corpus"),
+
+    // Shared code is a test target too: `swift build` leaves it out, and it can use `@testable`.
+    tests(
+        "Support/TestSupport",
+        [
+            "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", "RedisLocks",
+            "Workload", .logging, .nioCore, .nioEmbedded, .nioPosix,
+        ]
+    ),
+    tests("Support/ZooKeeperFake", ["TestSupport", "ZooKeeperLocks", .nioEmbedded]),
+    // Runs all tasks on one thread, for the tests with a manual clock.
+    .target(
+        name: "COneThread",
+        path: "Tests/Support/COneThread",
+        cSettings: isCheck ? [] : [.define("ALWAYS_ONE_THREAD")]
+    ),
+    // Random calls of the whole API. Not a test target, since StoreProbe runs it too.
+    .target(
+        name: "Workload",
+        dependencies: ["DistributedLocksTesting", .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle")],
+        path: "Tests/Support/Workload",
+        swiftSettings: swiftSettings
     ),
 ]
 
-/// What only `scripts/test` builds. They need Linux, servers or a long time, and each needs a process of its own.
+/// What only `scripts/test` builds. It needs Linux, servers or a long time.
 let integrationTests: [Target] = [
+    tests("Integration/AllStoresTests", ["RedisFake", "ServerSupport"]),
+    tests(
+        "Integration/DLockProcessTests",
+        ["Examples", "ServerSupport"],
+        exclude: ["Promises/Examples", "Promises/Lists"]
+    ),
+    tests("Integration/FileProcessTests", ["ServerSupport"]),
+    tests("Integration/KubernetesServerTests", ["ServerSupport"]),
+    tests("Integration/PostgresServerTests", ["ServerSupport", .product("InMemoryLogging", of: "swift-log")]),
+    tests("Integration/RedisServerTests", ["RedisFake", "ServerSupport"]),
+    tests("Integration/SimulationTests", ["RedisFake", "ZooKeeperFake"]),
+    tests("Integration/ZooKeeperServerTests", ["ServerSupport"]),
+
+    tests(
+        "Support/ServerSupport",
+        ["DLockCommands", "KubernetesLocks", "PostgresLocks", "StoreProbe", "ZooKeeperFake", "dlock"],
+        exclude: [
+            "Chaos/dlock.py", "Preloading/clock.c", "Preloading/no-linux-extras.c", "Preloading/stop-at-launch.c",
+            "Redis/Peers", "ZooKeeper/Peers",
+        ]
+    ),
+    tests("Support/RedisFake", ["CLua51", "TestSupport"]),
+    // Lua 5.1, on which the fake Redis server runs the scripts.
+    .systemLibrary(name: "CLua51", path: "Tests/Support/CLua51", providers: [.apt(["liblua5.1-0-dev"])]),
     // A process that has a store, for tests that stop it or kill it.
     .executableTarget(
         name: "StoreProbe",
         dependencies: ["DistributedLocks", "DistributedLocksTesting", "LockStores", "SystemCLibrary", "Workload"],
-        path: "Tests/StoreProbe",
+        path: "Tests/Support/StoreProbe",
         swiftSettings: swiftSettings
     ),
-    // Lua 5.1, on which the fake Redis server runs the scripts.
-    .systemLibrary(name: "CLua51", path: "Tests/CLua51", providers: [.apt(["liblua5.1-0-dev"])]),
-    tests(
-        "LinuxTestSupport",
-        ["StoreProbe", "TestSupport", "dlock"],
-        exclude: [
-            "Chaos/dlock.py", "Preloading/clock.c", "Preloading/no-linux-extras.c", "Preloading/stop-at-launch.c",
-        ]
-    ),
-    tests("DLockTestSupport", ["DLockCommands", "LinuxTestSupport", "PostgresServerSupport"]),
-    tests("KubernetesServerSupport", ["KubernetesLocks", "LinuxTestSupport"]),
-    tests("PostgresServerSupport", ["LinuxTestSupport", "PostgresLocks"]),
-    tests("RedisFake", ["CLua51", "RedisTestSupport"]),
-    tests("RedisServerSupport", ["LinuxTestSupport", "RedisTestSupport"], exclude: ["Peers"]),
-    tests("ZooKeeperServerSupport", ["LinuxTestSupport", "ZooKeeperTestSupport"], exclude: ["Peers"]),
-
-    tests(
-        "ChaosTests",
-        [
-            "FileTestSupport", "KubernetesServerSupport", "PostgresServerSupport", "RedisServerSupport",
-            "ZooKeeperServerSupport",
-        ]
-    ),
-    tests(
-        "ConformanceTests",
-        [
-            "KubernetesServerSupport", "LockStores", "PostgresServerSupport", "RedisFake", "RedisServerSupport",
-            "ZooKeeperServerSupport",
-        ]
-    ),
-    tests("DLockProcessTests", ["DLockTestSupport"], exclude: ["Promises/Examples", "Promises/Lists"]),
-    tests("ExampleDatabaseTests", ["Examples"]),
-    tests("FileProcessTests", ["FileTestSupport", "LinuxTestSupport"]),
-    tests("KubernetesServerTests", ["DLockTestSupport", "KubernetesServerSupport"]),
-    tests("LinuxTestSupportTests", ["LinuxTestSupport"]),
-    tests("PostgresServerTests", ["PostgresServerSupport", .product("InMemoryLogging", of: "swift-log")]),
-    tests("RedisFakeTests", ["RedisFake"]),
-    tests("RedisServerTests", ["RedisFake", "RedisServerSupport"]),
-    tests("RedisSimulationTests", ["RedisFake"]),
-    tests("RedisTopologyTests", ["RedisServerSupport"]),
-    // Only scripts/versions and scripts/chaos run these.
-    tests(
-        "SoakTests",
-        [
-            "DLockTestSupport", "KubernetesServerSupport", "PostgresServerSupport", "RedisServerSupport",
-            "ZooKeeperServerSupport",
-        ]
-    ),
-    tests("ZooKeeperEnsembleTests", ["ZooKeeperServerSupport"]),
-    tests("ZooKeeperFakeTests", ["ZooKeeperServerSupport"]),
-    tests("ZooKeeperLoadTests", ["ZooKeeperServerSupport"]),
-    tests("ZooKeeperServerTests", ["ZooKeeperServerSupport"]),
-    tests("ZooKeeperSimulationTests", ["ZooKeeperTestSupport"]),
 ]
 
 #if os(Linux)
@@ -374,20 +346,6 @@ if isCheck {
     ]
 }
 
-// Only with `scripts/test --soak`: HummingbirdTesting brings an HTTP client, whose build takes a minute.
-if isCheck, Context.environment["DLOCK_SOAK"] != nil {
-    package.targets += [
-        .testTarget(
-            name: "OrderServerTests",
-            dependencies: [
-                "DistributedLocksTesting", "OrderServer", .product("HummingbirdTesting", of: "hummingbird"),
-            ],
-            path: "Examples/OrderServer/Tests/OrderServerTests",
-            swiftSettings: warnings
-        )
-    ]
-}
-
 /// The names of these targets, and of all targets of this package that they depend on, directly or not.
 @MainActor func allTargets(below roots: [String]) -> [String] {
     var names = roots
@@ -415,43 +373,4 @@ if isCheck {
         let direct = directTargets(below: target.name)
         target.dependencies += allTargets(below: direct).dropFirst(direct.count).map { .target(name: $0) }
     }
-}
-
-// Only scripts/seeds and scripts/optimized: some test targets alone, for a release build that they can import with `@testable`.
-if let roots = Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"]?.split(separator: ",").map(String.init) {
-    let needed = allTargets(below: roots)
-    package.targets.removeAll { !needed.contains($0.name) }
-    package.products = []
-    for target in package.targets {
-        target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
-        // A simulation runs on one thread, so it needs no atomic reference counts. What starts that thread does.
-        guard roots.allSatisfy({ $0.hasSuffix("SimulationTests") }) else { continue }
-        target.swiftSettings?.append(.unsafeFlags(["-enforce-exclusivity=unchecked"]))
-        guard target.type != .test || target.name == "RedisFake" else { continue }
-        target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-assume-single-threaded"]))
-    }
-}
-
-// Only scripts/fuzz: the same targets and properties as a program that libFuzzer drives, instead of as tests of its corpus. The value
-// is the path of libFuzzer's library.
-if let libFuzzer = Context.environment["DISTRIBUTED_LOCKS_FUZZING"] {
-    let instrumented: [SwiftSetting] = [.unsafeFlags(["-sanitize=fuzzer", "-enable-testing"])]
-    package.targets.removeAll { $0.type == .test }
-    for target in package.targets { target.swiftSettings = target.swiftSettings.map { $0 + instrumented } }
-    package.targets.append(
-        .executableTarget(
-            name: "Fuzzer",
-            dependencies: fuzzTests.dependencies,
-            path: "Tests/FuzzTests",
-            exclude: ["Corpus", "CorpusTests.swift"],
-            swiftSettings: swiftSettings + instrumented,
-            linkerSettings: [.unsafeFlags([libFuzzer, "-lstdc++", "-lm"])]
-        )
-    )
-}
-
-// Only scripts/build-release --sysroot: the folder with the C library that dlock is linked to, in place of this system's.
-if let sysroot = Context.environment["DISTRIBUTED_LOCKS_SYSROOT"] {
-    let options = ["--sysroot=\(sysroot)", "--gcc-toolchain=/usr"].flatMap { ["-Xclang-linker", $0] }
-    package.targets.first { $0.name == "dlock" }?.linkerSettings = [.unsafeFlags(options)]
 }

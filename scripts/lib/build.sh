@@ -29,6 +29,24 @@ build_with_checks() {
     return 1
 }
 
+# package_with NAME: prints the folder of a package that is this one, with scripts/lib/manifests/NAME.swift appended to
+# its manifest. So what only one script needs is not in Package.swift.
+package_with() {
+    local folder=$PWD/.build-packages/$1/swift-distributed-locks
+    mkdir -p "$folder"
+    ln -sfn "$PWD"/{Sources,Tests,Examples} "$folder/"
+    [ ! -e Package.resolved ] || cp Package.resolved "$folder/"
+    cat Package.swift "scripts/lib/manifests/$1.swift" >"$folder/Package.swift"
+    echo "$folder"
+}
+
+# build_optimized TARGET,...: a release build of these test targets. Points `test_bundle` at it.
+build_optimized() {
+    DISTRIBUTED_LOCKS_OPTIMIZED=$1 build_with_checks "$PWD/.build-seeds" --package-path "$(package_with optimized)" \
+        --build-tests --configuration release
+    test_bundle=.build-seeds/release/${test_bundle##*/}
+}
+
 # report_progress FOLDER: prints a line about the build in that folder every 15 seconds, until its input ends.
 # SwiftPM's own counter is no guide: there a module counts as little as a C file.
 report_progress() {

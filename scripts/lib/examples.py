@@ -23,7 +23,11 @@ import unittest
 from typing import Any
 
 import yaml
-from topologies import Server, free_port, wait_until
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+
+from Benchmarks.servers.processes import free_port, wait_until
+from Benchmarks.servers.redis import Server
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 EXAMPLES = pathlib.Path("Examples").resolve()

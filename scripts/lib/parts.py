@@ -17,13 +17,16 @@ import sys
 import threading
 import time
 
+TESTS = pathlib.Path(__file__).resolve().parents[2] / "Tests"
+
 
 @dataclasses.dataclass(frozen=True)
 class Part:
     """Tests that run in a process of their own: tests of the command fork, and a fork would keep the files of other tests open."""
 
     name: str
-    targets: tuple[str, ...]
+    folders: tuple[str, ...]
+    """Below Tests. A folder inside one of these may have a part of its own."""
     width: int = 3
     """How many tests run at a time. More of those that compute would only make each other wait."""
     is_quick: bool = False
@@ -31,28 +34,21 @@ class Part:
     only_computes: bool = False
     """Whether no real time counts in it. It then gets only the time that the other parts, whose leases are short, leave."""
     has_one_thread: bool = False
-    """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/COneThread)."""
-    suite: str = ""
-    """Only this suite of its targets."""
+    """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/Support/COneThread)."""
+    repeats: bool = False
+    """Whether its tests also run in another part."""
+
+
+def integration(*folders: str) -> tuple[str, ...]:
+    return tuple(f"Integration/{folder}" for folder in folders)
 
 
 # Those of the portable tests that use real time, and so also run on all threads.
-CONCURRENT = ("ExamplesTests", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
-PORTABLE = CONCURRENT + (
-    "DLockCommandsTests",
-    "DefaultSettingsTests",
-    "DistributedLocksTestingTests",
-    "DistributedLocksTests",
-    "FuzzTests",
-    "HistoryCheckingTests",
-    "KubernetesLocksTests",
-    "PostgresLocksTests",
-    "PromiseTests",
-    "RedisLocksTests",
-    "ZooKeeperLocksTests",
+CONCURRENT = tuple(
+    f"Portable/{folder}" for folder in ("DistributedLocksTests/Examples", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
 )
-NOT_IN_A_PART = ("SkippedTests", "SoakTests")
-"""The first is for `swift test`; scripts/versions and scripts/chaos run the second."""
+IN_NO_PART = ("Support", *integration("AllStoresTests/Soak"))
+"""The one test of the first is for `swift test`; scripts/versions and scripts/chaos run the second."""
 
 IS_SOAK = "DLOCK_SOAK" in os.environ
 SILENCE_LIMIT = 86_400 if IS_SOAK else 600
@@ -66,29 +62,34 @@ RUNNING: set[str] = set()
 
 # The longest first. Those that mostly wait, for servers, sessions and elections, stand between those that compute.
 PARTS = [
-    Part("zookeeper-simulation", ("ZooKeeperSimulationTests",), only_computes=True),
-    Part("redis-simulation", ("RedisSimulationTests",), only_computes=True),
-    Part("zookeeper", ("ZooKeeperServerTests",), width=5),
-    Part("redis", ("RedisServerTests",), width=4),
-    Part("command", ("DLockProcessTests",)),
-    Part("zookeeper-ensembles", ("ZooKeeperEnsembleTests",), width=4),
-    Part("redis-topologies", ("RedisTopologyTests",), width=5),
-    Part("portable", PORTABLE, is_quick=True, has_one_thread=True),
-    Part("postgres", ("PostgresServerTests",), width=4),
-    Part("kubernetes", ("KubernetesServerTests",), width=1),
-    Part("chaos", ("ChaosTests",), width=1),
-    Part("zookeeper-load", ("ZooKeeperLoadTests",), width=2),
-    Part("conformance", ("ConformanceTests",), width=6, is_quick=True),
-    Part("zookeeper-fake", ("ZooKeeperFakeTests",)),
-    Part("redis-fake", ("RedisFakeTests",)),
-    Part("files", ("FileProcessTests",)),
-    Part("all-threads", (*CONCURRENT, "ExampleDatabaseTests", "LinuxTestSupportTests"), is_quick=True),
+    Part("zookeeper-simulation", integration("SimulationTests/ZooKeeper"), only_computes=True),
+    Part("simulation", integration("SimulationTests"), only_computes=True),
+    Part("faults", integration("AllStoresTests/Faults"), width=6),
+    Part("command", integration("DLockProcessTests")),
+    Part("zookeeper-ensembles", integration("ZooKeeperServerTests/Ensemble"), width=4),
+    Part("zookeeper", integration("ZooKeeperServerTests"), width=5),
+    Part("redis", integration("RedisServerTests"), width=4),
+    Part("redis-topologies", integration("RedisServerTests/Topologies"), width=5),
+    Part("portable", ("Portable",), is_quick=True, has_one_thread=True),
+    Part("postgres", integration("PostgresServerTests"), width=4),
+    Part("kubernetes", integration("KubernetesServerTests"), width=1),
+    Part("chaos", integration("AllStoresTests/Chaos"), width=1),
+    Part("zookeeper-load", integration("ZooKeeperServerTests/Load"), width=2),
+    Part("conformance", integration("AllStoresTests"), width=6, is_quick=True),
+    Part("zookeeper-fake", integration("ZooKeeperServerTests/FakeServer")),
+    Part("redis-fake", integration("RedisServerTests/FakeServer")),
+    Part("files", integration("FileProcessTests")),
+    Part("harness", integration("AllStoresTests/Harness"), is_quick=True),
+    Part("all-threads", CONCURRENT, is_quick=True, repeats=True),
+]
+# A target that has no part above gets one of its own.
+PARTS += [
+    Part(target.name, integration(target.name))
+    for target in sorted((TESTS / "Integration").glob("*Tests"))
+    if not any(f"Integration/{target.name}" in part.folders for part in PARTS)
 ]
 if IS_SOAK:
-    PARTS += [
-        Part("threaded-schedules", ("DistributedLocksTestingTests",), suite="ScheduleTests"),
-        Part("order-server", ("OrderServerTests",)),
-    ]
+    PARTS.append(Part("threaded-schedules", ("Portable/DistributedLocksTestingTests/Schedules",), repeats=True))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -130,16 +131,32 @@ class Outcome:
         return "\n".join([*report, "-- the last lines:", *lines[-20:], "-- begun, and not ended:", *open_tests])
 
 
-def check_parts(bundle: str) -> None:
-    """Every target with tests is in a part, or it would never run. `swift test` runs it, or says that it is skipped."""
+def owner(file: pathlib.Path) -> str:
+    """The innermost folder with a file that a part names, or that is in no part."""
+    folders = [folder for part in PARTS if not part.repeats for folder in part.folders] + list(IN_NO_PART)
+    return max((folder for folder in folders if file.is_relative_to(TESTS / folder)), key=len)
+
+
+def selection(part: Part) -> list[str]:
+    """The options that select the tests of a part. The ID of a test begins with its target, and ends with its file."""
+    targets: dict[str, list[str]] = {}
+    for folder in part.folders:
+        for file in sorted((TESTS / folder).rglob("*.swift")):
+            if "@Test" in file.read_text() and (part.repeats or owner(file) == folder):
+                targets.setdefault(file.relative_to(TESTS).parts[1], []).append(re.escape(file.name))
+    if not targets:
+        sys.exit(f"scripts/lib/parts.py: the part {part.name} has no tests")
+    return [word for target, files in targets.items() for word in ("--filter", rf"^{target}\..*/({'|'.join(files)}):")]
+
+
+def check_targets(bundle: str) -> None:
+    """The targets with tests are those in Tests/Portable and Tests/Integration. Any other one would never run."""
     command = [bundle, "--testing-library", "swift-testing", "--list-tests"]
     tests = subprocess.run(command, capture_output=True, check=True, text=True).stdout.splitlines()
-    built = {test.partition(".")[0] for test in tests} - set(NOT_IN_A_PART)
-    if strays := built ^ {target for part in PARTS for target in part.targets}:
-        sys.exit(f"scripts/lib/parts.py: in no part, or without tests: {', '.join(sorted(strays))}")
-    reported = {word for test in tests if test.startswith("SkippedTests.") for word in re.findall(r"\w+", test)}
-    if silent := built - reported - {*PORTABLE, "OrderServerTests"}:
-        sys.exit(f"Tests/SkippedTests does not name {', '.join(sorted(silent))}")
+    built = {test.partition(".")[0] for test in tests if not test.startswith("TestSupport.SkippedTests/")}
+    folders = {target.name for group in ("Portable", "Integration") for target in (TESTS / group).glob("*Tests")}
+    if strays := built ^ folders:
+        sys.exit(f"not both in Package.swift and in Tests/Portable or Tests/Integration: {', '.join(sorted(strays))}")
 
 
 def minutes(seconds: float) -> str:
@@ -168,7 +185,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command += ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
     command += ["chrt", "--idle", "0"] if part.only_computes else []
-    command += [bundle, "--testing-library", "swift-testing", "--filter", rf"^({'|'.join(part.targets)})\.{part.suite}"]
+    command += [bundle, "--testing-library", "swift-testing", *selection(part)]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
     if part.has_one_thread:
         environment["DLOCK_ONE_THREAD"] = "1"
@@ -216,7 +233,7 @@ def main() -> int:
     arguments.add_argument("--quick", action="store_true")
     options = arguments.parse_args()
     options.logs.mkdir(parents=True, exist_ok=True)
-    check_parts(options.bundle)
+    check_targets(options.bundle)
 
     parts = [part for part in PARTS if part.is_quick or not options.quick]
     # The largest loads of the soak need a core: 2,000 clients in one process cannot keep up their heartbeats with less.

@@ -137,12 +137,6 @@ require_zookeeper_tests() {
     require_test_packages
 }
 
-# What the benchmark on ZooKeeper runs: what the tests do, and ZooKeeper's own library for C.
-require_zookeeper_bench() {
-    require_zookeeper_tests
-    require_header zookeeper/zookeeper.h libzookeeper-mt-dev
-}
-
 # The server of the system, which Debian keeps outside of PATH.
 require_postgres() {
     compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || require_file '/usr/lib/postgresql/VERSION/bin/initdb' postgresql

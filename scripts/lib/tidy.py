@@ -139,7 +139,7 @@ def unused_files(module: Module, everything: dict[pathlib.Path, set[str]]) -> li
 def main() -> int:
     root = pathlib.Path(__file__).resolve().parents[2]
     modules = [Module(path) for path in sorted((root / "Sources").iterdir()) if path.is_dir()]
-    tests = [Module(path) for path in sorted((root / "Tests").iterdir()) if path.is_dir()]
+    tests = [Module(path) for path in sorted((root / "Tests").glob("*/*")) if path.is_dir()]
     everything = {path: set(WORD.findall(code)) for module in modules + tests for path, code in module.files.items()}
     problems: list[str] = []
     for module in modules:

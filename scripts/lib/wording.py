@@ -13,7 +13,7 @@ import sys
 
 FOLDERS = ["Sources", "Tests", "docs"]
 # Programs and data of earlier versions stay as they were.
-EXCLUDED = ("Tests/PromiseTests/", "Tests/StoredData/")
+EXCLUDED = ("Tests/Portable/PromiseTests/", "Tests/StoredData/")
 WIDTH = 120
 
 COMMENT = re.compile(r"( *)(///?)( ?)(.*)")

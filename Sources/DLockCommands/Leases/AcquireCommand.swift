@@ -102,7 +102,7 @@ struct AcquireCommand: AsyncParsableCommand {
         async throws -> LeaseGroup
     {
         let (locks, line) = (try pool.locks(name, service, options: options), WaitingLine(isEnabled: !waiting.quiet))
-        return try await line.whileWaiting(status: StatusCache(service).status) { onQueued in
+        return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { onQueued in
             let limit = service.waitLimit(timeout: waiting.timeout)
             return try await locks.acquire(
                 count: pool.count ?? 1,
@@ -123,7 +123,7 @@ struct AcquireCommand: AsyncParsableCommand {
         while true {
             do {
                 let line = WaitingLine(isEnabled: !waiting.quiet)
-                return try await line.whileWaiting(status: StatusCache(service).status) { [timeout] onQueued in
+                return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { [timeout] onQueued in
                     if let sequenced {
                         try await sequenced.acquireForLater(
                             timeout: timeout,

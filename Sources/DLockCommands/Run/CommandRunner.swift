@@ -136,7 +136,7 @@ struct CommandRunner {
         let appoint: @Sendable (LeaseGroup) async -> Void = { held in
             if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }
         }
-        return try await line.whileWaiting(status: StatusCache(service).status) { onQueued in
+        return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { onQueued in
             switch target {
             case .locks(let group):
                 return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)

@@ -60,6 +60,12 @@ struct WaitingLine: Sendable {
         return line(printable(name.text).fitting(columns: columns / 3), [ahead, brief]).fitting(columns: columns)
     }
 
+    /// The status of each lock that the line shows. On a terminal the line asks for it every second.
+    static func statuses(from service: LockService) -> @Sendable (LockName) async throws -> LockStatus {
+        let follower = StatusFollower(service, polls: .fixed(.zero))
+        return { try await follower.status(of: .participants($0)) }
+    }
+
     private func keepUpToDate(
         _ name: LockName,
         every pause: Duration,

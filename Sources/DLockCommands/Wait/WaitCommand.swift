@@ -29,31 +29,33 @@ struct WaitCommand: AsyncParsableCommand {
         }
     }
 
+    /// For a store that does not signal, and for a lock that changes all the time.
+    private static let interval = PollInterval(.milliseconds(20) ... .seconds(1))
+
     private func wait(for name: LockName) async throws {
         let line = WaitingLine(isEnabled: !waiting.quiet)
-        let start = line.clock.now
-        var looks = LookSchedule(start: start, timeout: waiting.timeout, first: .milliseconds(20), longest: .seconds(1))
+        let deadline = waiting.timeout.map(line.clock.now.advanced(by:))
         if !waiting.quiet { NameArgument.warn(of: [lock.name]) }
         let service = try store.openForLooking(quiet: waiting.quiet)
         let limit = service.waitLimit(timeout: waiting.timeout)
-        let cache = StatusCache(service)
-        try await line.whileWaiting(status: cache.status) { onQueued in
+        let follower = StatusFollower(service, polls: Self.interval, throttle: Self.interval)
+        let currentStatus: @Sendable (LockName) async throws -> LockStatus = {
+            try await follower.status(of: .holders($0))
+        }
+        try await line.whileWaiting(status: currentStatus) { onQueued in
             var isWaiting = false
             while true {
+                let isLast = deadline.map { $0 <= line.clock.now } ?? false
                 // A timeout must not rest on a cached status.
-                let isLast = waiting.timeout.map { $0 <= start.duration(to: line.clock.now) } ?? false
-                let status = try await service.outages.retrying(name, limit) { _ in
-                    try await isLast ? service.status(of: name) : cache.status(of: name)
-                }
+                if isLast { follower.forget() }
+                let status = try await service.outages.retrying(name, limit) { _ in try await currentStatus(name) }
                 let contention = Contention(holders: status.holders.map(\.holder))
                 if status.holders.isEmpty, !status.isPool { return }
                 if waiting.noWait { throw LockError.busy(name, contention) }
-                guard let next = looks.next(at: line.clock.now) else {
-                    throw LockError.timedOut(name, after: waiting.wait ?? .zero, contention)
-                }
+                if isLast { throw LockError.timedOut(name, after: waiting.wait ?? .zero, contention) }
                 if !isWaiting { onQueued(name, contention) }
                 isWaiting = true
-                try await line.clock.sleep(until: next)
+                try await follower.waitForChange(until: deadline)
             }
         }
         await service.close()

@@ -18,17 +18,17 @@ struct WatchSession: Sendable {
     /// - Throws: What the first look throws; later ones are repeated until they succeed.
     func run() async throws {
         defer { screen.close() }
-        var cache: StatusCache?
+        var follower: StatusFollower?
         do {
-            try await show(try await look(at: &cache), using: &cache)
+            try await show(try await look(at: &follower), using: &follower)
         } catch {
-            await cache?.service.close()
+            await follower?.service.close()
             throw error
         }
-        await cache?.service.close()
+        await follower?.service.close()
     }
 
-    private func show(_ first: [LockStatus], using cache: inout StatusCache?) async throws {
+    private func show(_ first: [LockStatus], using follower: inout StatusFollower?) async throws {
         var seen: [LockStatus] = []
         var now = first
         var count = 0
@@ -40,8 +40,14 @@ struct WatchSession: Sendable {
                 if count == changes { return }
             }
             seen = now
-            try await clock.sleep(for: interval)
-            now = try await persist(&cache, seen)
+            // The screen shows ages, and a missing folder has no follower.
+            let next = clock.now.advanced(by: interval)
+            if let follower {
+                try await follower.waitForChange(until: next)
+            } else {
+                try await clock.sleep(until: next)
+            }
+            now = try await persist(&follower, seen)
         }
     }
 
@@ -50,19 +56,21 @@ struct WatchSession: Sendable {
         !isJSON && Console.outputTerminalIsOurs && Style.terminalUnderstandsEscapes
     }
 
-    private func look(at cache: inout StatusCache?) async throws -> [LockStatus] {
-        if cache == nil { cache = try open().map(StatusCache.init) }
-        return try await cache?.statuses(of: name) ?? []
+    private func look(at follower: inout StatusFollower?) async throws -> [LockStatus] {
+        if follower == nil, let service = try open() {
+            follower = StatusFollower(service, polls: .fixed(interval), throttle: .fixed(interval))
+        }
+        return try await follower?.statuses(of: .participants(name)) ?? []
     }
 
     /// Reads the store until it answers. Prints a message when an outage begins, and when it ends.
-    private func persist(_ cache: inout StatusCache?, _ seen: [LockStatus]) async throws -> [LockStatus] {
+    private func persist(_ follower: inout StatusFollower?, _ seen: [LockStatus]) async throws -> [LockStatus] {
         let first = max(interval, .milliseconds(500))
-        var tries = LookSchedule(start: clock.now, timeout: nil, first: first, longest: .seconds(5))
+        var pauses = PollInterval(first...max(first, .seconds(5)))
         var outage: LockError?
         while true {
             do {
-                let now = try await look(at: &cache)
+                let now = try await look(at: &follower)
                 if outage != nil, !isScreen { Console.error("the store answers again") }
                 return now
             } catch let error as LockError where error.mayPass {
@@ -74,9 +82,9 @@ struct WatchSession: Sendable {
                 outage = error
             }
             // A client that has lost its session with the servers cannot be used again; a new one is opened.
-            await cache?.service.close()
-            cache = nil
-            if let next = tries.next(at: clock.now) { try await clock.sleep(until: next) }
+            await follower?.service.close()
+            follower = nil
+            try await clock.sleep(for: pauses.next())
         }
     }
 

@@ -5,9 +5,7 @@ import ServiceLifecycle
 public struct Leaders: AsyncSequence, Sendable {
     /// How often a reader polls a store that does not report changes (``StoreCapabilities/signalsChanges``).
     public static let interval = Duration.seconds(1)
-    /// How often a reader asks a store that reports changes, in case a report was lost.
-    static let longestInterval = Duration.seconds(30)
-    /// The shortest time between two looks, however many changes there are.
+    /// The shortest time between two reads, however many changes there are.
     static let shortestInterval = Duration.milliseconds(100)
 
     let service: LockService
@@ -18,14 +16,19 @@ public struct Leaders: AsyncSequence, Sendable {
 
     /// The position of one reader.
     public struct Iterator: AsyncIteratorProtocol {
-        private let service: LockService
+        private let follower: StatusFollower
         private let name: LockName
         private var last: Leader??
-        /// When the store was read last, and the signal that it raises for the next change.
-        private var look: (time: LeaseClock.Instant, signal: ChangeSignal?)?
+        private var hasRead = false
+
+        private var service: LockService { follower.service }
 
         init(service: LockService, name: LockName) {
-            self.service = service
+            follower = StatusFollower(
+                service,
+                polls: .fixed(Leaders.interval),
+                throttle: .fixed(Leaders.shortestInterval)
+            )
             self.name = name
         }
 
@@ -33,14 +36,13 @@ public struct Leaders: AsyncSequence, Sendable {
         public mutating func next() async -> Leader?? {
             while true {
                 do {
-                    try await pause()
-                    let signal = service.store.capabilities.signalsChanges ? ChangeSignal() : nil
-                    // Without an answer there will be no signal.
-                    look = (service.clock.now, nil)
-                    let leader = try await service.untilShutdown { [service, name] in
-                        try await service.claims(on: name, raising: signal).holders.first.map(Leader.init)
+                    let isFirst = !hasRead
+                    hasRead = true
+                    let status = try await service.untilShutdown { [follower, name] in
+                        if !isFirst { try await follower.waitForChange() }
+                        return try await follower.status(of: .claims(name))
                     }
-                    if signal?.isDeclined == false { look?.signal = signal }
+                    let leader = service.forUsers(status).holders.first.map(Leader.init)
                     guard last != .some(leader) else { continue }
                     last = .some(leader)
                     return .some(leader)
@@ -56,18 +58,6 @@ public struct Leaders: AsyncSequence, Sendable {
                     // Until the store answers again, the last leader stands.
                     if Task.isCancelled || Task.isShuttingDownGracefully { return nil }
                 }
-            }
-        }
-
-        /// Waits until the next look is due.
-        private func pause() async throws {
-            guard let look else { return }
-            try await service.untilShutdown { [service] in
-                if let signal = look.signal {
-                    await signal.wait(until: look.time.advanced(by: Leaders.longestInterval), on: service.clock)
-                }
-                let interval = look.signal == nil ? Leaders.interval : Leaders.shortestInterval
-                try await service.clock.sleep(until: look.time.advanced(by: interval))
             }
         }
     }

@@ -41,7 +41,7 @@ final class DeadlockWatch: Sendable {
     private let held: [Held]
     private let state = Mutex(State())
 
-    private static let pauses = Duration.seconds(1)...Duration.seconds(10)
+    private static let polls = PollInterval(.seconds(1) ... .seconds(10), factor: 2)
 
     /// A watch for a task that is about to ask for `lock`; `nil` if it holds nothing.
     init?(_ lock: DistributedLock, as owner: OwnerID, list: [ResourceName]? = nil, holding leases: HeldLeases) {
@@ -94,9 +94,8 @@ final class DeadlockWatch: Sendable {
     }
 
     private func run() async {
-        var pause = Self.pauses.lowerBound
-        while (try? await lock.service.clock.sleep(for: pause)) != nil {
-            pause = min(pause * 2, Self.pauses.upperBound)
+        let follower = StatusFollower(lock.service, polls: Self.polls)
+        while (try? await follower.waitForPoll()) != nil {
             do {
                 let finding = try await look()
                 let last = state.withLock { state in

@@ -13,10 +13,9 @@ extension LockService {
         forUsers(try await store.statusIncludingPool(of: name))
     }
 
-    /// The claims on the name itself, with one request; with a signal for the next change if `signal` is not `nil`.
-    package func claims(on name: LockName, raising signal: ChangeSignal? = nil) async throws -> LockStatus {
-        guard let signal else { return forUsers(try await store.status(of: name)) }
-        return forUsers(try await store.status(of: name, raising: signal))
+    /// The claims on the name itself, with one request.
+    package func claims(on name: LockName) async throws -> LockStatus {
+        forUsers(try await store.status(of: name))
     }
 
     /// All names that are held or waited for.
@@ -30,7 +29,7 @@ extension LockService {
     }
 
     /// The status with its sequence numbers, and with the offset added to its tokens.
-    private func forUsers(_ status: LockStatus) -> LockStatus {
+    func forUsers(_ status: LockStatus) -> LockStatus {
         func show(_ participant: LockStatus.Participant) -> LockStatus.Participant {
             var shown = participant
             shown.holder = participant.holder.withSequence

@@ -6,7 +6,7 @@ package enum CheckedWait<Reason: Sendable>: Sendable {
 
 extension LockService {
     /// No store announces the change of a note. The longest pause is well above that between a waiter's heartbeats.
-    private static let checkPauses = Duration.milliseconds(100)...Duration.seconds(30)
+    private static let notePolls = PollInterval(.milliseconds(100) ... .seconds(30))
 
     /// Waits for locks until `check` finds a reason to leave. It is called with backoff, and after a conflict.
     ///
@@ -17,11 +17,10 @@ extension LockService {
     ) async throws -> CheckedWait<Reason> {
         try Task.checkCancellation()
         let (request, found) = (Task.begun(on: configuration.taskExecutor, acquire), Latch<Reason>())
-        let checks = Task.begun(on: configuration.taskExecutor) { [clock] in
-            var pause = Self.checkPauses.lowerBound
+        let follower = StatusFollower(self, polls: Self.notePolls)
+        let checks = Task.begun(on: configuration.taskExecutor) {
             while found.current == nil {
-                try await clock.sleep(for: pause)
-                pause = min(pause * 3 / 2, Self.checkPauses.upperBound)
+                try await follower.waitForPoll()
                 if let reason = try? await check() { found.open(reason) }
             }
             request.cancel()

@@ -1,9 +1,12 @@
 /// Inspection and forced release for names that may be pools.
 extension LockStore {
     /// The status of a name as users see it.
-    func statusIncludingPool(of name: LockName) async throws -> LockStatus {
-        let first = try await status(of: name)
-        let queue = try await poolQueue(of: name, isRequired: first.hasPoolEntries)
+    ///
+    /// `signal` is raised when its holders may have changed, or a pool without holders may have lost its last waiter.
+    func statusIncludingPool(of name: LockName, raising signal: ChangeSignal? = nil) async throws -> LockStatus {
+        let first = try await status(of: name, raisingIfGiven: signal)
+        let queueSignal = first.holders.isEmpty ? signal : nil
+        let queue = try await poolQueue(of: name, isRequired: first.hasPoolEntries, raising: queueSignal)
         let hasTickets = queue?.hasPoolTickets == true
         guard first.hasPoolEntries || hasTickets || first.holders.isEmpty else { return first }
         // A waiter leaves the queue after it has its entries, so only a read after that of the queue misses none.
@@ -12,12 +15,19 @@ extension LockStore {
     }
 
     /// The user of a plain lock may have no access to that other name, or its server may be down.
-    private func poolQueue(of name: LockName, isRequired: Bool) async throws -> LockStatus? {
+    private func poolQueue(of name: LockName, isRequired: Bool, raising signal: ChangeSignal? = nil) async throws
+        -> LockStatus?
+    {
         do {
-            return try await status(of: PoolLayout(name: name).queue)
+            return try await status(of: PoolLayout(name: name).queue, raisingIfGiven: signal)
         } catch is LockError where !isRequired {
             return nil
         }
+    }
+
+    private func status(of name: LockName, raisingIfGiven signal: ChangeSignal?) async throws -> LockStatus {
+        guard let signal else { return try await status(of: name) }
+        return try await status(of: name, raising: signal)
     }
 
     /// Removes holders. The holder of a resource loses its entry and its lock, whichever of the two is named.

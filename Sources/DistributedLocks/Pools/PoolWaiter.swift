@@ -4,7 +4,9 @@
 /// A waiter holds no resource while it waits for another one.
 struct PoolWaiter {
     /// No store announces that a waiter has left the middle of a queue. So one that is held up by others polls.
-    private static let pauses = Duration.milliseconds(10)...Duration.seconds(1)
+    private static let pauses = PollInterval(.milliseconds(10) ... .seconds(1), factor: 2)
+    /// For stores without signals.
+    private static let polls = PollInterval.fixed(.milliseconds(250))
     /// How many reads in a row may fail, apart from an outage. A file stays locked while its writer is paused.
     private static let mostFailures = 10
 
@@ -15,11 +17,11 @@ struct PoolWaiter {
     private var awaited: [ResourceName: PendingLease] = [:]
     private var held: PoolRequest.Resources = [:]
     private var search: PoolSearch
-    private var watch: StatusWatch
+    private let follower: StatusFollower
     private var earlier: [LockStatus.Participant] = []
     private var offers: [PoolEntry]?
     private var contention = Contention()
-    private var pause = pauses.lowerBound
+    private var pause = pauses
     private var failures = 0
     private var hasWaitedForDrain = false
     /// What the callbacks know.
@@ -33,9 +35,10 @@ struct PoolWaiter {
 
     private init(_ request: PoolRequest) {
         self.request = request
-        (search, watch) = (PoolSearch(request.count, of: request.preferredOrder()), StatusWatch(request.service))
+        search = PoolSearch(request.count, of: request.preferredOrder())
+        follower = StatusFollower(request.service, polls: Self.polls)
         let queue = request.service.lock(request.pool.queueName, options: request.ticketOptions)
-        turn = PendingLease(queue, as: request.ticket, request.limit, onChange: watch.waker)
+        turn = PendingLease(queue, as: request.ticket, request.limit, onChange: follower.waker)
     }
 
     /// - Returns: The leases of the resources and their entries.
@@ -65,7 +68,7 @@ struct PoolWaiter {
                 try pool.layout.lane(for: request.count, of: pool.list),
                 options: request.ticketOptions
             )
-            lane = PendingLease(lock, as: request.newOwner(), request.limit, onChange: watch.waker)
+            lane = PendingLease(lock, as: request.newOwner(), request.limit, onChange: follower.waker)
             try await lane?.place()
         } else if turn.lease != nil, let holders = try? await service.store.status(of: pool.name) {
             // The usual case needs no watch.
@@ -88,8 +91,9 @@ struct PoolWaiter {
                 throw LockError.busy(pool.name, Contention())
             }
             await report()
-            try await watch.sleep(until: request.limit.deadline, polls ? service.clock.now.advanced(by: pause) : nil)
-            pause = polls ? min(pause * 2, Self.pauses.upperBound) : Self.pauses.lowerBound
+            if !polls { pause.reset() }
+            let nextPoll = polls ? service.clock.now.advanced(by: pause.next()) : nil
+            try await follower.waitForChange(until: request.limit.deadline, nextPoll)
         }
     }
 
@@ -119,11 +123,11 @@ extension PoolWaiter {
             let queued = turn.lease == nil ? try await service.store.status(of: pool.queueName).participants : []
             let ahead = Array(queued.prefix { $0.owner != request.ticket })
             if isLast || ahead.map(\.owner) != earlier.map(\.owner) {
-                watch.forget()
-                pause = Self.pauses.lowerBound
+                follower.forget()
+                pause.reset()
             }
             earlier = ahead
-            let holders = try await watch.status(of: pool.name)
+            let holders = try await follower.status(of: .claims(pool.name))
             search.update(holders, earlier: earlier.map(\.poolTicket))
             contention = Contention(holders: holders.holders.map(\.holder), ahead: earlier.count)
             if service.signalsContention { offers = try await readOffers() }
@@ -133,14 +137,14 @@ extension PoolWaiter {
         } catch let error as LockError where error.isTemporary && !isLast {
             if !service.outages.isOutage(error) { failures += 1 }
             guard failures <= Self.mostFailures else { throw error }
-            watch.forget()
+            follower.forget()
             return false
         }
     }
 
     private mutating func readOffers() async throws -> [PoolEntry] {
         do {
-            return try await watch.status(of: pool.layout.offers).holders.compactMap(\.poolEntry)
+            return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
         } catch LockError.denied {
             // An access list may name only the locks of 0.2.0.
             return []
@@ -204,8 +208,8 @@ extension PoolWaiter {
                 .release()
         }
         hasWaitedForDrain = true
-        watch.forget()
-        watch.waker()
+        follower.forget()
+        follower.waker()
     }
 
     private mutating func releaseResources() async {
@@ -220,7 +224,7 @@ extension PoolWaiter {
         await PendingLease.withdraw(ended.map(\.value))
         for resource in resources where awaited[resource] == nil {
             let lock = try request.lock(of: resource)
-            awaited[resource] = PendingLease(lock, as: request.newOwner(), request.limit, onChange: watch.waker)
+            awaited[resource] = PendingLease(lock, as: request.newOwner(), request.limit, onChange: follower.waker)
         }
     }
 }

@@ -29,11 +29,6 @@ public final class ChangeSignal: Sendable {
 
     /// Whether it has been raised.
     package var isRaised: Bool { latch.current != nil }
-
-    /// Waits until the signal is raised, until an instant, or until the task is cancelled.
-    package func wait(until instant: LeaseClock.Instant, on clock: LeaseClock) async {
-        await latch.wait(until: instant, on: clock)
-    }
 }
 
 /// The readers that wait for the next change, by a key for the name.

@@ -81,7 +81,10 @@ final class ConnectionPool: Sendable {
             if state.dialer == nil || state.dialer?.tls != tls {
                 var configuration = cluster.configuration
                 configuration.tls = tls
-                state.dialer = (tls, try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop))
+                let eventLoop = platform.executor.eventLoop
+                state.dialer = (
+                    tls, try ChannelDialer(configuration, eventLoop: eventLoop, resolver: platform.resolver)
+                )
             }
             let idle = state.idle.popLast()?.connection
             let connection = idle ?? HTTPConnection(tls: tls, on: platform, timers: timers)

@@ -46,11 +46,15 @@ public final class KubernetesStore: LockStore {
         logger: Logger = .current
     ) throws(LockError) {
         let platform = try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
-        let cluster = try Cluster(configuration, clock: clock)
-        self.init(
-            APIClient(cluster, CredentialCache(cluster, clock: clock, wallClock: wallClock), on: platform),
-            wallClock
-        )
+        try self.init(configuration, on: platform, wallClock: wallClock)
+    }
+
+    convenience init(_ configuration: KubernetesConfiguration, on platform: ClientPlatform, wallClock: WallClock)
+        throws(LockError)
+    {
+        let cluster = try Cluster(configuration, clock: platform.clock)
+        let credentials = CredentialCache(cluster, clock: platform.clock, wallClock: wallClock)
+        self.init(APIClient(cluster, credentials, on: platform), wallClock)
     }
 
     /// Makes a store for `kubernetes:` or `kubernetes://namespace`.

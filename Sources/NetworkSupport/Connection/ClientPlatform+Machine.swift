@@ -12,15 +12,16 @@ extension ClientPlatform {
         _ clock: LeaseClock,
         _ random: RandomSource,
         _ logger: Logger,
-        group: (any EventLoopGroup)? = nil
+        group: (any EventLoopGroup)? = nil,
+        resolver: any Resolver = SystemResolver()
     ) throws(LockError) {
         try configuration.validate()
         let eventLoop = group?.next() ?? EventLoops.next()
         guard ClientBootstrap(validatingGroup: eventLoop) != nil else {
             throw .invalid("a store needs the event loops of NIOPosix: pass a MultiThreadedEventLoopGroup, or no group")
         }
-        let dialer = try ChannelDialer(configuration, eventLoop: eventLoop)
+        let dialer = try ChannelDialer(configuration, eventLoop: eventLoop, resolver: resolver)
         let executor = EventLoopExecutor(eventLoop, mayShutDown: group != nil)
-        self.init(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer)
+        self.init(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer, resolver: resolver)
     }
 }

@@ -14,6 +14,8 @@ package struct ClientPlatform: Sendable {
     package let executor: EventLoopExecutor
     /// Finds the addresses of servers, and opens connections to them.
     package private(set) var dialer: any Dialer
+    /// For a store that makes its own dialers.
+    package let resolver: any Resolver
     /// All tasks of the store, which closing waits for.
     package let tasks: BackgroundTasks
 
@@ -23,13 +25,15 @@ package struct ClientPlatform: Sendable {
         random: RandomSource,
         logger: Logger,
         executor: EventLoopExecutor,
-        dialer: any Dialer
+        dialer: any Dialer,
+        resolver: any Resolver = SystemResolver()
     ) {
         self.clock = clock
         self.random = random
         self.logger = logger.escaping
         self.executor = executor
         self.dialer = dialer
+        self.resolver = resolver
         tasks = BackgroundTasks(executor: executor)
     }
 

@@ -41,7 +41,7 @@ public final class PostgresStore: LockStore {
     ///   - random: The source of identifiers, nonces and jitter.
     ///   - logger: Gets warnings for operators, and details at the debug level.
     /// - Throws: `LockError.invalid` for a configuration or a group that cannot work.
-    public init(
+    public convenience init(
         _ configuration: PostgresConfiguration,
         eventLoopGroup: (any EventLoopGroup)? = nil,
         clock: LeaseClock = .continuous,
@@ -49,13 +49,17 @@ public final class PostgresStore: LockStore {
         logger: Logger = .current
     ) throws(LockError) {
         let platform = try ClientPlatform(for: configuration, clock, random, logger, group: eventLoopGroup)
+        try self.init(configuration, on: platform)
+    }
+
+    init(_ configuration: PostgresConfiguration, on platform: ClientPlatform) throws(LockError) {
         let (tasks, receiver) = (platform.tasks, Receiver())
         let client = try PostgresClient(configuration, on: platform) {
             receiver.reference.withLock { $0.store }?.holders.isEmpty == false
         } onEvent: { event in
             receiver.reference.withLock { $0.store }?.handle(event)
         }
-        (label, self.clock, self.random, self.client) = (configuration.label, clock, random, client)
+        (label, self.clock, self.random, self.client) = (configuration.label, platform.clock, platform.random, client)
         (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
         waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers)
         holders = PostgresHolders(client, on: platform)

@@ -37,7 +37,7 @@ def portable_targets() -> dict[str, pathlib.Path]:
     environment = {name: value for name, value in os.environ.items() if name != "DISTRIBUTED_LOCKS_CHECK"}
     text = subprocess.run(["swift", "package", "--scratch-path", BUILD, "dump-package"], cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE).stdout
     return {
-        target["name"]: ROOT / (target.get("path") or f"{'Tests' if target['type'] == 'test' else 'Sources'}/{target['name']}")
+        target["name"]: ROOT / (target.get("path") or f"Sources/{target['name']}")
         for target in json.loads(text)["targets"]
     }
 

@@ -1,0 +1,41 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import KubernetesLocks
+@testable import ServerSupport
+
+@Suite struct KubernetesChaosTests {
+    @Test func `An API server and its etcd`() async throws {
+        var options = ChaosOptions()
+        (options.processes, options.ttl, options.duration) = (5, .seconds(4), max(options.duration, .seconds(25)))
+        let (namespace, names) = (try await TestNamespace(), options.allNames)
+        let cluster = namespace.cluster
+        defer { cluster.remove() }
+        try await namespace.with(namespace.url("clock-margin=0")) { locks, _ in
+            // A restart takes as long as a short run.
+            let crashes = [
+                ChaosFault("the API server crashed, and started again", begin: cluster.kill, end: cluster.restart),
+                ChaosFault("etcd crashed, and started again", begin: cluster.etcd.kill, end: cluster.restart),
+                ChaosFault("etcd stopped", begin: cluster.etcd.pause, end: cluster.etcd.resume),
+            ]
+            let faults = [
+                ChaosFault("Leases deleted", loss: .everything) { _ in
+                    for name in names { _ = try? await cluster.admin(.delete, "\(namespace.leases)/\(name)") }
+                },
+                ChaosFault("locks taken by force", loss: .everything) { _ in
+                    for name in names { _ = try? await locks.forceRelease(name) }
+                },
+            ]
+            try await ChaosRun.run(
+                ProxiedHTTP.self,
+                ports: [cluster.port],
+                options,
+                url: { (try? namespace.url(at: "https://\($0)", "timeout=2s&clock-margin=1s")) ?? "" },
+                faults: faults + (options.duration < .seconds(60) ? [] : crashes),
+                peers: [],
+                remains: { try await locks.list().map { "\($0)" } }
+            ).check()
+        }
+    }
+}

@@ -1,0 +1,59 @@
+import DistributedLocks
+import PostgresLocks
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// Many processes on a real server, some of them through PgBouncer, and a guarded counter: see `scripts/chaos`.
+@Suite(.serialized) struct PostgresChaosTests {
+    @Test(arguments: sized([.system], soak: PostgresKind.allCases))
+    func `A server and a pooler`(_ kind: PostgresKind) async throws {
+        let options = ChaosOptions()
+        try await TestPostgres.with(kind) { server in
+            let schema = server.schema
+            try await TestPooler.with(server) { pooler in
+                try await closing(LockService(try PostgresStore(schema.url()))) { service in
+                    try await GuardedCounter(schema).check {
+                        try await ChaosRun.run(
+                            ProxiedPostgres.self,
+                            ports: [server.port, pooler.port],
+                            options,
+                            url: { schema.url(at: $0, "timeout=1s") },
+                            faults: Self.faults(server, pooler, service, names: options.allNames),
+                            peers: [],
+                            remains: {
+                                try await schema.sql("SELECT name, state FROM dlock.locks WHERE name <> 'counter'")
+                            }
+                        ).check()
+                    }
+                }
+            }
+        }
+    }
+
+    private static func faults(_ server: TestPostgres, _ pooler: TestPooler, _ service: LockService, names: [String])
+        -> [ChaosFault]
+    {
+        [
+            ChaosFault("the server crashed, and started again", begin: server.crash, end: server.restart),
+            ChaosFault("the pooler stopped", begin: pooler.pause, end: pooler.resume),
+            ChaosFault("all server processes terminated") { _ in
+                try await server.schema.sql(
+                    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'"
+                )
+            },
+            ChaosFault("a table locked") { duration in
+                try await server.schema.sql(
+                    "BEGIN; LOCK dlock.claims; SELECT pg_sleep(\(duration / .seconds(1))); COMMIT"
+                )
+            },
+            ChaosFault("the claims rewritten by VACUUM FULL") { _ in
+                try await server.schema.sql("VACUUM FULL dlock.claims")
+            },
+            ChaosFault("locks taken by force", loss: .everything) { _ in
+                for name in names { _ = try? await service.forceRelease(name) }
+            },
+        ]
+    }
+}

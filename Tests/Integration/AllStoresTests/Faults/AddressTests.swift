@@ -1,0 +1,156 @@
+import DistributedLocks
+import Glibc
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// Names with several addresses, URLs with several hosts, and addresses without a server.
+@Suite(.timeLimit(.minutes(10))) struct AddressTests {
+    /// Its addresses are those that the test's resolver has.
+    private let named = ClientOptions(hosts: "localhost:1")
+    private static let stores = Scenario.missingServer.stores
+
+    @Test(arguments: Scenario.severalAddresses.stores, BadServer.allCases)
+    func `A name whose first address is no good works by the second`(_ store: TestedStore, _ bad: BadServer)
+        async throws
+    {
+        try await store.withServer { target in
+            let port = try Descriptors.freePort()
+            let resolver = try FixedResolver("localhost", ("127.0.0.2", port), ("127.0.0.1", target.port))
+            try await bad.serve(at: "127.0.0.2", port) {
+                try await Scenario.severalAddresses.allowingKnownIssue(on: store) {
+                    try await target.withService(named, resolver: resolver) { service in
+                        // A request that does not wait tries each address once, and no attempt has to time out.
+                        let start = ContinuousClock.now
+                        try await service.lock("job").expectFree()
+                        #expect(ContinuousClock.now - start < .seconds(4))
+                    }
+                }
+            }
+        }
+    }
+
+    @Test(arguments: Scenario.severalHosts.stores, BadServer.allCases)
+    func `A URL whose first host is no good works by the second`(_ store: TestedStore, _ bad: BadServer) async throws {
+        try await store.withServer { target in
+            let port = try Descriptors.freePort()
+            let client = ClientOptions(hosts: "127.0.0.2:\(port),127.0.0.1:\(target.port)")
+            try await bad.serve(at: "127.0.0.2", port) {
+                try await target.withService(client) { try await $0.lock("job").expectFree() }
+                try await expectHandOver(of: { try target.open(client) }, after: {})
+            }
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A name is looked up again for the next connection, and the lock stays held`(_ store: TestedStore) async throws
+    {
+        try await store.withServer { target in
+            let old = try StreamProxy(to: target.port)
+            let new = try StreamProxy(to: target.port)
+            defer { new.end() }
+            let resolver = try FixedResolver("localhost", ("127.0.0.1", old.port))
+            try await target.withService(named, resolver: resolver) { service in
+                let lease = try await service.lock("job").acquire(timeout: .seconds(20))
+                try resolver.set("localhost", ("127.0.0.1", new.port))
+                old.end()
+                #expect(await lease.release() == .released)
+                #expect(try await service.lock("job").expectFree().fencingToken > lease.fencingToken)
+            }
+        }
+    }
+
+    @Test(arguments: stores, [true, false])
+    func `A server that appears later is waited for, and a warning says so`(_ store: TestedStore, hasName: Bool)
+        async throws
+    {
+        try await store.withServer { target in
+            let resolver = try FixedResolver(hasName ? "localhost" : "other", ("127.0.0.2", Descriptors.freePort()))
+            let reason = hasName ? "Connection refused" : "localhost:1: unknown host"
+            let log = WarningLog()
+            try await target.withService(named, resolver: resolver, logger: log.logger) { service in
+                let lock = try service.lock("job")
+                await expectError("unreachable", saying: reason) { try await lock.tryAcquire() }
+                async let late = lock.acquire()
+                try await waitUntil("a warning", details: { "\(log.all)" }) {
+                    log.all.contains { $0.contains("waiting for the store") && $0.contains(reason) }
+                }
+                try resolver.set("localhost", ("127.0.0.1", target.port))
+                #expect(await (try await late).release() == .released)
+            }
+        }
+    }
+
+    @Test(arguments: stores, [BadServer.refuses, .hangsUp, .silent])
+    func `Without a server the error comes when the caller's time is up, with the address`(
+        _ store: TestedStore,
+        _ bad: BadServer
+    ) async throws {
+        try await store.withServer { target in
+            let port = try Descriptors.freePort()
+            let resolver = try FixedResolver("localhost", ("127.0.0.2", port))
+            try await bad.serve(at: "127.0.0.2", port) {
+                try await target.withService(named, resolver: resolver) { service in
+                    let start = ContinuousClock.now
+                    let text = await expectError("unreachable") {
+                        try await service.lock("job").acquire(timeout: .seconds(3))
+                    }
+                    #expect((Duration.seconds(3) ..< .seconds(8)).contains(ContinuousClock.now - start))
+                    // An attempt that has not ended has no reason yet.
+                    let isOpen = bad == .silent && store != .zookeeper
+                    try await Scenario.missingServer.allowingKnownIssue(on: store) {
+                        #expect(text.contains(isOpen ? "localhost:1" : "localhost:1 (127.0.0.2): "), "\(text)")
+                    }
+                }
+            }
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A request that does not wait fails at once, and one without a timeout after connect-wait`(
+        _ store: TestedStore
+    )
+        async throws
+    {
+        try await store.withServer { target in
+            let client = ClientOptions(hosts: "127.0.0.1:\(try Descriptors.freePort())", connectWait: .seconds(1))
+            try await target.withService(client) { service in
+                let start = ContinuousClock.now
+                await expectError("unreachable", saying: "Connection refused") {
+                    try await service.lock("job").tryAcquire()
+                }
+                #expect(ContinuousClock.now - start < .seconds(3))
+
+                let again = ContinuousClock.now
+                let error = await LockError.thrown { try await service.lock("job").acquire() }
+                #expect(error?.cause == .system(errno: ECONNREFUSED))
+                #expect(ContinuousClock.now - again >= .seconds(1))
+                try await Scenario.missingServer.allowingKnownIssue(on: store) {
+                    #expect(error?.description.contains("gave up after connect-wait=1s") == true, "\(error as Any)")
+                }
+            }
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A server of another kind is an error at once`(_ store: TestedStore) async throws {
+        let words: [TestedStore: String] = [
+            .redis: "not Redis protocol", .zookeeper: "not the protocol of ZooKeeper", .postgres: "PostgreSQL",
+            .kubernetes: "400",
+        ]
+        let reason = try #require(words[store])
+        try await store.withServer { target in
+            let port = try Descriptors.freePort()
+            try await BadServer.nonsense.serve(at: "127.0.0.1", port) {
+                try await target.withService(ClientOptions(hosts: "127.0.0.1:\(port)")) { service in
+                    let start = ContinuousClock.now
+                    let error = await LockError.thrown { try await service.lock("job").acquire(timeout: .seconds(60)) }
+                    #expect(error?.description.contains(reason) == true, "\(error as Any)")
+                    #expect(ContinuousClock.now - start < .seconds(20))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,74 @@
+import Dispatch
+import DistributedLocks
+import DistributedLocksTesting
+import TestSupport
+import Testing
+import Workload
+
+@testable import ServerSupport
+
+/// The random workload of two clients, of which one has a network that breaks all the time. `DLOCK_SEEDS` says how many
+/// runs.
+@Suite(.timeLimit(.minutes(30))) struct BrokenNetworkTests {
+    private static let seeds = 0..<max(2, SimulationSeeds.asked / 10_000)
+    private static let lease = Duration.seconds(1)
+
+    @Test(arguments: Scenario.brokenNetwork.stores, seeds)
+    func `Bodies exclude each other, every call ends, and both clients go on`(_ store: TestedStore, _ seed: UInt64)
+        async throws
+    {
+        let client = ClientOptions(lease: Self.lease, requestTimeout: .milliseconds(800))
+        try await store.withScene(client: client) { scene in
+            var random = SeededGenerator(seed: seed)
+            let checker = Shared(BodyChecker(forceDelay: Self.lease * 3))
+            try await scene.target.withService(client) { direct in
+                let workloads = [scene.service, direct].enumerated().map { number, service in
+                    Workload(service, process: "\(number)", .init(lease: Self.lease), now: Self.now) { event in
+                        checker.withLock { $0.take(event) }
+                    }
+                }
+                // A slow machine needs more time for as many holds.
+                var rounds = 0
+                while rounds < 10 || checker.withLock({ $0.holdCount < 20 }) && rounds < 200 {
+                    rounds += 1
+                    try await disturb(scene.network, workloads, &random)
+                }
+                for workload in workloads { workload.shutDown() }
+                try await waitUntil(
+                    "the end of all calls",
+                    within: .seconds(90),
+                    details: { "\(workloads.map(\.pending))" }
+                ) {
+                    workloads.allSatisfy(\.pending.isEmpty)
+                }
+                #expect(checker.withLock { $0.violations } == [])
+                #expect(checker.withLock { $0.holdCount } >= 20, "this run is not worth anything")
+                for service in [scene.service, direct] { try await service.lock("job").waitForTurn() }
+            }
+            try await waitUntil("the end of all claims") { try await scene.other.list().isEmpty }
+        }
+    }
+
+    @Sendable private static func now() -> Int64 { Int64(DispatchTime.now().uptimeNanoseconds) }
+
+    /// Makes calls, breaks the network, and mends it again.
+    private func disturb(_ network: any Network, _ workloads: [Workload], _ random: inout SeededGenerator) async throws
+    {
+        for _ in 0..<6 {
+            for workload in workloads { workload.step(seed: random.next(), limit: 5) }
+            try await Task.sleep(for: .milliseconds(Int.random(in: 1...60, using: &random)))
+        }
+        switch Int.random(in: 0..<6, using: &random) {
+        case 0, 1: network.cut()
+        case 2: network.stall()
+        case 3: network.stall(.requests)
+        case 4: network.stall(.replies)
+        default: network.beginOutage()
+        }
+        // Some outlast a lease.
+        let lengths = Int.random(in: 0..<3, using: &random) == 0 ? 200...1_800 : 1...100
+        try await Task.sleep(for: .milliseconds(Int.random(in: lengths, using: &random)))
+        network.flow()
+        try network.accept()
+    }
+}

@@ -1,0 +1,158 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// Tasks that are cancelled while a request is under way: nothing of them remains, and no claim waits for them.
+@Suite(.timeLimit(.minutes(10))) struct CancellationTests {
+    private static let stores = Scenario.cancellation.stores
+    private static let moments = stores.flatMap { store in RequestMoment.allCases.map { (store, $0) } }
+    private typealias Place = (store: TestedStore, moment: RequestMoment)
+
+    @Test(arguments: moments)
+    func `While it connects`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+        try await store.withScene(isConnected: false) { scene in
+            try await scene.cancel(moment, at: .login) { try await scene.lock.acquire() }.expectCancelled()
+            try await scene.expectHealthy()
+        }
+    }
+
+    @Test(arguments: moments, [true, false])
+    private func `A request that waits, or does not`(_ place: Place, isTaken: Bool) async throws {
+        try await place.store.withScene { scene in
+            let holder = isTaken ? try await scene.otherLock.acquire() : nil
+            try await scene.cancel(place.moment, at: .acquire) { try await scene.lock.acquire() }.expectCancelled()
+            await scene.service.drain()
+            try await scene.waitUntilRemaining(isTaken ? 1 : 0)
+            let kind: RequestKind = isTaken ? .tryOfBusyLock : .acquire
+            try await scene.cancel(place.moment, at: kind) { try await scene.lock.tryAcquire() }.expectCancelled()
+            await holder?.release()
+            try await scene.expectHealthy(after: holder?.fencingToken)
+        }
+    }
+
+    @Test(arguments: stores)
+    func `Waiters in the queue have left it when they end`(_ store: TestedStore) async throws {
+        try await store.withServer { target in
+            try await target.withService { service in
+                let lock = try service.lock("job")
+                let holder = try await lock.acquire()
+                var waiters: [Task<Lease, any Error>] = []
+                for _ in 0..<5 { waiters.append(try await lock.queue()) }
+                for waiter in waiters { waiter.cancel() }
+                for waiter in waiters { await waiter.result.expectCancelled() }
+                #expect(try await target.remains().count == 1)
+                #expect(await holder.release() == .released)
+            }
+        }
+    }
+
+    @Test(arguments: moments)
+    func `A waiter, while its heartbeat is under way`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+        try await store.withScene(client: ClientOptions(lease: .seconds(6))) { scene in
+            let holder = try await scene.otherLock.acquire()
+            let waiter = try await scene.lock.queue()
+            let result = try await scene.cancel(moment, at: .heartbeat) {
+                try await waiter.resultPassingCancellation.get()
+            }
+            result.expectCancelled()
+            try await scene.waitUntilRemaining(1)
+            await holder.release()
+            try await scene.expectHealthy(after: holder.fencingToken)
+        }
+    }
+
+    @Test(arguments: moments)
+    func `A waiter, while it leaves the queue after its timeout`(_ store: TestedStore, _ moment: RequestMoment)
+        async throws
+    {
+        try await store.withScene { scene in
+            let holder = try await scene.otherLock.acquire()
+            let result = try await scene.cancel(moment, at: .withdrawal) {
+                try await scene.lock.acquire(timeout: .milliseconds(300))
+            }
+            #expect(throws: (any Error).self) { try result.get() }
+            try await scene.waitUntilRemaining(1)
+            await holder.release()
+            try await scene.expectHealthy(after: holder.fencingToken)
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A waiter that has not heard of its turn`(_ store: TestedStore) async throws {
+        try await store.withScene { scene in
+            let holder = try await scene.otherLock.acquire()
+            let waiter = try await scene.lock.queue(timeout: nil)
+            scene.network.stall(.replies)
+            await holder.release()
+            try #require(try await scene.remains().count == 1, "it is the waiter's turn")
+            waiter.cancel()
+            let result = await waiter.result
+            scene.network.flow()
+            result.expectCancelled()
+            try await scene.expectHealthy(after: holder.fencingToken)
+        }
+    }
+
+    @Test(arguments: moments)
+    func `A holder, during a renewal`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+        try await store.withScene(client: ClientOptions(lease: .seconds(6))) { scene in
+            let began = Latch<Void>()
+            let ended = Latch<Void>()
+            let holder = Task {
+                try await scene.lock.withLock { _ in
+                    began.open(())
+                    defer { ended.open(()) }
+                    try await Task.sleep(for: .seconds(600))
+                }
+            }
+            try await began.value()
+            // The release has to wait behind the renewal, so only the body ends before that is let go.
+            _ = try await scene.cancel(moment, at: .renewal) {
+                await withTaskCancellationHandler {
+                    _ = await ended.value(for: ended.enter())
+                } onCancel: {
+                    holder.cancel()
+                }
+            }
+            await holder.result.expectCancelled()
+            #expect(try await scene.remains() == [])
+            try await scene.expectHealthy()
+        }
+    }
+
+    @Test(arguments: moments)
+    func `A release goes on all the same`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+        try await store.withScene { try await $0.expectReleaseDespiteCancellation(moment) }
+    }
+
+    @Test(arguments: stores)
+    func `A task that is cancelled from the start sends nothing`(_ store: TestedStore) async throws {
+        try await store.withScene(isConnected: false) { scene in
+            let claim = LockClaim(name: try LockName(scene.name), mode: .exclusive, owner: OwnerID(from: .system))
+            let request = LockRequest(claim: claim, holder: Holder(), ttl: .seconds(30), waitLimit: .unlimited)
+            await scene.expectNoRequest { try await scene.lock.acquire() }
+            #expect(scene.network.acceptedCount == 0)
+            await scene.expectNoRequest { try await scene.store.acquire(request) }
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A waiter whose server is unreachable ends within seconds`(_ store: TestedStore) async throws {
+        try await store.withScene { scene in
+            let holder = try await scene.otherLock.acquire()
+            try await scene.target.withService(ClientOptions(hosts: scene.network.address)) { service in
+                let waiter = try await service.lock(scene.name).queue(timeout: nil)
+                scene.network.beginOutage()
+                try await waitUntil("the end of the connections") { scene.network.connectionCount == 0 }
+                let start = ContinuousClock.now
+                waiter.cancel()
+                await waiter.result.expectCancelled()
+                await service.close()
+                #expect(ContinuousClock.now - start < .seconds(4))
+            }
+            #expect(await holder.release() == .released)
+        }
+    }
+}

@@ -1,0 +1,114 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// A connection that ends, or stands still, around a request.
+@Suite(.timeLimit(.minutes(30))) struct LostReplyTests {
+    private static let stores = Scenario.lostReplies.stores
+    private static let faults = stores.flatMap { store in NetworkFault.allCases.map { (store, $0) } }
+    /// For the cases that take seconds.
+    private static let basicFaults = faults.filter { NetworkFault.basic.contains($0.1) }
+
+    private func withScene(
+        _ store: TestedStore,
+        _ fault: NetworkFault,
+        lease: Duration? = nil,
+        isConnected: Bool = true,
+        _ body: (any Scene) async throws -> Void
+    ) async throws {
+        let client = ClientOptions(lease: lease, requestTimeout: fault.requestTimeout)
+        try await store.withScene(client: client, isConnected: isConnected, body)
+    }
+
+    @Test(arguments: faults, LostReply.allCases)
+    func `A request survives each fault`(_ place: (store: TestedStore, fault: NetworkFault), _ step: LostReply)
+        async throws
+    {
+        try await withScene(place.store, place.fault) { try await $0.survive(place.fault, in: step) }
+    }
+
+    @Test(arguments: basicFaults)
+    func `A request that queues is served in its turn`(_ store: TestedStore, _ fault: NetworkFault) async throws {
+        try await withScene(store, fault) { scene in
+            let holder = try await scene.otherLock.acquire()
+            let first = try await scene.strike(fault, .acquire) { try await scene.lock.queue() }.get()
+            let second = try await scene.otherLock.queue()
+            try await scene.waitForWaiters(2)
+            await holder.release()
+            try await scene.finish(second.value(after: first.turn(after: holder)))
+        }
+    }
+
+    @Test(arguments: basicFaults)
+    func `A lease goes on although a renewal is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
+        try await withScene(store, fault, lease: .seconds(6)) { scene in
+            let lease = try await scene.lock.acquire()
+            try await scene.strike(fault, .renewal) {}
+            try await lease.waitForRenewal()
+            #expect(try await scene.otherLock.tryAcquire() == nil)
+            try await scene.finish(lease)
+        }
+    }
+
+    @Test(arguments: basicFaults)
+    func `A waiter is served although a heartbeat is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
+        try await withScene(store, fault, lease: .seconds(6)) { scene in
+            let holder = try await scene.otherLock.acquire()
+            let waiter = try await scene.lock.queue(timeout: .seconds(30))
+            try await scene.strike(fault, .heartbeat) {}
+            await holder.release()
+            try await scene.finish(waiter.value(after: holder))
+        }
+    }
+
+    @Test(arguments: basicFaults)
+    func `The first connection is opened in spite of a fault`(_ store: TestedStore, _ fault: NetworkFault) async throws
+    {
+        try await withScene(store, fault, isConnected: false) { scene in
+            let outcome = try await scene.strike(fault, .login) { try await scene.lock.acquire(timeout: .seconds(20)) }
+            try await scene.finish(outcome.get())
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A forced release whose reply is lost does not hit the next holder`(_ store: TestedStore) async throws {
+        try await store.withScene { scene in
+            let holder = try await scene.otherLock.acquire()
+            let waiter = try await scene.otherLock.queue()
+            let outcome = try await scene.strike(.replyLost, .forcedRelease) {
+                try await scene.forceRelease(from: .any)
+            }
+            // A store that finds its own write again knows the outcome.
+            #expect(store == .kubernetes ? outcome.value?.count == 1 : outcome.isUnreachable, "\(outcome)")
+            try await waitUntil("the loss") { holder.loss == .revoked }
+            try await scene.finish(waiter.value(after: holder))
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A waiter without a connection gets the lock when it is back`(_ store: TestedStore) async throws {
+        try await store.withScene { scene in
+            let holder = try await scene.otherLock.acquire()
+            let waiter = try await scene.lock.queue(timeout: .seconds(20))
+            scene.network.beginOutage()
+            try await waitUntil("the end of the connections") { scene.network.connectionCount == 0 }
+            await holder.release()
+            try scene.network.accept()
+            try await scene.finish(waiter.value(after: holder))
+        }
+    }
+
+    @Test(arguments: stores)
+    func `A holder that is cut off knows of its loss before the next grant`(_ store: TestedStore) async throws {
+        try await store.withScene(client: ClientOptions(lease: .seconds(3))) { scene in
+            let holder = try await scene.lock.acquire()
+            scene.network.stall()
+            let next = try await scene.otherLock.acquire(timeout: .seconds(30))
+            #expect(holder.loss == .expired)
+            scene.network.flow()
+            try await scene.finish(next)
+        }
+    }
+}

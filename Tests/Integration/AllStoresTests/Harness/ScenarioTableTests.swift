@@ -1,0 +1,21 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+@Suite struct ScenarioTableTests {
+    private func cell(_ scenario: Scenario, _ store: TestedStore) -> String {
+        if let obstacle = scenario.obstacle(on: store) { return "no: \(obstacle)" }
+        return scenario.knownIssue(on: store).map { "known issue: \($0)" } ?? "yes"
+    }
+
+    @Test func `The table in the documentation is the one that the tests follow`() throws {
+        let page = try String(contentsOfFile: "\(PackageRoot.path)/docs/architecture.md", encoding: .utf8)
+        let rows = Scenario.allCases.map { scenario in
+            "| " + ([scenario.rawValue] + TestedStore.servers.map { cell(scenario, $0) }).joined(separator: " | ")
+                + " |\n"
+        }
+        #expect(page.contains("---|\n" + rows.joined() + "\n"), "\n\(rows.joined())")
+    }
+}

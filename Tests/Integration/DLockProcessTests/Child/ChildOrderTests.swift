@@ -1,0 +1,84 @@
+import SystemCLibrary
+import TestSupport
+import Testing
+
+@testable import DLockCommands
+@testable import ServerSupport
+
+@Suite(.timeLimit(.minutes(1))) struct ChildOrderTests {
+    private let scratch = Scratch()
+    private let orders: AsyncStream<ChildOrder>
+    private let holder: AsyncStream<ChildOrder>.Continuation
+
+    init() {
+        (orders, holder) = AsyncStream.makeStream(of: ChildOrder.self)
+    }
+
+    private func run(_ script: String) async throws -> ChildExit {
+        try await supervise(["sh", "-c", ByteString(script)], orders: orders)
+    }
+
+    /// A script that notes the process number of a background process, and its own readiness.
+    private func script(before: String = "", background: String, after: String) -> String {
+        "\(before) \(background) & echo $! > \(scratch.path("background")); touch \(scratch.path("ready")); \(after)"
+    }
+
+    @Test func `An order to terminate ends the whole group`() async throws {
+        async let exit = run(script(background: "sleep 60", after: "wait"))
+        #expect(await eventually { scratch.contains("ready") })
+        holder.yield(.terminate)
+        #expect(try await exit == .signalled(SIGTERM))
+        #expect(isGone(try #require(scratch.number("background"))))
+    }
+
+    @Test func `An order to terminate ends a stopped child`() async throws {
+        async let exit = run("trap 'exit 9' TERM; echo $$ > \(scratch.path("pid")); kill -STOP $$; sleep 60")
+        #expect(await eventually { scratch.state("pid") == "T" })
+        holder.yield(.terminate)
+        #expect(try await exit == .exited(9))
+    }
+
+    @Test func `Processes that ignore the order to end are killed once the child has ended`() async throws {
+        let stubborn = "(trap '' TERM; touch \(scratch.path("stubborn")); exec sleep 60)"
+        async let exit = run(script(background: stubborn, after: "wait"))
+        #expect(await eventually { scratch.contains("ready") && scratch.contains("stubborn") })
+        holder.yield(.terminate)
+        #expect(try await exit == .signalled(SIGTERM))
+        #expect(isGone(try #require(scratch.number("background"))))
+    }
+
+    @Test func `A child that ignores the order to end is killed`() async throws {
+        async let exit = run(script(before: "trap '' TERM;", background: "sleep 60", after: "wait"))
+        #expect(await eventually { scratch.contains("ready") })
+        holder.yield(.terminate)
+        holder.yield(.kill)
+        #expect(try await exit == .signalled(SIGKILL))
+        #expect(isGone(try #require(scratch.number("background"))))
+    }
+
+    @Test func `A notice waits until the command handles it`() async throws {
+        let waiting = "touch \(scratch.path("ready")); until [ -e \(scratch.path("sent")) ]; do sleep 0.02; done"
+        async let exit = run("\(waiting); sleep 0.1; trap 'exit 7' USR1; while :; do sleep 0.01; done")
+        #expect(await eventually { scratch.contains("ready") })
+        holder.yield(.notify(SIGUSR1))
+        scratch.create("sent")
+        #expect(try await exit == .exited(7))
+    }
+
+    @Test func `Without an order background processes go on`() async throws {
+        let exit = try await run(script(background: "sleep 60", after: "exit 0"))
+        #expect(exit == .exited(0))
+        let pid = try #require(scratch.number("background"))
+        #expect(!isGone(pid))
+        sendSignal(SIGKILL, to: pid)
+    }
+
+    @Test func `Cancelling the task kills the group, and waits for its end`() async throws {
+        let script = script(before: "trap '' TERM;", background: "sleep 60", after: "wait")
+        let task = Task { try await run(script) }
+        #expect(await eventually { scratch.contains("ready") })
+        task.cancel()
+        #expect(try await task.value == .signalled(SIGKILL))
+        #expect(isGone(try #require(scratch.number("background"))))
+    }
+}

@@ -1,0 +1,180 @@
+import Foundation
+import SystemCLibrary
+import TestSupport
+import Testing
+
+@testable import DLockCommands
+@testable import ServerSupport
+
+/// Which processes belong to a command that has to be ended: no next holder begins beside one of them, and none else is
+/// touched.
+@Suite(.timeLimit(.minutes(2))) struct WorkTests {
+    /// What the command waits for, and how it is started.
+    private static let workers = [
+        "member": "sh -c 'NOTE member' &",
+        "timeout": "timeout 300 sh -c 'NOTE timeout' &",
+        "session": "setsid -w sh -c 'NOTE session' &",
+        "job": "bash -c 'set -m; sh -c \"NOTE job\" & wait' &",
+        "deep": "timeout 300 sh -c 'timeout 200 sh -c \"NOTE deep\"; true' &",
+        "stubborn": "timeout 300 sh -c 'trap \"\" TERM; NOTE stubborn' &",
+        "a": "echo a b | xargs -n 1 -P 2 sh -c 'NOTE $0' &",
+        "b": "",
+    ]
+    /// What the command has started, and what has left it.
+    private static let left = [
+        "daemon": "(setsid sh -c 'NOTE daemon' &)",
+        "nohup": "bash -c 'set -m; nohup sh -c \"NOTE nohup\" >/dev/null 2>&1 &'",
+    ]
+
+    private let scratch = Scratch()
+    private let tool = CommandLineTool()
+
+    init() {
+        // Each writes its number, and then becomes a program that does nothing for long. Read by a shell, not executed:
+        // a fork of this process for another test may have the file open for writing.
+        let note = "\(scratch.path("note")) "
+        let lines = [Self.left, Self.workers].flatMap(\.values).map { $0.replacing("NOTE ", with: "exec sh \(note)") }
+        scratch.create("note", "#!/bin/sh\necho $$ > \(scratch.path("$1"))\nexec sleep 300\n")
+        scratch.create("script", "#!/bin/sh\n" + lines.joined(separator: "\n") + "\nwait\n")
+    }
+
+    private func numbers(of processes: [String: String]) throws -> [Int32] {
+        try processes.keys.map { try #require(scratch.number($0), "\($0)") }
+    }
+
+    private var haveAllBegun: Bool {
+        (Array(Self.workers.keys) + Array(Self.left.keys)).allSatisfy { scratch.number($0) != nil }
+    }
+
+    /// Runs the next command under the lock, which must see none of these processes alive.
+    private func expectEndedForNextHolder(_ workers: [Int32]) async throws {
+        let list = workers.map(String.init).joined(separator: ",")
+        let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-o", "stat=,args=", "-p", list)
+        #expect(next.output.split(separator: "\n").allSatisfy { $0.hasPrefix("Z") }, "\(next.output)")
+    }
+
+    /// Ends what has left the command, and expects that it still lived.
+    private func expectLeftAlone() async throws {
+        for (name, _) in Self.left {
+            let number = try #require(scratch.number(name))
+            #expect(!isGone(number), "\(name) had left the command")
+            sendSignal(SIGKILL, to: number)
+        }
+    }
+
+    @Test(arguments: [SIGTERM, SIGKILL])
+    func `The next holder begins when all of them have ended`(_ signal: Int32) async throws {
+        let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.path("script"))
+        #expect(await eventually { haveAllBegun })
+        let workers = try numbers(of: Self.workers)
+        holder.signal(signal)
+        try await expectEndedForNextHolder(workers)
+        try await expectLeftAlone()
+        _ = try await holder.finished()
+    }
+
+    @Test(arguments: [SIGTERM, SIGKILL])
+    func `The next holder waits for what is left of a command that another process has killed`(
+        _ signal: Int32
+    ) async throws {
+        let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.path("script"))
+        #expect(await eventually { haveAllBegun })
+        // Without its parent it looks like a daemon.
+        let session = try #require(scratch.number("session"))
+        let workers = try numbers(of: Self.workers).filter { $0 != session }
+        for child in children(of: holder.processID) where await commandLine(of: child) != "lock-guard" {
+            sendSignal(signal, to: child)
+        }
+        try await expectEndedForNextHolder(workers)
+        sendSignal(SIGKILL, to: session)
+        try await expectLeftAlone()
+        #expect(try await holder.finished().exitCode == 128 + signal)
+    }
+
+    @Test(arguments: [ChildOrder.terminate, .kill])
+    func `They end when the lock is lost`(_ order: ChildOrder) async throws {
+        let (orders, holder) = AsyncStream.makeStream(of: ChildOrder.self)
+        async let exit = supervise(["sh", ByteString(scratch.path("script"))], environment: .inherited, orders: orders)
+        #expect(await eventually { haveAllBegun })
+        holder.yield(order)
+        _ = try await exit
+        let workers = try numbers(of: Self.workers)
+        #expect(areGone(workers))
+        try await expectLeftAlone()
+    }
+
+    /// Starts others all the time, most of them in sessions of their own, and ends after some seconds at the latest.
+    private static let forker = """
+        import random, subprocess, sys, time
+        depth, children, end = int(sys.argv[2]), [], time.monotonic() + 15
+        while time.monotonic() < end:
+            if depth < 2 and len(children) < 4:
+                command = ["python3", sys.argv[0], sys.argv[1], str(depth + 1)]
+                children.append(subprocess.Popen(command, start_new_session=random.random() < 0.7))
+                if len(children) == 4 and depth == 1: open(sys.argv[1], "w").close()
+            children = [child for child in children if child.poll() is None]
+            if depth == 2 and random.random() < 0.2: sys.exit()
+            time.sleep(0.01)
+        """
+
+    /// One round; 25 with `DLOCK_SOAK`.
+    private static let rounds = sized(1, soak: 25)
+
+    @Test(arguments: [SIGTERM, SIGKILL])
+    func `A command that forks all the time leaves nothing behind`(_ signal: Int32) async throws {
+        scratch.create("forker", Self.forker)
+        for round in 0..<Self.rounds {
+            let mark = scratch.path("mark-\(round)")
+            let holder = try tool.start("run", "--quiet", "name", "--", "python3", scratch.path("forker"), mark, "0")
+            #expect(await eventually { scratch.contains("mark-\(round)") })
+            holder.signal(signal)
+            let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-A", "-o", "stat=,pid=,args=")
+            let left = next.output.split(separator: "\n").filter { $0.contains(mark) && !$0.hasPrefix("Z") }
+            // The first dlock may still be about to end: it has given the lock back by then.
+            #expect(left.allSatisfy { $0.contains(CommandLineTool.path) }, "round \(round): \(left)")
+            _ = try await holder.finished()
+        }
+    }
+
+    @Test func `A worker in a group of its own is asked to end before it is killed`() async throws {
+        let cleaning =
+            "trap \"touch \(scratch.path("cleaned")); exit\" TERM; touch \(scratch.path("ready")); while :; do sleep 0.02; done"
+        let holder = try tool.start("run", "name", "--", "sh", "-c", "timeout 300 sh -c '\(cleaning)'; true")
+        #expect(await eventually { scratch.contains("ready") })
+        holder.signal(SIGTERM)
+        #expect(try await holder.finished().exitCode == 128 + SIGTERM)
+        #expect(scratch.contains("cleaned"))
+    }
+
+    @Test func `The lock of an outer dlock lasts until the guard of the inner one has done its work`() async throws {
+        let script = "echo $PPID > \(scratch.path("inner")); echo $$ > \(scratch.path("command")); exec sleep 300"
+        let outer = try tool.start("run", "outer", "--", CommandLineTool.path, "run", "inner", "--", "sh", "-c", script)
+        let (inside, command) = (try await scratch.awaitNumber("inner"), try await scratch.awaitNumber("command"))
+        let guardian = try #require(children(of: inside).first { $0 != command })
+        sendSignal(SIGSTOP, to: guardian)
+        outer.signal(SIGKILL)
+        #expect(await eventually { isGone(command) })
+        #expect(try await tool.run("run", "--no-wait", "outer", "--", "true").exitCode == 75)
+        sendSignal(SIGCONT, to: guardian)
+        #expect(try await tool.run("run", "--wait", "30s", "outer", "--", "true").exitCode == 0)
+    }
+
+    @Test(arguments: [true, false])
+    func `When dlock and its guard are both killed the whole group dies`(_ guardFirst: Bool) async throws {
+        let script = "sh -c 'echo $$ > \(scratch.path("member")); exec sleep 300' | cat"
+        let holder = try tool.start("run", "name", "--", "sh", "-c", script)
+        let member = try await scratch.awaitNumber("member")
+        let group = children(of: holder.processID)
+        var guardian: Int32?
+        for pid in group where await commandLine(of: pid) == "lock-guard" { guardian = pid }
+        let both = [try #require(guardian), holder.processID]
+        for pid in guardFirst ? both : both.reversed() { sendSignal(SIGKILL, to: pid) }
+        #expect(await eventually { isGone(member) })
+    }
+
+    /// Nothing in it is what users look for when they look for `dlock`, or for a lock.
+    private func commandLine(of pid: Int32) async -> String {
+        let output = try? await runProgram(["ps", "-o", "args=", "-p", "\(pid)"]).output
+        return output?.trimmingCharacters(in: .whitespacesAndNewlines) ?? ""
+    }
+}

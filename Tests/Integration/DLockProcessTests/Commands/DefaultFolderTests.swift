@@ -1,0 +1,81 @@
+import Foundation
+import Testing
+
+@testable import ServerSupport
+
+/// The default folder of a user whose home or `/tmp` a hardened service does not see.
+@Suite(
+    .timeLimit(.minutes(5)),
+    .enabled(if: Namespaces.ofMountsAreAllowed, "needs the right to mount, which root has"),
+    .disabled(
+        if: FileManager.default.fileExists(atPath: "/etc/dlock/store"),
+        "needs a machine without /etc/dlock/store"
+    )
+)
+struct DefaultFolderTests {
+    /// An empty `/tmp` with a user's home in it. `dlock` is copied, since the package may lie in the real `/tmp`.
+    private static let preparation = """
+        set -e
+        exec 3<"$(command -v dlock)"
+        mount -t tmpfs -o mode=1777 none /tmp
+        cat <&3 >/tmp/dlock
+        chmod 755 /tmp/dlock
+        install -d -m 755 /tmp/homes
+        install -d -o 41001 /tmp/homes/app
+        echo app:x:41001:41001::/tmp/homes/app:/bin/sh >/tmp/passwd
+        chmod 644 /tmp/passwd
+        mount --bind /tmp/passwd /etc/passwd
+        cd /
+        unset DLOCK_STORE INVOCATION_ID
+        dlock() { setpriv --reuid 41001 --regid 41001 --clear-groups /tmp/dlock "$@"; }
+        """
+    private static let job = "dlock run --quiet backup -- printenv DLOCK_HELD_STORE"
+    private static let service = "export INVOCATION_ID=1"
+
+    private static let emptyHomes = "mount -t tmpfs -o ro,mode=755 none /tmp/homes"
+    private static let foreignHome = "chown 0 /tmp/homes/app; chmod 700 /tmp/homes/app"
+
+    private func run(_ lines: String...) async throws -> Finished {
+        let script = ([Self.preparation] + lines).joined(separator: "\n")
+        return try await CommandLineTool().shell(
+            "exec unshare --mount sh -c \"$SCRIPT\"",
+            environment: ["SCRIPT": script]
+        )
+    }
+
+    /// As `ProtectHome=yes` and `InaccessiblePaths=` do it.
+    @Test(arguments: ["/tmp/homes", "/tmp/homes/app"])
+    func `A hidden home is an error, and no reason to take another folder`(_ covered: String) async throws {
+        let hide = "mount -t tmpfs -o ro,mode=000 none \(covered)"
+        let says = "cannot enter its home /tmp/homes/app"
+        for line in [Self.job, "dlock status backup"] {
+            let refused = try await run(hide, line)
+            #expect(refused.exitCode == 77 && refused.output == "" && refused.errors.contains(says), "\(refused)")
+        }
+        let doctor = try await run(hide, "dlock doctor --json")
+        #expect(doctor.exitCode == 2 && doctor.output.contains(says), "\(doctor)")
+    }
+
+    @Test(arguments: [emptyHomes, foreignHome])
+    func `A service without a usable home is warned, also with --quiet`(_ change: String) async throws {
+        let says = "this service has no usable home, so its locks are in /tmp/dlock-41001"
+        let warned = try await run(change, Self.service, Self.job)
+        #expect(warned.output == "file:///tmp/dlock-41001\n" && warned.errors.contains(says), "\(warned)")
+        let doctor = try await run(change, Self.service, "dlock doctor --json")
+        #expect(doctor.output.contains(says) && doctor.exitCode == 1, "\(doctor)")
+    }
+
+    @Test(arguments: [
+        (foreignHome, "/tmp/dlock-41001"),
+        ("chmod 700 /tmp/homes", "/tmp/dlock-41001"),
+        ("rmdir /tmp/homes/app; chown 41005 /tmp/homes; chmod 750 /tmp/homes", "/tmp/dlock-41001"),
+        (service, "/tmp/homes/app/.local/state/dlock"),
+        ("\(emptyHomes); \(service) DLOCK_STORE=/tmp/dlock-41001", "/tmp/dlock-41001"),
+    ])
+    func `A shell, a service with a home, and one that names its folder are not`(_ change: String, _ folder: String)
+        async throws
+    {
+        let finished = try await run(change, Self.job)
+        #expect(finished.output == "file://\(folder)\n" && finished.errors == "", "\(finished)")
+    }
+}

@@ -1,0 +1,65 @@
+import Foundation
+import Testing
+
+@testable import ServerSupport
+
+/// What a command line says of locks that are hardly those that were meant. A machine with a default store of its own
+/// says other things.
+@Suite(
+    .timeLimit(.minutes(1)),
+    .disabled(
+        if: FileManager.default.fileExists(atPath: "/etc/dlock/store"),
+        "needs a machine without /etc/dlock/store"
+    )
+)
+struct HardlyMeantTests {
+    private let tool = CommandLineTool()
+
+    /// Ends each command before it opens a store: the default one is not for tests.
+    private static let nowhere = ["DLOCK_STORE": "", "DLOCK_TOKEN_OFFSET": "none"]
+
+    @Test(arguments: [["run", "--once-per", "1d"], ["run", "--slot", "v42"], ["lead"]])
+    func `Without a store, work of several machines says who takes part`(_ verb: [String]) async throws {
+        let (line, says) = (["job", "--", "true"], "only processes of this user on this machine take part")
+        let told = try await tool.run(verb + line, environment: Self.nowhere)
+        #expect(told.exitCode == 64 && told.errors.components(separatedBy: says).count == 2, "\(told.errors)")
+        let quiet = try await tool.run(verb + ["--quiet"] + line, environment: Self.nowhere)
+        #expect(!quiet.errors.contains(says))
+        let named = try await tool.run(verb + line, environment: ["DLOCK_TOKEN_OFFSET": "none"])
+        #expect(!named.errors.contains(says))
+    }
+
+    @Test func `An empty DLOCK_STORE is said, and a lock needs no store`() async throws {
+        let plain = try await tool.run(["run", "job", "--", "true"], environment: Self.nowhere)
+        #expect(
+            plain.errors.hasPrefix("dlock: warning: DLOCK_STORE is empty; the locks are those of this machine, in /")
+        )
+        #expect(!plain.errors.contains("take part"))
+    }
+
+    @Test func `A name or a folder with a line break is another one, and that is said`() async throws {
+        let run = try await tool.run("run", "deploy\r", "--", "echo", "done")
+        #expect(
+            run.output == "done\n"
+                && run.errors.hasPrefix("dlock: warning: the name \"deploy\\r\" begins or ends with a line break")
+        )
+        #expect(try await tool.run("run", "--quiet", "deploy\r", "--", "true").errors == "")
+        let folder = try await tool.run("run", "--store", tool.store + "/folder\n", "deploy", "--", "true")
+        #expect(folder.errors.contains("there is a line break at the end of"))
+    }
+
+    @Test func `A relative folder in a current folder that has been removed is an error`() async throws {
+        let script =
+            "mkdir \"$DLOCK_STORE\" && cd \"$DLOCK_STORE\" && rmdir \"$DLOCK_STORE\" && dlock run --store ./x x -- true"
+        let finished = try await tool.shell(script)
+        #expect(finished.exitCode == 64 && finished.errors.contains("the current folder no longer exists"))
+    }
+
+    @Test func `The error for a lease without its store says how to name it`() async throws {
+        let lease = "lease1:\(String(repeating: "0", count: 32)):5:60000:x:deploy"
+        for verb in ["check", "renew", "release"] {
+            let finished = try await tool.start([verb, lease], environment: ["DLOCK_STORE": ""]).finished()
+            #expect(finished.exitCode == 64 && finished.errors.contains("with --store or DLOCK_STORE"))
+        }
+    }
+}

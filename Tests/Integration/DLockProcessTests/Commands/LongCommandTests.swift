@@ -1,0 +1,67 @@
+import Foundation
+import SystemCLibrary
+import Testing
+
+@testable import ServerSupport
+
+/// As much as the system takes, in any encoding.
+@Suite(.timeLimit(.minutes(2))) struct LongCommandTests {
+    private let tool = CommandLineTool()
+
+    @Test(arguments: [16_000, 100_000])
+    func `Many arguments`(_ count: Int) async throws {
+        let finished = try await tool.shell("dlock run x -- sh -c 'echo $# $1; shift 9999; echo $1' sh $(seq \(count))")
+        #expect(finished.output == "\(count) 1\n10000\n")
+        #expect(finished.exitCode == 0)
+    }
+
+    /// Goal: 50 ms, in a release build; with quadratic time it was six seconds and more.
+    @Test func `16,000 arguments take hardly longer than none`() async throws {
+        var best = Duration.seconds(60)
+        for _ in 0..<10 where best > .seconds(2) {
+            let start = ContinuousClock.now
+            #expect(try await tool.shell("dlock run x -- true").exitCode == 0)
+            let without = start.duration(to: .now)
+            #expect(try await tool.shell("dlock run x -- true $(seq 16000)").exitCode == 0)
+            best = min(best, start.duration(to: .now) - without - without)
+        }
+        #expect(best < .seconds(2))
+    }
+
+    @Test func `Ten thousand variables`() async throws {
+        let script = "for n in $(seq 10000); do export V$n=value; done; dlock run x -- sh -c 'env | grep -c ^V[0-9]'"
+        #expect(try await tool.shell(script).output == "10000\n")
+    }
+
+    @Test func `Arguments of any bytes`() async throws {
+        let script =
+            #"dlock run x -- printf '%s|' "$(printf '\377\376')" "$(printf 'a\200')" '' | od -An -tx1 | tr -d ' \n'"#
+        #expect(try await tool.shell(script).output == "fffe7c61807c7c")
+    }
+
+    @Test func `A name of any bytes is passed on as it is`() async throws {
+        let script = #"dlock run "$(printf 'n\377')" -- sh -c 'printf %s "$DLOCK_NAME"' | od -An -tx1 | tr -d ' \n'"#
+        #expect(try await tool.shell(script).output == "6eff")
+    }
+
+    @Test(arguments: [SIGTERM, SIGINT])
+    func `A signal ends it whatever it is doing`(_ signal: Int32) async throws {
+        for delay in [0, 5, 10, 20, 50, 100] {
+            let process = try tool.start(["run", "x", "--", "sleep", "60"] + (0..<20_000).map(String.init))
+            try await Task.sleep(for: .milliseconds(delay))
+            process.signal(signal)
+            #expect(try await process.finished(within: .seconds(20)).exitCode != 0)
+        }
+    }
+
+    @Test func `A release goes through all of its names`() async throws {
+        let finished = try await tool.shell("dlock release --force $(seq 100)")
+        #expect(finished.errors.split(separator: "\n").count { $0.contains("was not held") } == 100)
+    }
+
+    @Test func `Too many arguments of another command are refused at once`() async throws {
+        let finished = try await tool.shell("dlock status $(seq 100000)")
+        #expect(finished.exitCode == 64)
+        #expect(finished.errors.hasPrefix("dlock: "))
+    }
+}

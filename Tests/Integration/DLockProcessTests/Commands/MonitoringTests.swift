@@ -1,0 +1,66 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// `--format prometheus` and `--held-here`.
+@Suite(.timeLimit(.minutes(2))) struct MonitoringTests {
+    @Test(arguments: TestedStore.allCases)
+    func `Metrics show holders, waiters, idle names and jobs, and pass promtool`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            #expect(try await tool.run("run", "--once-each", "month", "job", "-c", "exit 3").exitCode == 3)
+            let (holder, waiter) = (try await tool.hold("a\"b"), try tool.request("a\"b"))
+            try await tool.waitUntil("a\"b", waiters: 1)
+            let list = try await tool.run("list", "--format", "prometheus").output
+            #expect(list.contains(#"dlock_holders{name="a\"b"} 1"#) && list.contains(#"dlock_waiters{name="a\"b"} 1"#))
+            let script = #"""
+                text=$(dlock status --format prometheus job 'a"b' "$(printf 'x\\\n\377')" "$(printf 'x\\\n\376')" $(seq 70))
+                printf '%s\n' "$text" | promtool check metrics && printf '%s\n' "$text"
+                """#
+            let status = try await tool.shell(script)
+            #expect(status.exitCode == 0 && status.errors == "", "\(status)")
+            for line in [#"dlock_holders{name="70"} 0"#, #"dlock_last_run_exit_code{name="job"} 3"#] {
+                #expect(status.output.contains(line + "\n"))
+            }
+            for process in [holder, waiter] { try await process.release() }
+        }
+    }
+
+    @Test(arguments: TestedStore.allCases)
+    func `A probe learns whether a holder runs on this machine`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            #expect(try await tool.run("status", "--held-here", "x").exitCode == 1)
+            let holder = try await tool.hold("x")
+            let here = try await tool.run("status", "--held-here", "x")
+            #expect(here.exitCode == 0 && here.output == "" && here.errors == "")
+            try await holder.release()
+        }
+    }
+
+    @Test func `A waiter here and a holder elsewhere are 1, and an unreachable store is 69`() async throws {
+        try await TestRedisServer.with { server in
+            let (tool, id) = (server.tool, String(repeating: "a", count: 32))
+            try await server.command(["SET", "x", "\(id) dlock 7 0 0 \(id) 1 another-machine -"])
+            let waiter = try tool.request("x")
+            try await tool.waitUntil("x", holders: 1, waiters: 1)
+            #expect(try await tool.run("status", "x").output.contains("held by another-machine"))
+            #expect(try await tool.run("status", "--held-here", "x").exitCode == 1)
+            try await server.command(["DEL", "x"])
+            try await waiter.release()
+        }
+        let away = CommandLineTool(store: "redis://127.0.0.1:\(try Descriptors.freePort())")
+        for words in [["--held-here"], ["--format", "prometheus"]] {
+            let finished = try await away.run(["status"] + words + ["x"])
+            #expect(finished.exitCode == 69 && finished.output == "")
+        }
+    }
+
+    @Test(arguments: [
+        "status a b", "status --json --format text a", "status --held-here --json a", "status --held-here --inside a",
+        "list --format xml", "status --format prometheus a ''",
+    ])
+    func `Options that do not fit are a usage error`(_ line: String) async throws {
+        #expect(try await CommandLineTool().shell("dlock \(line)").exitCode == 64)
+    }
+}

@@ -1,0 +1,195 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// `--once-per` and `--slot`: a command that runs once, on whichever machine comes first.
+@Suite(.timeLimit(.minutes(2))) struct OnceTests {
+    private let tool = CommandLineTool()
+
+    @Test func `The command runs once in its period, though many ask for it`() async throws {
+        let runs = try (0..<10).map { _ in
+            try tool.start("run", "--once-per", "1000d", "--label", "job", "nightly", "--", "echo", "ran")
+        }
+        var outputs: [String] = []
+        for run in runs {
+            let finished = try await run.finished()
+            #expect(finished.exitCode == 0)
+            outputs.append(finished.output)
+            guard finished.output.isEmpty else { continue }
+            // The command may still run.
+            #expect(finished.errors.contains(" for the period from 20"), "\(finished.errors)")
+            #expect(finished.errors.contains(", job) "))
+        }
+        #expect(outputs.filter { $0 == "ran\n" }.count == 1)
+        let options = ["--once-per", "1000d", "--already-done-exit-code", "9", "-q"]
+        let late = try await tool.run(["run"] + options + ["nightly", "--", "echo"])
+        #expect(late.exitCode == 9 && late.output == "" && late.errors == "")
+        #expect(try await tool.run("list").output == "")
+    }
+
+    @Test func `A named slot has its run; the next one has another`() async throws {
+        for (slot, output) in [("2026-11-26", "ran\n"), ("2026-11-26", ""), ("2026-11-27", "ran\n")] {
+            #expect(try await tool.run("run", "--slot", slot, "nightly", "--", "echo", "ran").output == output)
+        }
+    }
+
+    @Test func `Two slots in turn have one run each, also with a command in between that could not start`() async throws
+    {
+        var output = ""
+        for slot in ["v1", "v2", "v1", "v2"] {
+            output += try await tool.run("run", "--slot", slot, "deploy", "--", "echo", slot).output
+            #expect(try await tool.run("run", "--slot", "v3", "deploy", "--", "no-such-command").exitCode == 127)
+        }
+        #expect(output == "v1\nv2\n")
+    }
+
+    @Test func `Begun is not done: late machines see that, and can wait for the end and its exit code`() async throws {
+        let first = try tool.start("run", "--slot", "v42", "db", "--", "sh", "-c", "echo up; read line; exit 3")
+        try await first.waitForOutput("up")
+        let late = try await tool.run("run", "--slot", "v42", "db", "--", "echo", "ran")
+        #expect(late.exitCode == 0 && late.output == "")
+        #expect(late.errors.hasPrefix("dlock: \"db\" is still running for v42, by "), "\(late.errors)")
+        #expect(late.errors.contains("(pid \(first.processID), sh) since 20"))
+        let waiter = try tool.start("run", "--slot", "v42", "--wait-for-end", "db", "--", "echo", "ran")
+        try await tool.waitUntil("db", waiters: 1)
+        let impatient = ["run", "--slot", "v42", "--wait-for-end", "--wait", "10ms", "db", "--", "echo", "ran"]
+        #expect(try await tool.run(impatient).exitCode == 75)
+        first.send()
+        #expect(try await first.finished().exitCode == 3)
+        for end in [try await waiter.finished(), try await tool.run(impatient)] {
+            #expect(end.exitCode == 3 && end.output == "")
+            #expect(end.errors.contains("; exit code 3 after "), "\(end.errors)")
+        }
+        #expect(try await tool.run("run", "--slot", "v42", "db", "--", "echo", "ran").exitCode == 0)
+    }
+
+    @Test func `An interrupted run is no success for those who wait for its end`() async throws {
+        let first = try tool.start("run", "--slot", "v42", "db", "--", "sh", "-c", "echo up; exec sleep 60")
+        try await first.waitForOutput("up")
+        first.signal(SIGKILL)
+        _ = try await first.finished()
+        for (options, code) in [(["--wait-for-end"], Int32(80)), ([], 0)] {
+            let late = try await tool.run(["run", "--slot", "v42"] + options + ["db", "--", "echo", "ran"])
+            #expect(late.exitCode == code && late.output == "")
+            #expect(late.errors.hasSuffix("; its exit code is unknown\n"), "\(late.errors)")
+        }
+        let again = try await tool.run("run", "--slot", "v42", "--at-least-once", "db", "--", "echo", "ran")
+        #expect(again.output == "ran\n")
+    }
+
+    /// As after a run while the clock showed 2036.
+    @Test func `A run that lies years ahead is an error, and another run replaces it`() async throws {
+        let line = ["run", "--once-per", "1000d", "nightly", "--", "echo", "ran"]
+        #expect(try await tool.run(line).output == "ran\n")
+        let note = "dlock-once 1\nperiod 2082758400000000\nbegan 2082794400000000\nhost web-3\npid 8123"
+        try Data(note.utf8).write(to: URL(fileURLWithPath: "\(tool.store)/locks/nightly.note"))
+        // A zone nine hours east of Greenwich, which needs no table of zones.
+        let status = try await tool.run("status", "nightly", environment: ["TZ": "JST-9"]).output
+        #expect(
+            status.hasSuffix(
+                "last run for the period from 2036-01-01 09:00, by web-3 (pid 8123) at 2036-01-01 19:00\n"
+            )
+        )
+        let refused = try await tool.run(line)
+        #expect(refused.exitCode == 69 && refused.output == "")
+        #expect(refused.errors.contains("ahead of the store's clock") && refused.errors.contains("--rerun"))
+        for _ in 0..<2 { #expect(try await tool.run(["run", "--rerun"] + line.dropFirst()).output == "ran\n") }
+        #expect(try await tool.run(line).output == "")
+    }
+
+    @Test func `--hold-at-least is for work: neither for a command that cannot start, nor for a slot that is done`()
+        async throws
+    {
+        #expect(try await tool.run("run", "--hold-at-least", "10m", "a", "--", "no-such-command").exitCode == 127)
+        #expect(try await tool.status("a").held == false)
+        let first = try tool.start("run", "--slot", "a", "--at-least-once", "b", "--", "sh", "-c", "read line")
+        try await tool.waitUntil("b", holders: 1)
+        let late = ["run", "--slot", "a", "--at-least-once", "--hold-at-least", "10m", "b", "--", "echo", "ran"]
+        let waiter = try tool.start(late)
+        try await tool.waitUntil("b", waiters: 1)
+        first.send()
+        #expect(try await first.finished().exitCode == 0)
+        #expect(try await waiter.finished().output == "")
+        #expect(try await tool.status("b").held == false)
+    }
+
+    @Test func `status shows the last run`() async throws {
+        #expect(
+            try await tool.run("run", "--slot", "v1", "--label", "job", "db", "--", "sh", "-c", "exit 3").exitCode == 3
+        )
+        let lines = try await tool.run("status", "db").output.split(separator: "\n")
+        #expect(lines.count == 2 && lines.first == "db: free")
+        #expect(
+            lines.last?.hasPrefix("  last run for v1, by ") == true
+                && lines.last?.contains("; exit code 3 after ") == true
+        )
+        let status = try await tool.run("status", "--json", "db").json()
+        let run = try #require(status["last_run"] as? Finished.Members)
+        #expect(["slot", "state", "label"].map { run[$0] as? String } == ["v1", "ended", "job"])
+        #expect(run["exit_code"] as? Int == 3)
+        #expect(try #require(run["began"] as? String) <= #require(run["ended"] as? String))
+    }
+
+    @Test func `A command that fails is repeated only if that is asked for`() async throws {
+        for (options, count) in [([], 1), (["--at-least-once"], 3)] {
+            let line = ["run", "--slot", "a\(count)"] + options + ["nightly", "--", "sh", "-c", "echo ran; exit 3"]
+            var outputs = ""
+            for _ in 0..<3 { outputs += try await tool.run(line).output }
+            #expect(outputs == String(repeating: "ran\n", count: count))
+        }
+        let done = ["run", "--slot", "b", "--at-least-once", "nightly", "--", "echo", "ran"]
+        #expect(try await tool.run(done).output == "ran\n")
+        #expect(try await tool.run(done).output == "")
+    }
+
+    @Test func `At least once, an interrupted command runs again, even if it ended well`() async throws {
+        let script = "trap 'exit 0' TERM; echo up; while :; do sleep 0.05; done"
+        let run = try tool.start("run", "--slot", "a", "--at-least-once", "nightly", "--", "sh", "-c", script)
+        try await run.waitForOutput("up")
+        run.signal(SIGTERM)
+        #expect(try await run.finished().exitCode == 0)
+        let next = try await tool.run("run", "--slot", "a", "--at-least-once", "nightly", "--", "echo", "ran")
+        #expect(next.output == "ran\n")
+    }
+
+    @Test func `A store that is away is waited for, as without a slot`() async throws {
+        let port = try Descriptors.freePort()
+        let store = "redis://127.0.0.1:\(port)"
+        let run = try tool.start("run", "--store", store, "--once-per", "1000d", "nightly", "--", "echo", "ran")
+        try await run.waitForErrors("cannot be reached")
+        try await TestRedisServer.with(.system, .init(port: port)) { _ in
+            let finished = try await run.finished()
+            #expect(finished.output == "ran\n")
+        }
+    }
+
+    @Test func `A command that cannot be executed has had no run`() async throws {
+        #expect(try await tool.run("run", "--slot", "a", "nightly", "--", "no-such-command").exitCode == 127)
+        #expect(try await tool.run("run", "--slot", "a", "nightly", "--", "echo", "ran").output == "ran\n")
+    }
+
+    @Test func `On Redis, too, the slot is marked before the command begins, and outlives a killed dlock`() async throws
+    {
+        try await TestedStore.redis.with { tool in
+            let run = try tool.start("run", "--once-per", "1000d", "nightly", "--", "sh", "-c", "echo up; sleep 60")
+            try await run.waitForOutput("up")
+            run.signal(SIGKILL)
+            _ = try await run.finished()
+            let next = try await tool.run("run", "--once-per", "1000d", "nightly", "--", "echo", "ran")
+            #expect(next.exitCode == 0 && next.output == "")
+        }
+    }
+
+    @Test func `Options that contradict each other are refused`() async throws {
+        for options in [
+            ["--once-per", "1d", "--slot", "a"], ["--at-least-once"], ["--once-per", "1d", "--shared"],
+            ["--slot", ""], ["--once-per", "0"], ["--slot", "a", "--permits", "2"], ["--rerun"], ["--wait-for-end"],
+            ["--slot", "a", "--wait-for-end", "--no-wait"], ["--slot", "a", "--wait-for-end", "--rerun"],
+        ] {
+            let refused = try await tool.run(["run"] + options + ["nightly", "--", "echo", "ran"])
+            #expect(refused.exitCode == 64 && refused.output == "", "\(options)")
+        }
+    }
+}

@@ -1,0 +1,111 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// `dlock` between a service manager and the service.
+@Suite(.timeLimit(.minutes(1))) struct ServiceTests {
+    private let tool = CommandLineTool()
+
+    @Test func `What is addressed to dlock is addressed to the command`() async throws {
+        let show = "sh -c 'echo $LISTEN_PID $WATCHDOG_PID ${LISTEN_PIDFDID-none} $$'"
+        let own = "LISTEN_PID=$$ WATCHDOG_PID=$$ LISTEN_PIDFDID=7 exec dlock run x -- \(show)"
+        let numbers = try await tool.shell(own).output.split(whereSeparator: \.isWhitespace)
+        #expect(numbers.count == 4 && numbers[2] == "none")
+        #expect(Set([numbers[0], numbers[1], numbers[3]]).count == 1, "\(numbers)")
+        let other = try await tool.shell("LISTEN_PID=1 WATCHDOG_PID=2 LISTEN_PIDFDID=7 exec dlock run x -- \(show)")
+        #expect(other.output.hasPrefix("1 2 7 "))
+    }
+
+    @Test func `A request to end that all processes of the service get comes once`() async throws {
+        let script = """
+            import os, signal, time
+            counts = {signal.SIGTERM: 0, signal.SIGUSR1: 0}
+            def note(number, _): counts[number] += 1
+            for number in counts: signal.signal(number, note)
+            open("\(tool.scratch.path("ready"))", "w").write(f"{os.getpid()}\\n")
+            while not counts[signal.SIGUSR1]: time.sleep(0.005)
+            print(counts[signal.SIGTERM])
+            """
+        let service = try tool.start(["run", "x", "--", "python3", "-c", script], environment: ["INVOCATION_ID": "1"])
+        #expect(await eventually { tool.scratch.number("ready") != nil })
+        let others = children(of: service.processID)
+        #expect(others.count == 2)
+        // dlock last: it waits only a moment for the others to get theirs, and this test may be held up in between.
+        for pid in others + [service.processID] { sendSignal(SIGTERM, to: pid) }
+        // Passed on after the other one.
+        service.signal(SIGUSR1)
+        #expect(try await service.finished().output == "1\n")
+    }
+
+    /// systemd does that when the first process of a service was killed.
+    @Test func `A killed dlock gives its lock back, though all other processes were asked to end`() async throws {
+        try await TestedStore.redis.with { tool in
+            let service = try tool.start("run", "x", "--", "sh", "-c", "trap '' TERM; echo up; exec sleep 300")
+            try await service.waitForOutput("up\n")
+            let others = children(of: service.processID)
+            #expect(others.count == 2)
+            for pid in others { sendSignal(SIGTERM, to: pid) }
+            service.signal(SIGKILL)
+            // Well before its lease of 30 s ends.
+            #expect(try await tool.run("run", "--wait", "15s", "x", "--", "true").exitCode == 0)
+        }
+    }
+
+    @Test func `A reload on all machines leaves the candidates where they are`() async throws {
+        // In sessions of their own, without a terminal; they end even if this test fails.
+        let script = "exec setsid -w timeout 100 dlock lead --restart always e -- sh -c 'echo leads; exec sleep 300'"
+        let leader = try tool.startShell(script)
+        try await leader.waitForOutput("leads\n")
+        let candidate = try tool.startShell(script)
+        try await tool.waitUntil("e", holders: 1, waiters: 1)
+        let before = try await tool.status("e")
+        let numbers = (before.holders + before.waiters).compactMap(\.pid)
+        // The command of the leader does not handle it, and dies of it: the next one leads, and this one is a candidate
+        // again.
+        for number in numbers { sendSignal(SIGHUP, to: number) }
+        try await candidate.waitForOutput("leads\n")
+        try await leader.waitForErrors("the command has failed with exit code 129; campaigning again")
+        try await tool.waitUntil("e", holders: 1, waiters: 1)
+        #expect(try await tool.status("e").waiters.first?.pid == numbers.first)
+        for number in numbers { sendSignal(SIGTERM, to: number) }
+        let ends = [try await leader.finished(), try await candidate.finished()]
+        #expect(ends.map(\.exitCode) == [143, 143])
+    }
+
+    @Test func `A closed standard output is an error, and keeps no lock`() async throws {
+        #expect(try await tool.shell("dlock status x >&-").exitCode == 74)
+        try await TestedStore.redis.with { tool in
+            let acquired = try await tool.shell("dlock acquire --ttl 60s x >&-")
+            #expect(acquired.exitCode == 74)
+            let status = try await tool.run("status", "x")
+            #expect(status.output == "x: free\n")
+        }
+    }
+
+    @Test func `A file that may not grow is an error of the store`() async throws {
+        let finished = try await tool.shell("ulimit -c 0; ulimit -f 1; dlock run x -- true")
+        #expect(finished.exitCode == 69)
+        #expect(finished.errors.contains("File too large"), "\(finished.errors)")
+    }
+
+    @Test func `A missing interpreter is not a missing command`() async throws {
+        let path = tool.scratch.path("job")
+        for (text, message) in [
+            (
+                "#!/bin/sh\r\ntrue\r\n",
+                "it has Windows line endings (CRLF), so its interpreter would be \"/bin/sh\\u{d}\""
+            ),
+            ("#! /no/such/shell -e\n", "its interpreter \"/no/such/shell\" was not found"),
+        ] {
+            // Written by another process, see ChildSupervisorTests.
+            let finished = try await tool.shell(
+                "printf %s \"$TEXT\" > '\(path)'; chmod 700 '\(path)'; dlock run x -- '\(path)'",
+                environment: ["TEXT": text]
+            )
+            #expect(finished.exitCode == 127)
+            #expect(finished.errors == "dlock: \(path): cannot be executed: \(message)\n")
+        }
+    }
+}

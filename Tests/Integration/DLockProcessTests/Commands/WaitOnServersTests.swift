@@ -1,0 +1,57 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// `dlock wait` learns of the end by a signal or a watch. Without one it would read again only after 15 or 30 s.
+@Suite(.timeLimit(.minutes(10))) struct WaitOnServersTests {
+    /// How the lock is held.
+    enum Hold: CaseIterable {
+        case exclusive, readers, pool
+        /// The store keeps it for some more seconds after its release.
+        case exclusiveAtLeast, readersAtLeast
+    }
+
+    /// Holds the lock while the body runs.
+    private func holding(_ hold: Hold, in scene: any Scene, _ body: () async throws -> Void) async throws {
+        let isKept = hold == .exclusiveAtLeast || hold == .readersAtLeast
+        let options = LockOptions(ttl: .seconds(600), holdAtLeast: isKept ? .seconds(6) : nil)
+        let locks = try scene.other.readWriteLock(scene.name, options: options)
+        switch hold {
+        case .exclusive, .exclusiveAtLeast: try await locks.write.withLockInCurrentTask { _ in try await body() }
+        case .readers, .readersAtLeast:
+            let first = try await locks.read.acquire()
+            try await locks.read.withLockInCurrentTask { _ in try await body() }
+            await first.release()
+        case .pool:
+            let pool = try scene.other.pool(scene.name, of: [0, 1], options: options)
+            try await pool.withResourceInCurrentTask { _, _ in try await body() }
+        }
+    }
+
+    @Test(arguments: TestedStore.servers, Hold.allCases)
+    func `It does not poll, and ends when the lock is free`(_ store: TestedStore, _ hold: Hold) async throws {
+        try await store.withScene(isConnected: false) { scene in
+            let tool = try scene.target.tool(ClientOptions(hosts: scene.network.address))
+            let start = ContinuousClock.now
+            var waiter: RunningProcess?
+            try await holding(hold, in: scene) {
+                waiter = try tool.start("wait", scene.name)
+                try await waiter?.waitForErrors("waiting for")
+                // Polling would read at least once a second.
+                try await waitUntil("two seconds without a read") {
+                    let before = scene.count(of: .status)
+                    try await Task.sleep(for: .seconds(2))
+                    return scene.count(of: .status) == before
+                }
+                #expect(scene.count(of: .status) > 0)
+            }
+
+            let end = max(ContinuousClock.now, start + .seconds(6))
+            #expect(try await waiter?.finished().exitCode == 0)
+            #expect(ContinuousClock.now < end + .seconds(6))
+            #expect(try await scene.other.status(of: scene.name).isIdle)
+        }
+    }
+}

@@ -1,0 +1,34 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import RedisLocks
+@testable import ServerSupport
+
+@Suite struct CancellationTests {
+    @Test(arguments: RequestMoment.allCases, ["CLIENT", "SUBSCRIBE", "PUBLISH"])
+    func `A task is cancelled while it connects`(_ moment: RequestMoment, _ command: String) async throws {
+        try await RedisScene.with(isConnected: false) { scene in
+            try await scene.cancel(moment, { $0.name == command }) { try await scene.lock.acquire() }.expectCancelled()
+            try await scene.expectHealthy()
+        }
+    }
+
+    @Test(arguments: RequestMoment.allCases, [true, false])
+    func `A request to the store itself is cancelled at once`(_ moment: RequestMoment, _ isTaken: Bool) async throws {
+        try await RedisScene.with { scene in
+            let obstacle = isTaken ? try await scene.otherLock.acquire() : nil
+            let request = try RedisScene.request()
+            let result = try await scene.cancel(moment, { $0.runs(.acquire) }) {
+                try await scene.store.acquire(request)
+            }
+            result.expectCancelled()
+            try await waitUntil("a release") { (try? await scene.store.release(request.claim)) != nil }
+            #expect(try await scene.store.release(request.claim) == .notFound)
+            try await scene.waitUntilQueued(0)
+            #expect(try await scene.remains() == (isTaken ? [RedisScene.name] : []))
+            await obstacle?.release()
+            try await scene.expectHealthy(after: obstacle?.fencingToken)
+        }
+    }
+}

@@ -1,0 +1,82 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import RedisLocks
+@testable import ServerSupport
+
+@Suite struct LostReplyTests {
+    @Test func `The old token of a repeated acquire does not let other old tokens count on`() async throws {
+        try await RedisScene.with { scene in
+            let lease = try await NetworkFault.replyLost.strike(in: scene, { $0.runs(.acquire) }) {
+                try await scene.lock.acquire(timeout: .seconds(20))
+            }.get()
+            // What a replica that lagged knew of another name.
+            try await scene.server.must("SET", "{b}:dlock:fence", "\(lease.number + 1)")
+            let time = try await scene.server.time()
+            #expect(try await scene.service.lock("b").acquire().number >= time)
+        }
+    }
+
+    @Test(arguments: NetworkFault.basic)
+    func `A forced release survives the loss`(_ fault: NetworkFault) async throws {
+        try await RedisScene.with(requestTimeout: fault.requestTimeout) { scene in
+            let victim = try await scene.otherLock.acquire()
+            let outcome = try await fault.strike(in: scene, { $0.runs(.force) }) {
+                try await scene.service.forceRelease(RedisScene.name)
+            }
+            #expect(outcome.errorKind == "unreachable")
+            if fault == .requestLost {
+                try await victim.waitUntilConfirmed()
+                await victim.release()
+            } else {
+                try await waitUntil("the loss") { victim.loss == .revoked }
+            }
+            try await scene.expectHealthy(after: victim.fencingToken)
+            #expect(try await scene.service.forceRelease(RedisScene.name).isEmpty)
+        }
+    }
+
+    @Test(arguments: NetworkFault.basic, ["CLIENT", "SUBSCRIBE", "PUBLISH"])
+    func `The first connection is opened in spite of the loss`(_ fault: NetworkFault, _ command: String) async throws {
+        try await RedisScene.with(requestTimeout: fault.requestTimeout, isConnected: false) { scene in
+            let outcome = try await fault.strike(in: scene, { $0.name == command }) {
+                try await scene.lock.acquire(timeout: .seconds(5))
+            }
+            try await scene.finish(outcome.get())
+        }
+    }
+
+    @Test(arguments: NetworkFault.basic, ["HELLO", "SUBSCRIBE"])
+    func `Another connection is opened in spite of the loss while a lock is held`(
+        _ fault: NetworkFault,
+        _ command: String
+    ) async throws {
+        try await RedisScene.with(requestTimeout: fault.requestTimeout, ttl: .seconds(3)) { scene in
+            let lease = try await scene.lock.acquire()
+            try await fault.strike(in: scene, { $0.name == command }) { scene.proxy.cut() }
+            scene.proxy.forget()
+            try await scene.waitFor(.renew)
+            #expect(lease.loss == nil)
+            try await scene.finish(lease)
+        }
+    }
+
+    @Test(arguments: NetworkFault.basic, [true, false])
+    func `The watch on a held lock survives the loss`(_ fault: NetworkFault, _ isAnnounced: Bool) async throws {
+        try await RedisScene.with(requestTimeout: fault.requestTimeout, ttl: .seconds(3)) { scene in
+            let lease = try await scene.lock.acquire()
+            try await fault.strike(
+                in: scene,
+                { isAnnounced ? $0.name == "CLIENT" && $0.text(1) == "CACHING" : $0.runs(.renew) }
+            ) {}
+            scene.proxy.forget()
+            try await scene.waitFor(.renew)
+            #expect(lease.loss == nil)
+            try await scene.server.command(["DEL", RedisScene.name])
+            try await waitUntil("the loss") { lease.loss == .removed }
+            await lease.release()
+            try await scene.expectHealthy(after: lease.fencingToken)
+        }
+    }
+}

@@ -1,0 +1,51 @@
+import DistributedLocks
+import Foundation
+import TestSupport
+import Testing
+
+@testable import RedisLocks
+@testable import ServerSupport
+
+/// Trust in a certificate by its fingerprint.
+@Suite(.timeLimit(.minutes(3))) struct ServerCertificateTests {
+    /// As `openssl` prints it.
+    private static func fingerprint(of path: String) async throws -> String {
+        let folder = try TemporaryFolder()
+        let file = folder.file("fingerprint")
+        try await blocking {
+            try ChildProgram.run(["openssl", "x509", "-in", path, "-noout", "-fingerprint", "-sha256", "-out", file])
+        }
+        return try String(contentsOfFile: file, encoding: .utf8).split { $0 == "=" || $0.isNewline }.last.map(
+            String.init
+        ) ?? ""
+    }
+
+    @Test(arguments: [TestCertificates.Flaw.selfSigned, .none])
+    func `A fingerprint trusts that certificate alone, whatever its name and issuer`(_ flaw: TestCertificates.Flaw)
+        async throws
+    {
+        let certificates = try await TestCertificates.make(names: ["DNS:another.example.org"], flaw: flaw)
+        let own = try await Self.fingerprint(of: certificates.server.certificate)
+        // The server sends this one too, as part of its chain.
+        let authority = try await Self.fingerprint(of: certificates.authority.certificate)
+        try await TestRedisServer.with(.system, .init(tls: .init(certificates: certificates))) { server in
+            let url = "rediss://localhost:\(try #require(server.tlsPort))\(TestRedisServer.longTimeouts)&fingerprint="
+            let digits = own.lowercased().filter { $0 != ":" }
+            for trusted in [own, "\(authority),\(digits)"] {
+                _ = try await closing(LockService(try RedisStore(url + trusted))) {
+                    try await $0.lock("job").expectFree()
+                }
+            }
+            _ = try await closing(LockService(try RedisStore(url + authority))) { client in
+                await expectError("unreachable", saying: "another fingerprint, \(digits)") {
+                    try await client.lock("job").acquire()
+                }
+            }
+            for wrong in [
+                "", String(digits.dropLast()), digits + ",", digits + "&ca=" + certificates.authority.certificate,
+            ] {
+                await expectError("invalid", saying: "fingerprint") { try RedisStore(url + wrong) }
+            }
+        }
+    }
+}

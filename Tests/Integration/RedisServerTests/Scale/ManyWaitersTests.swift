@@ -1,0 +1,175 @@
+import DistributedLocks
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+extension ScaleTests {
+    @Suite struct ManyWaitersTests {
+        private static let ttl = Duration.seconds(20)
+
+        @Test func `A thousand waiters of ten clients are served in their order, with one message for each release`()
+            async throws
+        {
+            try await TestRedisServer.withClients(11) { server, clients in
+                let holder = try await clients[10].acquire("job", ttl: Self.ttl)
+                let line = ServingLine("job")
+                try await line.rush(Array(clients.dropLast()), each: 100, ttl: Self.ttl)
+                try await line.numberByQueue(clients[10])
+                let before = try await Counts(server)
+                let start = MachineTime.now
+                await holder.release()
+                let turns = try await line.finish()
+                let time = MachineTime.now - start
+                #expect(turns.map(\.number) == Array(0..<1_000))
+                let counts = try await Counts(server) - before
+                print("1,000 hand-overs in \(time / 1_000) ms: \(counts)")
+                #expect(1_000...1_010 ~= counts.messages)
+                // Each waiter releases once; some confirm their places, a hundred in one command.
+                #expect(1_000...1_300 ~= counts.scripts)
+                // Each has asked once, and perhaps before in a batch of at least two.
+                #expect(before.scripts + counts.scripts <= 2_800)
+            }
+        }
+
+        /// How many commands a server has carried out.
+        struct Counts: Sendable, CustomStringConvertible {
+            let scripts: Int
+            let messages: Int
+
+            init(scripts: Int, messages: Int) {
+                (self.scripts, self.messages) = (scripts, messages)
+            }
+
+            init(_ server: TestRedisServer) async throws {
+                scripts = try await server.calls("evalsha") + server.calls("eval")
+                messages = try await server.calls("publish")
+            }
+
+            static func - (lhs: Counts, rhs: Counts) -> Counts {
+                Counts(scripts: lhs.scripts - rhs.scripts, messages: lhs.messages - rhs.messages)
+            }
+
+            var description: String { "\(scripts) scripts, \(messages) messages" }
+        }
+
+        /// A server that does not answer for a while, in the middle of a long queue.
+        struct Outage: Sendable, CustomTestStringConvertible {
+            let clients: Int
+            let waitersEach: Int
+            let time: Duration
+
+            var testDescription: String { "\(clients) clients with \(waitersEach) waiters each, \(time)" }
+        }
+
+        /// Too short for a client to replace its connection.
+        private static let shortOutage = sized(
+            Outage(clients: 100, waitersEach: 10, time: .seconds(3)),
+            soak: Outage(clients: 2_000, waitersEach: 5, time: .seconds(3))
+        )
+        /// All waiters miss three heartbeats.
+        private static let longOutage = sized(
+            Outage(clients: 20, waitersEach: 5, time: .seconds(16)),
+            soak: Outage(clients: 2_000, waitersEach: 5, time: .seconds(30))
+        )
+
+        @Test(arguments: [shortOutage])
+        func `After an outage all waiters are served in their order, and the server is idle`(_ outage: Outage)
+            async throws
+        {
+            try await TestRedisServer.withClients(outage.clients + 1) { server, clients in
+                let holder = try await clients[outage.clients].acquire("job", ttl: .seconds(90))
+                let line = ServingLine("job", timeout: .seconds(180))
+                try await line.rush(Array(clients.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
+                try await line.numberByQueue(clients[outage.clients])
+                let count = outage.clients * outage.waitersEach
+                await holder.release()
+                try await waitUntil("a third of the turns") { line.count > count / 3 }
+                try await server.pause()
+                try await ContinuousClock().sleep(for: outage.time)
+                #expect(line.count < count)
+                let start = MachineTime.now
+                server.resume()
+                let turns = try await line.finish()
+                print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
+                #expect(turns.map(\.number) == Array(0..<count))
+                try await waitUntilIdle(server)
+            }
+        }
+
+        /// The server cannot tell its own stall from dead waiters, so the first client that returns gets the lock.
+        @Test(arguments: [longOutage])
+        func `After a long outage all waiters regain their places, and the server is idle`(_ outage: Outage)
+            async throws
+        {
+            try await TestRedisServer.withClients(outage.clients + 1) { server, clients in
+                let (observer, count) = (clients[outage.clients], outage.clients * outage.waitersEach)
+                let (holder, before) = (try await observer.acquire("job", ttl: .seconds(90)), count / 3)
+                let line = ServingLine("job", timeout: .seconds(600)) { turn in
+                    if turn == before { try await server.pause() }
+                    guard turn == before + 1 else { return }
+                    try await waitUntil("the return of all waiters", within: .seconds(60)) {
+                        (try? await observer.status(of: "job").waiters.count) == count - turn
+                    }
+                }
+                try await line.rush(Array(clients.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
+                try await line.numberByQueue(observer)
+                await holder.release()
+                try await waitUntil("a third of the turns", within: .seconds(120)) { line.count == before }
+                try await ContinuousClock().sleep(for: outage.time)
+                let start = MachineTime.now
+                server.resume()
+                var turns = try await line.finish()
+                print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
+                let first = turns.remove(at: before).number
+                #expect(first >= before && turns.count == count - 1)
+                let overtakes = zip(turns, turns.dropFirst()).filter { $0.number > $1.number }
+                #expect(overtakes.isEmpty, "\(overtakes.count) times, first \(overtakes.prefix(5))")
+                try await waitUntilIdle(server)
+            }
+        }
+
+        private func waitUntilIdle(_ server: TestRedisServer) async throws {
+            try await waitUntil("an idle server") {
+                let before = try await Counts(server)
+                try await ContinuousClock().sleep(for: .milliseconds(300))
+                return try await (Counts(server) - before).scripts == 0
+            }
+        }
+
+        enum Fate: Sendable, CaseIterable {
+            case killed, stopped
+        }
+
+        @Test(
+            arguments: Fate.allCases
+        )
+        func `Two hundred waiters that are killed or stopped cost the others one lease at the most`(_ fate: Fate)
+            async throws
+        {
+            let ttl = Duration.seconds(2)
+            try await TestRedisServer.withClients(9, freeing: []) { server, clients in
+                let probe = try await ProbeProcess(server.url)
+                let holder = try await clients[8].acquire("job", ttl: Self.ttl)
+                let line = ServingLine("job")
+                try await line.rush(Array(clients[0..<4]), each: 100, ttl: ttl)
+                probe.send("crowd 200 job 2000")
+                try await waitUntil("the crowd") { try await server.waiterCount("job") == 600 }
+                try await line.rush(Array(clients[4..<8]), each: 100, ttl: ttl)
+                try await line.numberByQueue(clients[8])
+                if fate == .killed { try await probe.kill() } else { try await probe.pause() }
+                await holder.release()
+                let turns = try await line.finish()
+                #expect(turns.map(\.number) == Array(0..<400) + Array(600..<1_000))
+                let times = turns.map { MachineTime.of($0.token) }
+                let gaps = zip(times, times.dropFirst()).map { $1 - $0 }
+                let long = gaps.filter { $0 > 1_000_000 }
+                print("200 of 1,000 \(fate): the others waited \((gaps.max() ?? 0) / 1_000) ms at the most")
+                #expect(long.count <= 1, "the dead cost one lease in total: \(long)")
+                #expect((gaps.max() ?? 0) < 4_500_000)
+                try await probe.kill()
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+import DistributedLocks
+import Testing
+
+@testable import RedisLocks
+@testable import ServerSupport
+@testable import TestSupport
+
+/// Releases that have reached only a former primary.
+@Suite struct RepeatedReleaseTests {
+    private static let ttl = Duration.seconds(600)
+
+    @Test func `They are repeated at the new primary, and a lock that is held stays`() async throws {
+        try await TestRedisServer.withPair { primary, replica in
+            try await closing(LockService.quiet(try RedisStore("redis://\(primary.address),\(replica.address)"))) {
+                client in
+                let held = try await client.acquire("held", ttl: Self.ttl)
+                let leases = [
+                    try await client.acquire("job", ttl: Self.ttl),
+                    try await client.readWriteLock("read", options: LockOptions(ttl: Self.ttl)).read.acquire(),
+                ]
+                try await replica.waitUntilCaughtUp(with: primary)
+                try await replica.promote()
+                for lease in leases { #expect(await lease.release() == .released) }
+                #expect(try await replica.command(["EXISTS", "job", "read"]).number == 2)
+                try await primary.kill()
+                try await waitUntil("the releases", within: .seconds(60)) {
+                    try await replica.command(["EXISTS", "job", "read"]).number == 0
+                }
+                #expect(await held.release() == .released)
+            }
+        }
+    }
+}

@@ -1,0 +1,174 @@
+import DistributedLocks
+import HistoryChecking
+import TestSupport
+import Testing
+
+@testable import RedisLocks
+@testable import ServerSupport
+
+/// One fault of one part of a topology, in the middle of one step of a client. A second client wants the same lock.
+struct TopologyStep: Sendable, CustomTestStringConvertible {
+    enum Step: CaseIterable, Sendable {
+        case acquire, renew, handOver, release
+    }
+
+    enum Fault: CaseIterable, Sendable {
+        /// Comes back without its data.
+        case kill
+        case freeze
+        /// Nothing gets through between the client and the part.
+        case partition
+    }
+
+    enum Part: CaseIterable, Sendable {
+        case primary, replica
+        /// A sentinel, or the primary of other slots.
+        case bystander
+    }
+
+    var topology: TopologyKind
+    var kind = ServerKind.system
+    var step: Step
+    /// Whether the server has carried the request out, and its reply is under way.
+    var isCarriedOut: Bool
+    var fault = Fault.kill
+    var part = Part.primary
+
+    private static let name = "job"
+    private static let ttl = Duration.seconds(9)
+
+    var testDescription: String {
+        "\(topology) of \(kind): \(fault) of the \(part) \(isCarriedOut ? "after" : "before") \(step)"
+    }
+
+    /// Each fault of each part at each step.
+    static func grid(on kind: ServerKind) -> [TopologyStep] {
+        var all: [TopologyStep] = []
+        for topology in TopologyKind.allCases {
+            for (step, isCarriedOut) in Step.allCases.flatMap({ [($0, false), ($0, true)] }) {
+                for (fault, part) in Fault.allCases.flatMap({ fault in Part.allCases.map { (fault, $0) } }) {
+                    all.append(
+                        .init(
+                            topology: topology,
+                            kind: kind,
+                            step: step,
+                            isCarriedOut: isCarriedOut,
+                            fault: fault,
+                            part: part
+                        )
+                    )
+                }
+            }
+        }
+        return all
+    }
+
+    /// Both clients get their turns, one at a time and with growing tokens, and nothing is left.
+    func play() async throws {
+        try await topology.with(kind) { servers in
+            try await TopologyProxies.with(servers) { proxies in
+                let stores = [
+                    try proxies.store(servers.url),
+                    try RedisStore(RedisConfiguration(url: servers.url), logger: .quiet),
+                ]
+                try await closing(all: stores.map(LockService.quiet)) { try await play(servers, proxies, $0) }
+            }
+            try await waitUntil("empty servers", within: .seconds(90)) { try await servers.remainsOfLocks().isEmpty }
+        }
+    }
+
+    private func play(_ servers: any TestTopology, _ proxies: TopologyProxies, _ clients: [LockService]) async throws {
+        let history = LockHistory()
+        let locks = try clients.map { try $0.lock(Self.name, options: LockOptions(ttl: Self.ttl)) }
+        let primary = try await servers.primary(of: Self.name)
+        for script in Script.all { try await primary.must("SCRIPT", "LOAD", script.source) }
+        for lock in locks { try await lock.waitForTurn(within: .seconds(60)) }
+        let rule = try proxies.before(primary).when(isCarriedOut ? .holdReply : .holdRequest, isStep)
+        let (mayRelease, isHeld) = (Latch<Void>(), Latch<Void>())
+        var turns = [Task { try await turn(locks[0], history, isHeld: isHeld, until: mayRelease) }]
+        if step != .acquire { try await isHeld.value() }
+        if step == .renew || step == .handOver {
+            turns.append(Task { try await turn(locks[1], history) })
+            try await waitUntil("a waiter") { try await primary.waiterCount(Self.name) == 1 }
+        }
+        if step != .renew { mayRelease.open(()) }
+        try await rule.happened()
+        // What the replicas lack would be lost with the primary: that is the stated window.
+        try await servers.replicate(Self.name)
+        try await servers.setDownAfter(milliseconds: 2_000)
+        let victim = try await begin(servers, proxies, primary)
+        rule.letGo()
+        if turns.count == 1 { turns.append(Task { try await turn(locks[1], history) }) }
+        if part == .primary, fault != .partition {
+            let successor = try await servers.successor(of: primary, for: Self.name)
+            // A primary that goes on is stale, and would grant a lock to a client that still asks it.
+            for client in clients where fault == .freeze { try await client.waitFor(successor, of: Self.name) }
+        } else {
+            try await Task.sleep(for: .seconds(4))
+        }
+        if fault == .kill { try await victim.restart(keepingData: false) }
+        victim.resume()
+        try proxies.before(victim).flow()
+        try await servers.setDownAfter(milliseconds: 60_000)
+        mayRelease.open(())
+        for turn in turns { try await turn.value }
+        for lock in locks { try await turn(lock, history) }
+        // Sentinels make a replica of a former primary only ten seconds after its return.
+        let last = try await servers.primary(of: Self.name)
+        if topology == .sentinel, last !== primary { try await primary.follow(last.port) }
+        history.finish()
+        #expect(history.violations.isEmpty && history.grants >= 4, "\(history.timeline)")
+    }
+
+    private func isStep(_ command: ProxiedCommand) -> Bool {
+        switch step {
+        case .acquire: command.text(1) == Script.acquire.sha1
+        case .renew: command.text(1) == Script.renew.sha1 && command.text(command.words.count - 1) != "0"
+        case .handOver: command.text(1) == Script.release.sha1
+        case .release: command.text(1) == Script.free.sha1
+        }
+    }
+
+    /// Lets the fault begin.
+    ///
+    /// - Returns: The server that it has hit.
+    private func begin(
+        _ servers: any TestTopology,
+        _ proxies: TopologyProxies,
+        _ primary: TestRedisServer
+    ) async throws -> TestRedisServer {
+        let victim: TestRedisServer
+        switch part {
+        case .primary: victim = primary
+        case .replica: victim = try #require(try await servers.replicas(of: primary).first)
+        case .bystander:
+            victim = try await (servers as? TestRedisCluster)?.otherPrimary(than: Self.name) ?? servers.sentinels[0]
+        }
+        switch fault {
+        case .kill: try await victim.kill()
+        case .freeze: try await victim.pause()
+        case .partition: try proxies.before(victim).stall()
+        }
+        return victim
+    }
+
+    /// Takes the lock, and gives it back. A lease that is lost on its way to the user does not count.
+    private func turn(
+        _ lock: DistributedLock,
+        _ history: LockHistory,
+        isHeld: Latch<Void>? = nil,
+        until mayRelease: Latch<Void>? = nil
+    ) async throws {
+        for _ in 0..<5 {
+            let id = history.ask(process: "client", name: Self.name, .limited)
+            let lease = try await lock.acquire(timeout: .seconds(150))
+            guard history.grant(id, lease) else { continue }
+            isHeld?.open(())
+            try await mayRelease?.value()
+            history.release(id)
+            await lease.release()
+            return history.record(.released(id))
+        }
+        throw TestFailure("each lease had ended when it arrived")
+    }
+}

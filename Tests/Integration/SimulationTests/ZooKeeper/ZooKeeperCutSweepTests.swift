@@ -1,0 +1,36 @@
+import DistributedLocks
+import DistributedLocksTesting
+import TestSupport
+import Testing
+
+@testable import ZooKeeperFake
+@testable import ZooKeeperLocks
+
+/// Every request of the protocol is cut, in every scene; with `DLOCK_SEEDS` also twice, the second time within the next
+/// few requests.
+@Suite(.ownThread) struct ZooKeeperCutSweepTests {
+    /// A protocol of the store. The only permit of a semaphore is a lock by another protocol.
+    enum Way: CaseIterable {
+        case oneNode, twoNodes, permit, kazooPermit
+
+        var recipe: ZooKeeperRecipe {
+            switch self {
+            case .oneNode, .permit: .curator
+            case .twoNodes: .both
+            case .kazooPermit: .kazooSemaphore
+            }
+        }
+        var mode: LockMode { self == .permit || self == .kazooPermit ? .permit(of: 1) : .exclusive }
+    }
+
+    /// The basic scenes by the default protocol; with `DLOCK_SEEDS` all scenes by all protocols.
+    private static let cases: [(CutScene, Way)] =
+        SimulationSeeds.areMany
+        ? CutScene.allCases.flatMap { scene in Way.allCases.map { (scene, $0) } }
+        : [CutScene.uncontended, .busy, .behindHolder, .handOver, .timeout, .cancellation].map { ($0, .oneNode) }
+
+    @Test(arguments: cases)
+    func `No promise breaks wherever a connection is cut once or twice`(_ scene: CutScene, _ way: Way) {
+        ZooKeeperSimulation.expectSweep(of: scene, in: ZooKeeperScenario(scene, way.recipe, way.mode))
+    }
+}

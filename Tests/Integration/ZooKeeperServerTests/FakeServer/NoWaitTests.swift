@@ -1,0 +1,114 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import ZooKeeperFake
+@testable import ZooKeeperLocks
+
+/// Claims that do not want to wait, and nodes that are deleted together, on servers that do what a test says.
+@Suite struct NoWaitTests {
+    /// Runs the body with two stores that may take their time, and the servers.
+    private static func withStores(
+        _ body: (ZooKeeperStore, ZooKeeperStore, FakeZooKeeperServer) async throws -> Void
+    ) async throws {
+        try await FakeZooKeeperServer.with(FakeOptions(tick: .seconds(2))) { server in
+            let url = "zookeeper://\(server.addresses)/locks?session-timeout=40s&timeout=60s"
+            let stores = [try ZooKeeperStore(url), try ZooKeeperStore(url)]
+            try await withCleanup({ for store in stores { await store.close() } }) {
+                try await body(stores[0], stores[1], server)
+            }
+        }
+    }
+
+    /// What comes of a claim that does not want to wait, if the first in the queue did not want to wait either, and
+    /// this happens to its node afterwards.
+    private static func outcome(when operation: @escaping (String) -> Operation) async throws -> Acquisition? {
+        var outcome: Acquisition?
+        try await withStores { store, other, _ in
+            let deadline = other.clock.now.advanced(by: .seconds(60))
+            let first = try FakeStores.request("job")
+            _ = try await other.acquire(first)
+            _ = try await other.release(first.claim)
+            let made = try await other.client.send(
+                .create(
+                    path: "/job/" + NodePrefixes(OwnerID(from: .system), recipe: .curator).prefixes[0],
+                    data: NodeText.bytes(OwnerID(from: .system), Holder(label: "asks"), isAsking: true),
+                    mode: .ephemeralSequential
+                ),
+                until: deadline
+            )
+            guard case .created(let path, _) = made else { throw TimedOut(what: "a node") }
+            let request = try FakeStores.request("job", waitLimit: .none)
+            let attempt = Task { try await store.acquire(request) }
+            try await waitUntil("a watch") { try await store.client.watchCount() == 2 }
+            _ = try await other.client.send(operation(path), until: deadline)
+            outcome = try await attempt.value
+        }
+        return outcome
+    }
+
+    @Test func `A lock that no client holds goes to one that asks, though another one is still leaving`() async throws {
+        try #require(try await Self.outcome(when: { .delete(path: $0) })?.grant != nil)
+    }
+
+    @Test func `A lock that turns out to be held is refused`() async throws {
+        let outcome = try await Self.outcome { .setAccess(path: $0, access: [.open]) }
+        let contention = try #require(outcome?.contention)
+        #expect(contention.holders.first?.label == "asks")
+    }
+
+    @Test func `A holder that did not want to wait shows after a while that it holds the lock`() async throws {
+        try await Self.withStores { store, other, server in
+            let request = try FakeStores.request("job", waitLimit: .none)
+            try #require(try await store.acquire(request).grant != nil)
+            try await waitUntil("a sign") { try await server.command { $0.requestCounts[.setACL] } == 1 }
+            // From then on others are refused without a second look.
+            let creations = try await server.command { $0.requestCounts[.create2] ?? 0 }
+            let refused = try await other.acquire(FakeStores.request("job", waitLimit: .none))
+            try #require(refused.contention != nil)
+            #expect(try await server.command { $0.requestCounts[.create2] } == creations + 1)
+        }
+    }
+
+    /// Deletes the nodes of a holder and of the next in the queue in one transaction, and checks both grants.
+    private static func deleteTogether(
+        beginsLater: Bool,
+        _ check: (ZooKeeperStore, _ first: Grant, _ second: Grant) async throws -> Void
+    ) async throws {
+        try await withStores { store, other, _ in
+            var next = try FakeStores.request("job")
+            next.beginsLater = beginsLater
+            let first = try #require(try await store.acquire(FakeStores.request("job")).grant)
+            let waiter = Task { [next] in try await other.acquire(next) }
+            try await waitUntil("a watch") { try await other.client.watchCount() == 2 }
+            let deadline = store.clock.now.advanced(by: .seconds(60))
+            guard case .children(let nodes) = try await store.client.send(.getChildren(path: "/job"), until: deadline)
+            else { return }
+            let order = try #require(ContenderOrder.order(of: nodes))
+            #expect(order.count == 2)
+            _ = try await store.client.send(.multi(order.map { .delete(path: "/job/\($0)") }), until: deadline)
+            let second = try #require(try await waiter.value.grant)
+            try await check(store, first, second)
+        }
+    }
+
+    @Test func `A waiter whose work begins later queues anew if its node is deleted together with the holder's`()
+        async throws
+    {
+        try await Self.deleteTogether(beginsLater: true) { store, first, second in
+            // Behind the transaction that deleted both.
+            #expect(second.token.rawValue > first.token.rawValue + 2)
+            let status = try await store.status(of: first.claim.name)
+            #expect(status.holders.first?.token == second.token)
+        }
+    }
+
+    @Test func `Any other waiter queues anew, or loses the lock at once`() async throws {
+        try await Self.deleteTogether(beginsLater: false) { _, first, second in
+            guard second.token.rawValue <= first.token.rawValue + 2 else { return }
+            let loss = Latch<LossReason>()
+            second.lossSignal?.listen { loss.open($0) }
+            try await waitUntil("the loss") { loss.current == .removed }
+        }
+    }
+}

@@ -1,0 +1,22 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+@testable import ZooKeeperFake
+@testable import ZooKeeperLocks
+
+/// Names that are not UTF-8.
+@Suite(.timeLimit(.minutes(3))) struct ByteNameTests {
+    @Test func `Where names are paths, one that is not UTF-8 is refused before anything is sent`() async throws {
+        let server = try await SharedZooKeeper.server()
+        let store = try ZooKeeperStore(
+            "zookeeper://\(server.address)\(SharedZooKeeper.freshPath())?path-mapping=nested"
+        )
+        let locks = LockService(store)
+        let name = try LockName(bytes: [0x61, 0xFF])
+        await expectError("invalid", saying: "UTF-8") { try await locks.lock(name).acquire(timeout: .seconds(5)) }
+        #expect(store.claimCount == 0)
+        await locks.close()
+    }
+}

@@ -1,0 +1,130 @@
+import DistributedLocks
+import NIOCore
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import RedisLocks
+
+@Suite struct ScriptBatchTests {
+    private let results = Shared<[Int: Result<RESPValue, RequestFailure>]>([:])
+
+    /// Has two keys and one argument.
+    private struct Request: ScriptRequest {
+        let number: Int
+        var script: Script { .status }
+
+        func write(to call: inout ScriptCall) {
+            call.keys.append("k\(number)")
+            call.arguments.append("\(number) \(call.isBatch)")
+            call.keys.append("l\r\n\(number)")
+        }
+
+        func read(_ reply: RESPValue) -> Int? { nil }
+    }
+
+    /// Without a script for batches it has to travel alone.
+    private func request(
+        _ lock: Int,
+        _ script: Script? = .free,
+        slot: Int = 0,
+        only name: String? = nil,
+        isKnown: Bool = true
+    ) -> PendingRequest {
+        let now = LeaseClock.continuous.now
+        return PendingRequest(
+            call: Request(number: lock),
+            isKnown: isKnown,
+            batch: script.map { ScriptBatch.Key(script: $0, slot: slot, lock: name.map { KeyBytes($0) }) },
+            deadline: now,
+            sent: now,
+            onEnd: { [results] result in results.withLock { $0[lock] = result } }
+        )
+    }
+
+    private func expectSent(_ requests: [PendingRequest], _ command: RedisCommand) {
+        var (sent, expected) = (ByteBuffer(), ByteBuffer())
+        for batch in ScriptBatch.batches(of: requests[...]) { batch.write(into: &sent) }
+        command.write(into: &expected)
+        #expect(sent == expected)
+    }
+
+    /// The places of the requests in each batch.
+    private func places(_ requests: [PendingRequest]) -> [[Int]] {
+        ScriptBatch.batches(of: requests[...]).map { batch in
+            batch.requests.compactMap { request in requests.firstIndex { $0 === request } }
+        }
+    }
+
+    @Test func `Requests for one script and one slot go together`() {
+        let requests = [request(0), request(1, .note), request(2, slot: 7), request(3), request(4, .note)]
+        #expect(places(requests) == [[0, 3], [1, 4], [2]])
+    }
+
+    @Test func `No request overtakes one that stands alone`() {
+        #expect(places([request(0), request(1, nil), request(2), request(3)]) == [[0], [1], [2, 3]])
+    }
+
+    @Test func `Readers go together by their lock, and keep their order with writers`() {
+        let names = [nil, "a", "b", "a", nil, nil, "a"]
+        let requests = names.map { request(0, $0 == nil ? .free : .share, only: $0) }
+        #expect(places(requests) == [[0], [1, 3], [2], [4, 5], [6]])
+    }
+
+    @Test func `A batch is bounded`() {
+        #expect(places((0..<70).map { request($0) }).map(\.count) == [32, 32, 6])
+    }
+
+    @Test func `The command has the keys of all requests, and then their arguments`() {
+        expectSent(
+            [request(0), request(1)],
+            RedisCommand("EVALSHA", Script.free.sha1, "4", "k0", "l\r\n0", "k1", "l\r\n1", "0 true", "1 true")
+        )
+    }
+
+    @Test func `A request that travels alone calls its own script`() {
+        expectSent([request(0)], RedisCommand("EVALSHA", Script.status.sha1, "2", "k0", "l\r\n0", "0 false"))
+    }
+
+    @Test func `A batch has the text of its script if one request has met NOSCRIPT`() {
+        expectSent(
+            [request(0), request(1, isKnown: false)],
+            RedisCommand("EVAL", Script.free.source, "4", "k0", "l\r\n0", "k1", "l\r\n1", "0 true", "1 true")
+        )
+    }
+
+    @Test func `Each request gets its own answer, and one that was cancelled spoils no other`() throws {
+        let batch = try #require(ScriptBatch.batches(of: (0..<3).map { request($0) }[...]).first)
+        batch.requests[0].fail(.cancelled)
+        batch.deliver(.array([.integer(5), .integer(6), .integer(8)]))
+        #expect(
+            results.withLock { $0 } == [0: .failure(.cancelled), 1: .success(.integer(6)), 2: .success(.integer(8))]
+        )
+    }
+
+    @Test func `One number answers all requests`() throws {
+        try #require(ScriptBatch.batches(of: [request(0), request(1)]).first).deliver(.integer(7))
+        #expect(results.withLock { $0 } == [0: .success(.integer(7)), 1: .success(.integer(7))])
+    }
+
+    @Test(arguments: [
+        ("MOVED 1 a:1", true), ("NOSCRIPT no", true), ("BUSY now", true), ("NOPERM key", false), ("ERR x", false),
+    ])
+    func `Only an error that holds for all requests is passed on`(_ text: String, _ isPassedOn: Bool) throws {
+        let reply = RESPValue.error(RESPError(text: text))
+        try #require(ScriptBatch.batches(of: [request(0), request(1)]).first).deliver(reply)
+        for lock in 0..<2 {
+            let result = results.withLock { $0[lock] }
+            #expect(isPassedOn ? result == .success(reply) : isUnanswered(result))
+        }
+    }
+
+    @Test func `A reply with too few answers answers no request`() throws {
+        try #require(ScriptBatch.batches(of: [request(0), request(1)]).first).deliver(.array([.integer(1)]))
+        #expect(results.withLock { [$0[0], $0[1]] }.allSatisfy(isUnanswered))
+    }
+
+    private func isUnanswered(_ result: Result<RESPValue, RequestFailure>?) -> Bool {
+        if case .failure(.unanswered) = result { true } else { false }
+    }
+}

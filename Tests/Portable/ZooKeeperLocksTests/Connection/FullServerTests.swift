@@ -1,0 +1,63 @@
+import DistributedLocks
+import DistributedLocksTesting
+import Logging
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import ZooKeeperFake
+@testable import ZooKeeperLocks
+
+/// A server that takes no more connections from one address (`maxClientCnxns`) resets them.
+@Suite struct FullServerTests {
+    private static let wait = ZooKeeperConfiguration().connectWait
+
+    private static func isFull(afterReset isReset: Bool) throws -> (isFull: Bool, reason: String) {
+        var machine = SessionScript.handshaking().machine
+        let effects = machine.ended(1, "Connection reset by peer", isReset: isReset, at: .at(2))
+        let failure = effects.lazy.compactMap { if case .attemptFailed(let failure) = $0 { failure } else { nil } }
+            .first
+        return (try #require(failure).isFull, try #require(failure).reason)
+    }
+
+    @Test func `The reason names the limit`() throws {
+        let reset = try Self.isFull(afterReset: true)
+        #expect(reset.isFull && reset.reason.contains("maxClientCnxns"))
+        let ended = try Self.isFull(afterReset: false)
+        #expect(!ended.isFull && !ended.reason.contains("maxClientCnxns"))
+    }
+
+    /// The end of a request without a time limit, while all servers fail in the same way; `nil` if it waits on.
+    private static func end(isFull: Bool) async throws -> LockError? {
+        let time = ManualClock()
+        let timers = Timers(clock: time.leaseClock)
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let gate = ConnectionGate<Int>(ZooKeeperConfiguration(), clock: time.leaseClock, timers: timers, logger: logger)
+        { _ in }
+        let request = Task { try await gate.connection(.unlimited) }
+        gate.roundFailed(.unreachable(store: "zookeeper://zk1", reason: "no"), isHopeless: false, isFull: isFull)
+        for _ in 0..<3 {
+            _ = await time.settle { time.sleeperCount > 0 }
+            await time.advance(by: wait)
+            // It waits again, or has come to its end.
+            guard isFull else { break }
+        }
+        defer { timers.close() }
+        guard isFull else {
+            do { _ = try await request.value } catch let error as LockError { return error }
+            return nil
+        }
+        #expect(gate.connected(7))
+        #expect(try await request.value == 7)
+        return nil
+    }
+
+    @Test func `It is waited for beyond connect-wait, and a server that is not there is not`() async throws {
+        #expect(try await Self.end(isFull: true) == nil)
+        guard case .unreachable(_, let reason)? = try await Self.end(isFull: false) else {
+            Issue.record("it waits on")
+            return
+        }
+        #expect(reason.contains("gave up after connect-wait=30s"))
+    }
+}

@@ -1,0 +1,126 @@
+import Foundation
+import Glibc
+import TestSupport
+import Testing
+
+/// A process under test. Its output goes to files, so that no task has to read it meanwhile; text can be sent to it.
+final class RunningProcess: Sendable {
+    private let process = Process()
+    private let input: FileHandle
+    /// The other end of `input`. Without a reader, a line to a process that has exited would end all tests by SIGPIPE.
+    private let inputReader: FileHandle
+    private let scratch = Scratch()
+
+    /// Starts a program, with the environment variables of this process and more.
+    init(_ arguments: [String], environment: [String: String] = [:]) throws {
+        let ends = try Self.pipe()
+        (inputReader, input) = ends
+        process.executableURL = URL(fileURLWithPath: arguments[0])
+        process.arguments = Array(arguments.dropFirst())
+        process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
+        process.standardInput = ends.reading
+        let streams = try ["output", "errors"].map { [scratch] name in
+            FileHandle(fileDescriptor: try Descriptors.appending(to: scratch.path(name)), closeOnDealloc: true)
+        }
+        process.standardOutput = streams[0]
+        process.standardError = streams[1]
+        try process.run()
+        // The process has them; here they would stay open as long as Foundation keeps its object.
+        for stream in streams { try? stream.close() }
+    }
+
+    deinit {
+        if process.isRunning { kill(process.processIdentifier, SIGKILL) }
+    }
+
+    var processID: Int32 { process.processIdentifier }
+
+    /// The standard output so far.
+    var output: String { scratch.text("output") }
+
+    /// The standard error so far.
+    var errors: String { scratch.text("errors") }
+
+    /// Waits until it has written `text` to standard error.
+    func waitForErrors(_ text: String) async throws {
+        try await wait(for: "the error \"\(text)\"") { errors.contains(text) }
+    }
+
+    /// Writes a line to its standard input.
+    func send(_ line: String = "") {
+        try? input.write(contentsOf: Data("\(line)\n".utf8))
+    }
+
+    func signal(_ signal: Int32) {
+        kill(processID, signal)
+    }
+
+    /// Waits until its output contains `text`.
+    func waitForOutput(_ text: String) async throws {
+        try await wait(for: "the output \"\(text)\"") { output.contains(text) }
+    }
+
+    /// Waits until it has written so many lines.
+    func waitForLines(_ count: Int) async throws {
+        try await wait(for: "\(count) lines") { output.split(separator: "\n").count >= count }
+    }
+
+    /// Sends it the line with which it gives its lock back, and expects that it ends well.
+    func release(sourceLocation: SourceLocation = #_sourceLocation) async throws {
+        send()
+        #expect(try await finished().exitCode == 0, sourceLocation: sourceLocation)
+    }
+
+    /// Waits for its end.
+    func finished(within time: Duration = .seconds(60)) async throws -> Finished {
+        try await wait(for: "the end of \(process.arguments ?? [])", within: time) { !process.isRunning }
+        for end in [input, inputReader] { try? end.close() }
+        let died = process.terminationReason == .uncaughtSignal
+        return Finished(
+            exitCode: process.terminationStatus + (died ? 128 : 0),
+            diedOfSignal: died,
+            output: output,
+            errors: errors
+        )
+    }
+
+    private func wait(for what: String, within limit: Duration = .seconds(60), _ condition: () -> Bool) async throws {
+        try await waitUntil(what, within: limit, details: { "; there was \"\(output)\" and \"\(errors)\"" }) {
+            condition()
+        }
+    }
+
+    /// Not Foundation's `Pipe`: its descriptors would be inherited by all other processes that are started meanwhile.
+    private static func pipe() throws -> (reading: FileHandle, writing: FileHandle) {
+        var ends: [Int32] = [-1, -1]
+        guard Glibc.pipe(&ends) == 0 else { throw TimedOut(what: "a pipe: errno \(errno)") }
+        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+        return (
+            FileHandle(fileDescriptor: ends[0], closeOnDealloc: true),
+            FileHandle(fileDescriptor: ends[1], closeOnDealloc: true)
+        )
+    }
+}
+
+/// How a process ended.
+struct Finished: Sendable {
+    /// The exit code; 128 + n if signal n ended it.
+    var exitCode: Int32
+    /// Whether a signal ended it.
+    var diedOfSignal: Bool
+    var output: String
+    var errors: String
+
+    typealias Members = [String: Any]
+
+    /// The output, which is one value in JSON.
+    func json<Value>(as type: Value.Type = Members.self) throws -> Value { try Self.read(output) }
+
+    /// The output, which has an object in JSON in each line.
+    func jsonLines() throws -> [Members] { try output.split(separator: "\n").map { try Self.read($0) } }
+
+    private static func read<Value>(_ text: some StringProtocol) throws -> Value {
+        let value = try JSONSerialization.jsonObject(with: Data(text.utf8)) as? Value
+        return try #require(value)
+    }
+}

@@ -1,0 +1,85 @@
+import Foundation
+import Synchronization
+import TestSupport
+
+/// The versions of PostgreSQL that the tests run against.
+enum PostgresKind: String, CaseIterable, Sendable {
+    /// The system's: 15 on Debian 12.
+    case system
+    /// From conda-forge.
+    case postgres18
+
+    /// The programs, and a cluster to copy. It has the superuser `admin`, and `app`, who owns the database `shop`.
+    struct Installation: Sendable {
+        let programs: String
+        let folder: TemporaryFolder
+
+        var template: String { folder.file("template") }
+    }
+
+    static let password = "sesame"
+    private static let installations = Mutex<[PostgresKind: Installation]>([:])
+
+    /// The folder of the programs. Skips the current test if there is none.
+    var programs: String {
+        get throws {
+            let versions = (try? FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")) ?? []
+            let candidates =
+                self == .system
+                ? versions.sorted().map { "/usr/lib/postgresql/\($0)/bin" }
+                : ["\(PackageRoot.path)/.build-tools/\(self)/bin"]
+            guard let found = candidates.last(where: { access("\($0)/initdb", X_OK) == 0 }) else {
+                try skipTest(
+                    "needs PostgreSQL (\(self)): \(self == .system ? "" : "install micromamba and ")run scripts/test"
+                )
+            }
+            return URL(fileURLWithPath: found).resolvingSymlinksInPath().path
+        }
+    }
+
+    func installation() async throws -> Installation {
+        let programs = try programs
+        return try await blocking {
+            try Self.installations.withLock { all in
+                if all.isEmpty { atexit { PostgresKind.removeAll() } }
+                let installation = try all[self] ?? Self.install(programs)
+                all[self] = installation
+                return installation
+            }
+        }
+    }
+
+    private static func removeAll() {
+        for path in installations.withLock({ $0.values.map(\.folder.path) }) {
+            try? FileManager.default.removeItem(atPath: path)
+        }
+    }
+
+    private static func install(_ programs: String) throws -> Installation {
+        let folder = try TemporaryFolder()
+        try Unprivileged.own(folder.path)
+        let installation = Installation(programs: programs, folder: folder)
+        let options = [
+            "--username=admin", "--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync", "--wal-segsize=1",
+        ]
+        try Unprivileged.run(["\(programs)/initdb", installation.template] + options)
+        let setup =
+            "CREATE ROLE app LOGIN PASSWORD '\(password)'\nALTER DATABASE postgres RENAME TO shop\nALTER DATABASE shop OWNER TO app"
+        let script = #"echo "$1" | "$2/postgres" --single -F -D "$3" -c exit_on_error=on template1"#
+        try Unprivileged.run(["sh", "-c", script, "sh", setup, programs, installation.template])
+        return installation
+    }
+}
+
+/// PostgreSQL and PgBouncer refuse to run as root.
+enum Unprivileged {
+    /// What comes before the words that start a program.
+    static let words =
+        ["env", "--chdir=/"] + (geteuid() == 0 ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [])
+
+    static func run(_ command: [String]) throws { try ChildProgram.run(words + command) }
+
+    static func own(_ path: String) throws {
+        if geteuid() == 0 { try ChildProgram.run(["chown", "-R", "65534:65534", path]) }
+    }
+}

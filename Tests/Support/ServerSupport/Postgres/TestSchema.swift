@@ -1,0 +1,145 @@
+import DistributedLocks
+import Logging
+import NetworkSupport
+import TestSupport
+
+@testable import PostgresLocks
+
+/// The place of one test's locks. Its SQL says `dlock`, whatever the name of the schema is.
+struct TestSchema: Sendable {
+    let server: TestPostgres
+    let name: String
+
+    static func new(_ kind: PostgresKind = .system) async throws -> TestSchema {
+        try await TestPostgres.shared(kind).newSchema()
+    }
+
+    /// Without TLS, which a proxy cannot read.
+    func url(as user: String = "app", at address: String? = nil, _ options: String...) -> String {
+        let query = (["sslmode=disable", "lock-schema=\(name)"] + options).joined(separator: "&")
+        return "postgres://\(user):\(PostgresKind.password)@\(address ?? server.address)/shop?\(query)"
+    }
+
+    /// Runs a body with two clients.
+    func withServices(at url: String? = nil, _ body: (LockService, LockService) async throws -> Void) async throws {
+        try await closing(all: (0..<2).map { _ in LockService(try PostgresStore(url ?? self.url())) }) {
+            try await body($0[0], $0[1])
+        }
+    }
+
+    /// Acquires and releases a lock with a new client.
+    func lockOnce(at url: String? = nil) async throws {
+        _ = try await closing(LockService(try PostgresStore(url ?? self.url()))) {
+            try await $0.lock("a").acquire().release()
+        }
+    }
+
+    var exists: Bool {
+        get async throws { try await !sql("SELECT FROM pg_namespace WHERE nspname = 'dlock'").isEmpty }
+    }
+
+    /// Waits until SQL returns these rows.
+    func waitFor(_ rows: [String], from text: String) async throws {
+        let database = try await connect(as: "admin")
+        try await waitUntil("\(rows) from \(text)", within: .seconds(60)) { try await database.run(text) == rows }
+    }
+
+    func install() async throws { try await connect().run(SchemaScript().sql(for: .client)) }
+
+    /// Version 1 is that of 0.2.0, and version 3 that of 0.3.0.
+    static func releasedSQL(version: Int) throws -> String {
+        try StoredData.text("\(version == 1 ? "4e0df35" : "8d17889")/postgres/schema.sql")
+    }
+
+    func installVersion1(as user: String = "app") async throws {
+        try await connect(as: user).run(Self.releasedSQL(version: 1))
+    }
+
+    func installVersion3(as user: String = "app") async throws {
+        try await connect(as: user).run(Self.releasedSQL(version: 3))
+    }
+
+    /// What `dlock schema --apply` does.
+    func apply(as user: String = "app", at address: String? = nil, subscribersAreReady: Bool = false) async throws {
+        let configuration = try PostgresConfiguration(
+            url: url(as: user, at: address, "connect-timeout=30s", "timeout=30s")
+        )
+        _ = try await PostgresSchema.apply(
+            configuration,
+            subscribersAreReady: subscribersAreReady,
+            logger: Logger(label: "schema")
+        )
+    }
+
+    /// Retries, since on a busy machine one request can outlast the upgrade's lock timeout.
+    func upgrade(as user: String = "app", at address: String? = nil, subscribersAreReady: Bool = false) async throws {
+        try await waitUntil("the upgrade", within: .seconds(60)) {
+            do { try await apply(as: user, at: address, subscribersAreReady: subscribersAreReady) } catch let error
+                as LockError
+            {
+                guard error.cause == .server(code: "55P03") else { throw error }
+                return false
+            }
+            return true
+        }
+    }
+
+    func connect(as user: String = "app", at address: String? = nil) async throws -> SQLConnection {
+        try await SQLConnection(PostgresConfiguration(url: url(as: user, at: address, "connect-timeout=30s")))
+    }
+
+    /// Runs SQL as the superuser.
+    @discardableResult
+    func sql(_ text: String) async throws -> [String] { try await connect(as: "admin").run(text) }
+}
+
+/// A connection for SQL, as an application has one beside its locks.
+final class SQLConnection: Sendable {
+    let handle: ConnectionHandle
+    private let schema: PostgresSchema
+    private let connector: Connector<ConnectionHandle>
+    private let timers = Timers(clock: .continuous)
+
+    init(_ configuration: PostgresConfiguration) async throws {
+        schema = try PostgresSchema(named: configuration.schema)
+        let platform = try ClientPlatform(for: configuration, .continuous, .system, Logger(label: "sql"))
+        connector = Connector(configuration, on: platform, timers: timers, .init(prepare: { handle, _ in handle }))
+        do {
+            handle = try await connector.connection(.oneRound(until: platform.clock.now.advanced(by: .seconds(60))))
+        } catch {
+            connector.close()
+            throw error
+        }
+    }
+
+    deinit {
+        connector.close()
+        timers.close()
+    }
+
+    /// Returns each row with `|` between its columns.
+    @discardableResult
+    func run(_ text: String, _ parameters: String...) async throws -> [String] {
+        defer { withExtendedLifetime(self) {} }
+        let sql = schema.adapt(text)
+        return try await handle.rows(parameters.isEmpty ? .simple(sql) : .unnamed(sql, parameters))
+            .map { $0.map { $0 ?? "" }.joined(separator: "|") }
+    }
+
+    /// Begins a guarded transaction. Returns `false` if the guard refuses.
+    func begin(under lease: Lease, isolation: String = "READ COMMITTED") async throws -> Bool {
+        let arguments = lease.postgresGuard
+        try await run("BEGIN ISOLATION LEVEL \(isolation)")
+        do {
+            try await run(
+                "SELECT dlock.guard($1::bytea, $2)",
+                "\\x" + String(hex: arguments.name),
+                "\(arguments.token)"
+            )
+            return true
+        } catch let error as PostgresError where error.code == "DL001" {
+            try await run("ROLLBACK")
+            return false
+        }
+    }
+}

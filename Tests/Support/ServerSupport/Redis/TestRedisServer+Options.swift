@@ -1,0 +1,99 @@
+import TestSupport
+
+extension TestRedisServer {
+    /// How a server is started.
+    struct Options: Sendable {
+        enum Persistence: Sendable {
+            /// All data is lost when the server ends.
+            case none
+            /// Every write is on disk before its reply is sent; nothing is lost when it is killed.
+            case appendOnly
+            /// It writes everything down when it is stopped; all is lost when it is killed.
+            case snapshots
+        }
+
+        enum Role: Sendable {
+            case standalone
+            /// A node of a cluster.
+            case node
+            /// A sentinel, with the file ``TestRedisServer/sentinelFile``.
+            case sentinel
+        }
+
+        var role = Role.standalone
+        /// A port that the test has reserved, for clients that start before the server.
+        var port: Int?
+        /// The data that the server keeps when it ends.
+        var persistence = Persistence.none
+        /// Other arguments, such as `["--maxmemory", "10mb"]`.
+        var arguments: [String] = []
+        /// The password of the default user, or that of ``user``; the test's own connections use it.
+        var password: String?
+        /// The user of the test's own connections, one of ``accessRules``.
+        var user: String?
+        /// The lines of the file with users (`user alice on >secret ~lock:* +@all`).
+        var accessRules: [String] = []
+        /// A second port, with TLS.
+        var tls: TLSPort?
+        /// The server whose replica it is.
+        var primary: TestRedisServer?
+        /// Its wall clock, if a test sets that.
+        var clock: FakeClock?
+        /// The disk with its data, if a test fills that.
+        var disk: SmallDisk?
+        /// The machine at whose cable it listens, and whether it runs there or here.
+        var cable: (machine: NetworkNamespace, isThere: Bool)?
+    }
+
+    /// The name of the configuration of a sentinel, in its folder.
+    static let sentinelFile = "sentinel.conf"
+
+    /// All arguments of the server.
+    var arguments: [String] {
+        var words = [
+            "--port", "\(port)", "--bind", host, "--unixsocket", socketPath, "--dir", process.dataFolder,
+            "--daemonize", "no", "--repl-diskless-sync-delay", "0", "--protected-mode", "no",
+        ]
+        if kind != .redis6 { words += ["--shutdown-timeout", "0", "--enable-debug-command", "local"] }
+        switch options.persistence {
+        case .none: words += ["--save", "", "--appendonly", "no"]
+        case .appendOnly:
+            words += ["--save", "", "--appendonly", "yes", "--appendfsync", "always"]
+            if options.disk != nil { words += ["--auto-aof-rewrite-min-size", "4mb"] }
+        case .snapshots: words += ["--save", "86400 1", "--appendonly", "no"]
+        }
+        if !options.accessRules.isEmpty {
+            words += ["--aclfile", folder.file("users.acl")]
+        } else if options.user == nil, let password = options.password {
+            words += ["--requirepass", password]
+        }
+        if let primary = options.primary { words += replication(of: primary) }
+        if let tls = options.tls, let tlsPort { words += encryption(tls, tlsPort) }
+        switch options.role {
+        case .standalone: break
+        case .sentinel: words = [folder.file(Self.sentinelFile), "--sentinel"] + words
+        case .node:
+            words += [
+                "--cluster-enabled", "yes", "--cluster-config-file", folder.file("nodes.conf"),
+                "--cluster-port", "\(busPort ?? 0)", "--cluster-node-timeout", "60000",
+                "--cluster-allow-replica-migration", "no", "--cluster-replica-validity-factor", "0",
+            ]
+        }
+        return words + options.arguments
+    }
+
+    private func encryption(_ tls: TLSPort, _ port: Int) -> [String] {
+        [
+            "--tls-port", "\(port)", "--tls-auth-clients", tls.clients == .must ? "yes" : "no",
+            "--tls-ca-cert-file", tls.certificates.authority.certificate,
+            "--tls-cert-file", tls.certificates.server.certificate, "--tls-key-file", tls.certificates.server.key,
+        ]
+    }
+
+    private func replication(of primary: TestRedisServer) -> [String] {
+        var words = ["--replicaof", primary.host, "\(primary.port)"]
+        if let user = primary.options.user { words += ["--masteruser", user] }
+        if let password = primary.options.password { words += ["--masterauth", password] }
+        return words
+    }
+}

@@ -1,0 +1,143 @@
+import Glibc
+
+@testable import TestSupport
+
+/// A real server of Redis or Valkey.
+///
+/// ```swift
+/// try await TestRedisServer.with(.valkey9) { server in
+///     _ = try await server.command(["SET", "x", "1"])
+/// }
+/// ```
+final class TestRedisServer: TestServer {
+    let kind: ServerKind
+    let options: Options
+    let process: ServerProcess
+    /// The port at which a node of a cluster hears the other nodes.
+    let busPort: Int?
+
+    /// Makes a server that does not run yet.
+    init(_ kind: ServerKind, _ options: Options) throws {
+        busPort = options.role == .node ? try Descriptors.freePort() : nil
+        self.kind = kind
+        self.options = options
+        process = try ServerProcess(port: options.port, hasTLS: options.tls != nil, disk: options.disk)
+        if !options.accessRules.isEmpty {
+            try folder.write(options.accessRules.joined(separator: "\n") + "\n", to: "users.acl")
+        }
+    }
+
+    /// Runs a server as long as the body runs, however that ends.
+    ///
+    /// - Parameters:
+    ///   - kind: Which server.
+    ///   - options: How to start it.
+    ///   - body: Gets the server, which is ready.
+    /// - Returns: What the body returns.
+    /// - Throws: What the body throws, or if there is no such server, or if it does not start.
+    static func with<Value>(
+        _ kind: ServerKind = .system,
+        _ options: Options = Options(),
+        _ body: (TestRedisServer) async throws -> Value
+    ) async throws -> Value {
+        let server = try await onFreePorts {
+            let server = try TestRedisServer(kind, options)
+            try await server.start()
+            return server
+        }
+        return try await withCleanup({ try await server.stop() }) { try await body(server) }
+    }
+
+    /// The machine that it runs on, if it is not this one.
+    var machine: NetworkNamespace? { options.cable.flatMap { $0.isThere ? $0.machine : nil } }
+
+    var host: String { machine?.ownAddress ?? options.cable?.machine.address ?? "127.0.0.1" }
+
+    var address: String { "\(host):\(port)" }
+
+    /// The URL of a store on it.
+    var url: String { "redis://\(address)" }
+
+    /// The query of a URL for tests that are not about the speed of this machine.
+    static let longTimeouts = "?timeout=1m&connect-timeout=1m"
+
+    /// The path of its unix socket.
+    var socketPath: String { folder.file("socket") }
+
+    // MARK: Life
+
+    /// Starts it, and waits until it answers.
+    func start() async throws {
+        let before = log.count
+        try process.launch((machine?.words ?? []) + (options.clock?.words ?? []) + [try kind.executable] + arguments)
+        try await blocking { [self] in
+            // The log is checked too: another server may answer at a port that was taken.
+            try process.wait {
+                ["Ready to accept connections", "Sentinel ID is"].contains { log.dropFirst(before).contains($0) }
+                    && (try? connection().exchange(["PING"])) == .status("PONG")
+            }
+        }
+    }
+
+    /// Stops it as an administrator does, so that it can save its data.
+    func stop() async throws {
+        try await blocking { [process] in process.end(.asked) }
+    }
+
+    /// Starts it again on the same port; stops it first, if it runs.
+    ///
+    /// - Parameter keepingData: Whether it finds what it had written. That needs ``Options/persistence``.
+    /// - Throws: If it does not start.
+    func restart(keepingData: Bool) async throws {
+        guard !keepingData || options.persistence != .none else {
+            throw TestFailure("a server without persistence has no data to keep: see Options.persistence")
+        }
+        try await stop()
+        if !keepingData { try process.emptyDataFolder() }
+        try await start()
+    }
+
+    // MARK: A look inside
+
+    /// Sends a command on a connection of its own, and waits for the reply, ten seconds at most.
+    ///
+    /// - Parameter words: The command.
+    /// - Returns: The reply, which can be ``Reply/error(_:)``.
+    /// - Throws: If there is no reply.
+    @discardableResult
+    func command(_ words: [String]) async throws -> Reply {
+        try await blocking { [self] in try connection().exchange(words) }
+    }
+
+    /// A field of `INFO`; `nil` if it is not there.
+    func info(_ field: String) async throws -> String? {
+        // Retried once: a sentinel ends the connections of a server when it changes its role.
+        let words = ["INFO", "everything"]
+        let reply = if let first = try? await command(words) { first } else { try await command(words) }
+        return (reply.text ?? "").withCString { text in
+            strstr(text, "\n\(field):").map {
+                String(String(cString: $0 + field.utf8.count + 2).prefix { !$0.isNewline })
+            }
+        }
+    }
+
+    /// The time of the server, in microseconds.
+    func time() async throws -> Int64 {
+        let words = try await command(["TIME"]).items.compactMap { $0.text.flatMap { Int64($0) } }
+        guard words.count == 2 else { throw TimedOut(what: "the time") }
+        return words[0] * 1_000_000 + words[1]
+    }
+
+    /// A connection of its own, with the rights of ``Options/user``.
+    func connect() async throws -> PlainConnection {
+        try await blocking { [self] in try connection() }
+    }
+
+    private func connection() throws -> PlainConnection {
+        let connection = try PlainConnection(port: port, at: host)
+        guard let password = options.password else { return connection }
+        let reply = try connection.exchange(["AUTH"] + (options.user.map { [$0] } ?? []) + [password])
+        guard reply == .status("OK") else { throw TestFailure("AUTH: \(reply)") }
+        return connection
+    }
+}

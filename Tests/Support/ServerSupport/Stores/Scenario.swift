@@ -1,0 +1,48 @@
+import Testing
+
+/// The faults that every store has to survive; `AllStoresTests/Faults` has their tests, and docs/architecture.md the
+/// table. This file is the one place that exempts a store.
+enum Scenario: String, CaseIterable, Sendable {
+    case lostReplies = "lost and late requests and replies"
+    case cancellation = "cancellation at each request"
+    case closing = "closing with holders and waiters"
+    case brokenNetwork = "the random workload on a broken network"
+    case pausedServer = "a paused server"
+    case restartedServer = "a restart, with and without data"
+    case pausedClient = "a paused or killed client"
+    case missingServer = "no server, or another kind"
+    case severalAddresses = "a name with a bad or silent address"
+    case severalHosts = "a URL with a bad or silent host"
+    case rotatedPassword = "a rotated password or token"
+    case refusedPassword = "a refused password or token"
+    case certificates = "bad certificates"
+    case rotatedCertificates = "rotated certificates"
+
+    /// The stores that run it.
+    var stores: [TestedStore] { TestedStore.allCases.filter { obstacle(on: $0) == nil } }
+
+    /// Why a store cannot run it.
+    func obstacle(on store: TestedStore) -> String? {
+        switch (store, self) {
+        case (.folder, _): "it has no server and no leases"
+        case (.zookeeper, .refusedPassword): "the server accepts any password"
+        case (.kubernetes, .severalHosts): "a kubeconfig names one server"
+        default: nil
+        }
+    }
+
+    /// A fault of a store that its tests find, and that has not been fixed.
+    func knownIssue(on store: TestedStore) -> String? {
+        switch (store, self) {
+        case (.kubernetes, .missingServer): "errors name neither the IP address nor `connect-wait`"
+        case (.kubernetes, .severalAddresses): "it goes on to the next address only if the first refuses"
+        default: nil
+        }
+    }
+
+    /// Runs the part of a test that a ``knownIssue(on:)`` can fail.
+    func allowingKnownIssue(on store: TestedStore, _ body: () async throws -> Void) async throws {
+        guard let issue = knownIssue(on: store) else { return try await body() }
+        await withKnownIssue("\(issue)", isIntermittent: true) { try await body() }
+    }
+}
