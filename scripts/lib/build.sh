@@ -33,16 +33,19 @@ build_with_checks() {
 # its manifest. So what only one script needs is not in Package.swift.
 package_with() {
     local folder=$PWD/.build-packages/$1/swift-distributed-locks
-    mkdir -p "$folder"
-    ln -sfn "$PWD"/{Sources,Tests,Examples} "$folder/"
-    [ ! -e Package.resolved ] || cp Package.resolved "$folder/"
-    cat Package.swift "scripts/lib/manifests/$1.swift" >"$folder/Package.swift"
+    # In a command substitution `set -e` does not count.
+    mkdir -p "$folder" || return
+    ln -sfn "$PWD"/{Sources,Tests,Examples} "$folder/" || return
+    [ ! -e Package.resolved ] || cp Package.resolved "$folder/" || return
+    cat Package.swift "scripts/lib/manifests/$1.swift" >"$folder/Package.swift" || return
     echo "$folder"
 }
 
 # build_optimized TARGET,...: a release build of these test targets. Points `test_bundle` at it.
 build_optimized() {
-    DISTRIBUTED_LOCKS_OPTIMIZED=$1 build_with_checks "$PWD/.build-seeds" --package-path "$(package_with optimized)" \
+    local package
+    package=$(package_with optimized)
+    DISTRIBUTED_LOCKS_OPTIMIZED=$1 build_with_checks "$PWD/.build-seeds" --package-path "$package" \
         --build-tests --configuration release
     test_bundle=.build-seeds/release/${test_bundle##*/}
 }

@@ -9,11 +9,20 @@ public final class ChangeSignal: Sendable {
     private let declined = Atomic(false)
     private let onRaise: (@Sendable () -> Void)?
 
+    /// Whether the reader also wants to know when a lease becomes shorter. A store may raise it more often for that.
+    package let coversLeases: Bool
+
     /// Makes a signal that has not been raised.
-    public init() { onRaise = nil }
+    public init() {
+        onRaise = nil
+        coversLeases = false
+    }
 
     /// For a reader that waits for several things. `onRaise` must return at once.
-    init(onRaise: @escaping @Sendable () -> Void) { self.onRaise = onRaise }
+    init(coversLeases: Bool, onRaise: @escaping @Sendable () -> Void) {
+        self.coversLeases = coversLeases
+        self.onRaise = onRaise
+    }
 
     /// Reports that the holders may have changed, or that the store can no longer notice it. May be called from
     /// anywhere; returns at once.

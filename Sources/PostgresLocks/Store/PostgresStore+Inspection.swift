@@ -1,6 +1,9 @@
 public import DistributedLocks
 
 extension PostgresStore {
+    /// The schema does not announce that a lease has become shorter.
+    private static let leaseCheckInterval = Duration.seconds(5)
+
     /// The holders and waiters of `name`, at most 10,000 of each; see `LockStore.status`.
     public func status(of name: LockName) async throws -> LockStatus {
         try await status(of: name, Request(.status, name))
@@ -9,8 +12,9 @@ extension PostgresStore {
     /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         observers.add(signal, for: name)
+        let longest = signal.coversLeases ? Self.leaseCheckInterval : Request.watchTime
         // Nothing announces the installation of the schema.
-        let limit = clock.now.advanced(by: client.installed == nil ? .seconds(1) : Request.watchTime)
+        let limit = clock.now.advanced(by: client.installed == nil ? .seconds(1) : longest)
         let status = try await status(of: name, Request(watch: name))
         // Nothing announces an expiry.
         let expiries = status.holders.compactMap { $0.remaining.map(clock.now.advanced(by:)) }

@@ -21,7 +21,7 @@ extension RedisStore {
             let status = try await status(of: name, keys, isWatching: isWatched)
             // Each renewal of one of several holders changes the lock. Their hash changes when one comes or goes.
             let isShared = isWatched && status.holders.first.map { $0.mode != .exclusive } == true
-            let watched = early[isShared ? 1 : 0]
+            let watched = early[isShared && !signal.coversLeases ? 1 : 0]
             observers.add(signal, for: watched.key)
             if watched.signal.isRaised { signal.raise() }
             if isShared, let expiry = status.holders.compactMap(\.remaining).min() {

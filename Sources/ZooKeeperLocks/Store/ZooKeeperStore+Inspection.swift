@@ -16,27 +16,35 @@ extension ZooKeeperStore {
 
     /// The holders and waiters of a name, and a signal for the next change; see `LockStore.status(of:raising:)`.
     ///
-    /// Watches the children of the lock's node, or, if there is none, for that node.
+    /// Watches the children of the lock's node, and those of a semaphore's node with its permits.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         let place = try nodes(of: name)
-        let directory = place.queue
-        let watch = observed.add(signal, for: name)
         return try await untilAnswered { deadline in
-            let children = try await client.send(
-                [(.getChildren(path: directory, watch: true), watch)],
-                until: deadline
-            )
-            switch try children.first?.get().result {
-            case .success(.children(let nodes)): return try await queue(place, nodes).status(of: name)
-            case .failure(.noNode): break
-            case .failure(let error): throw error
-            default: throw LockError.storeFailed(store: label, reason: "it has not listed nodes")
+            guard let nodes = try await children(of: place.queue, raising: signal, until: deadline) else { return nil }
+            if place.mayHavePermits(nodes) {
+                guard try await children(of: place.permits, raising: signal, until: deadline) != nil else { return nil }
             }
-            let node = try await client.send([(.exists(path: directory, watch: true), watch)], until: deadline)
-            // It may have been made meanwhile.
-            guard case .failure(.noNode)? = try node.first?.get().result else { return nil }
-            return LockStatus(name: name)
+            return try await queue(place, nodes).status(of: name)
         }
+    }
+
+    /// Watches the children of a node, or, if there is no such node, for that node.
+    ///
+    /// - Returns: The children; `nil` if the node was made meanwhile.
+    private func children(of path: String, raising signal: ChangeSignal, until deadline: LeaseClock.Instant)
+        async throws -> [String]?
+    {
+        let watch = observed.add(signal, for: path)
+        let children = try await client.send([(.getChildren(path: path, watch: true), watch)], until: deadline)
+        switch try children.first?.get().result {
+        case .success(.children(let nodes)): return nodes
+        case .failure(.noNode): break
+        case .failure(let error): throw error
+        default: throw LockError.storeFailed(store: label, reason: "it has not listed nodes")
+        }
+        let node = try await client.send([(.exists(path: path, watch: true), watch)], until: deadline)
+        guard case .failure(.noNode)? = try node.first?.get().result else { return nil }
+        return []
     }
 
     /// All names that are held or waited for; see `LockStore.list`. The list is not a snapshot: locks may change while

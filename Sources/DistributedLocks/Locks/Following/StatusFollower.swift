@@ -39,7 +39,7 @@ package final class StatusFollower: Sendable {
     /// - Parameters:
     ///   - service: The service to read from.
     ///   - polls: The time between two reads of something whose change is not announced.
-    ///   - throttle: The least time from a read to the end of a wait. It grows while changes come faster than that.
+    ///   - throttle: The least time from a read to the end of a wait. It grows with each wait, until one is long.
     package init(_ service: LockService, polls: PollInterval, throttle: PollInterval = .fixed(.zero)) {
         self.service = service
         state = Mutex(State(polls: polls, throttle: throttle))
@@ -73,7 +73,7 @@ extension StatusFollower {
         if let statuses = last?.statuses(at: clock.now) { return statuses }
 
         // Before the read, so that no change is missed.
-        let signal = ChangeSignal(onRaise: waker)
+        let signal = ChangeSignal(coversLeases: subject.coversLeases, onRaise: waker)
         do {
             switch method(for: subject, after: last) {
             case .signal:
@@ -176,13 +176,13 @@ extension StatusFollower {
 
         if throttle.current > .zero, let lastRead = readings.map(\.time).max() {
             try await sleep(until: limits.reduce(lastRead.advanced(by: throttle.current), min))
-            if changed.current != nil { state.withLock { $0.throttle.grow() } }
         }
 
         let start = clock.now
         try await sleep(until: (limits + readings.map(\.due)).min(), unless: changed)
         alarm.latch.withLock { $0 = Latch() }
-        if start.duration(to: clock.now) > throttle.range.upperBound { state.withLock { $0.throttle.reset() } }
+        let wasQuiet = start.duration(to: clock.now) > throttle.range.upperBound
+        state.withLock { wasQuiet ? $0.throttle.reset() : $0.throttle.grow() }
     }
 
     /// Waits for the next poll of what no store announces: a note, or the waiters in several stores.

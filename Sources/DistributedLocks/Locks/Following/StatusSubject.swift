@@ -4,7 +4,7 @@ package enum StatusSubject: Hashable, Sendable {
     ///
     /// By a signal. On Kubernetes that shares the one watch of the client, and writes to the Lease.
     case claims(LockName)
-    /// The status for users. Only a change of the holders matters, and the end of a pool's queue.
+    /// The status for users. Only the holders matter, the ends of their leases, and the end of a pool's queue.
     ///
     /// By a watch, which writes nothing; otherwise by a signal.
     case holders(LockName)
@@ -12,6 +12,11 @@ package enum StatusSubject: Hashable, Sendable {
     ///
     /// By a watch, since a signal does not cover waiters.
     case participants(LockName?)
+
+    /// A pool can have a thousand holders, and its waiters should not wake at each renewal.
+    var coversLeases: Bool {
+        if case .claims = self { false } else { true }
+    }
 
     var name: LockName? {
         switch self {

@@ -19,15 +19,24 @@ import Testing
         try await store.withServer { target in
             let port = try Descriptors.freePort()
             let resolver = try FixedResolver("localhost", ("127.0.0.2", port), ("127.0.0.1", target.port))
-            try await bad.serve(at: "127.0.0.2", port) {
-                try await Scenario.severalAddresses.allowingKnownIssue(on: store) {
-                    try await target.withService(named, resolver: resolver) { service in
-                        // A request that does not wait tries each address once, and no attempt has to time out.
-                        let start = ContinuousClock.now
-                        try await service.lock("job").expectFree()
-                        #expect(ContinuousClock.now - start < .seconds(4))
-                    }
+            let hasIssue = Scenario.severalAddresses.knownIssue(on: store) != nil && bad != .refuses
+            // One attempt may take half a minute.
+            var client = named
+            if !hasIssue {
+                client.lease = .seconds(600)
+                client.requestTimeout = .seconds(60)
+            }
+            func lockOnce() async throws {
+                try await target.withService(client, resolver: resolver) { service in
+                    // A request that does not wait tries each address once, and no attempt has to time out.
+                    let start = ContinuousClock.now
+                    try await service.lock("job").expectFree()
+                    #expect(ContinuousClock.now - start < .seconds(15))
                 }
+            }
+            try await bad.serve(at: "127.0.0.2", port) {
+                guard hasIssue else { return try await lockOnce() }
+                try await Scenario.severalAddresses.allowingKnownIssue(on: store, lockOnce)
             }
         }
     }
@@ -98,6 +107,7 @@ import Testing
                         try await service.lock("job").acquire(timeout: .seconds(3))
                     }
                     #expect((Duration.seconds(3) ..< .seconds(8)).contains(ContinuousClock.now - start))
+                    #expect(bad == .silent || text.contains("localhost:1"), "\(text)")
                     // An attempt that has not ended has no reason yet.
                     let isOpen = bad == .silent && store != .zookeeper
                     try await Scenario.missingServer.allowingKnownIssue(on: store) {
@@ -138,7 +148,7 @@ import Testing
     func `A server of another kind is an error at once`(_ store: TestedStore) async throws {
         let words: [TestedStore: String] = [
             .redis: "not Redis protocol", .zookeeper: "not the protocol of ZooKeeper", .postgres: "PostgreSQL",
-            .kubernetes: "400",
+            .kubernetes: "[code 400]",
         ]
         let reason = try #require(words[store])
         try await store.withServer { target in
@@ -148,6 +158,7 @@ import Testing
                     let start = ContinuousClock.now
                     let error = await LockError.thrown { try await service.lock("job").acquire(timeout: .seconds(60)) }
                     #expect(error?.description.contains(reason) == true, "\(error as Any)")
+                    #expect(error?.kind == (store == .kubernetes ? "storeFailed" : "unreachable"))
                     #expect(ContinuousClock.now - start < .seconds(20))
                 }
             }

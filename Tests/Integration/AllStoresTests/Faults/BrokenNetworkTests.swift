@@ -49,6 +49,14 @@ import Workload
         }
     }
 
+    @Test(arguments: Scenario.brokenNetwork.stores)
+    func `Holders of one lock exclude each other, tokens grow, and nothing is left`(_ store: TestedStore) async throws {
+        let client = ClientOptions(lease: Self.lease, requestTimeout: .milliseconds(800))
+        for seed in Self.seeds.dropLast() {
+            try await store.withScene(client: client) { try await $0.contendOnBrokenNetwork(seed: seed) }
+        }
+    }
+
     @Sendable private static func now() -> Int64 { Int64(DispatchTime.now().uptimeNanoseconds) }
 
     /// Makes calls, breaks the network, and mends it again.
@@ -58,17 +66,6 @@ import Workload
             for workload in workloads { workload.step(seed: random.next(), limit: 5) }
             try await Task.sleep(for: .milliseconds(Int.random(in: 1...60, using: &random)))
         }
-        switch Int.random(in: 0..<6, using: &random) {
-        case 0, 1: network.cut()
-        case 2: network.stall()
-        case 3: network.stall(.requests)
-        case 4: network.stall(.replies)
-        default: network.beginOutage()
-        }
-        // Some outlast a lease.
-        let lengths = Int.random(in: 0..<3, using: &random) == 0 ? 200...1_800 : 1...100
-        try await Task.sleep(for: .milliseconds(Int.random(in: lengths, using: &random)))
-        network.flow()
-        try network.accept()
+        try await network.breakForAWhile(&random)
     }
 }

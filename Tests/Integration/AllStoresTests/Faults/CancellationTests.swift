@@ -35,7 +35,9 @@ import Testing
     @Test(arguments: stores)
     func `Waiters in the queue have left it when they end`(_ store: TestedStore) async throws {
         try await store.withServer { target in
-            try await target.withService { service in
+            var configuration = LockConfiguration()
+            configuration.cleanupTimeout = .seconds(20)
+            try await closing(LockService(try target.open(.patient), configuration: configuration)) { service in
                 let lock = try service.lock("job")
                 let holder = try await lock.acquire()
                 var waiters: [Task<Lease, any Error>] = []

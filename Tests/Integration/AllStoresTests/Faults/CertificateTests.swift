@@ -45,7 +45,9 @@ import Testing
                 try await target.withService(stranger) { service in
                     let error = await LockError.thrown { try await service.lock("job").tryAcquire() }
                     let text = error?.description ?? ""
-                    #expect(error?.kind == "unreachable" || error?.kind == "denied", "\(text)")
+                    // These two let the handshake pass without a certificate, and refuse the login.
+                    let mayDeny = [.postgres, .kubernetes].contains(store)
+                    #expect(error?.kind == "unreachable" || mayDeny && error?.kind == "denied", "\(text)")
                     #expect(!text.contains(".cc:"), "\(text)")
                     // ZooKeeper hangs up without a word, and Kubernetes takes it for an anonymous user.
                     let isNamed = identity == nil && [.redis, .postgres].contains(store)
@@ -59,6 +61,13 @@ import Testing
                 var hasty = client
                 if store == .kubernetes { hasty.requestTimeout = .seconds(5) }
                 try await bad.serve(at: "127.0.0.2", port) {
+                    if Scenario.severalHosts.obstacle(on: store) == nil, bad != .nonsense {
+                        var listing = client
+                        listing.hosts = "127.0.0.2:\(port),localhost:\(target.port)"
+                        try await target.withService(listing) {
+                            try await $0.lock("job").waitForTurn(within: .seconds(80))
+                        }
+                    }
                     try await Scenario.severalAddresses.allowingKnownIssue(on: store) {
                         try await target.withService(hasty, resolver: resolver) {
                             try await $0.lock("job").expectFree()

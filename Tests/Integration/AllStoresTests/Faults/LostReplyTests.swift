@@ -8,7 +8,6 @@ import Testing
 @Suite(.timeLimit(.minutes(30))) struct LostReplyTests {
     private static let stores = Scenario.lostReplies.stores
     private static let faults = stores.flatMap { store in NetworkFault.allCases.map { (store, $0) } }
-    /// For the cases that take seconds.
     private static let basicFaults = faults.filter { NetworkFault.basic.contains($0.1) }
 
     private func withScene(
@@ -41,7 +40,20 @@ import Testing
         }
     }
 
-    @Test(arguments: basicFaults)
+    @Test(arguments: stores)
+    func `A request that has queued twice times out, and leaves no place`(_ store: TestedStore) async throws {
+        try await withScene(store, .replyLate) { scene in
+            let holder = try await scene.otherLock.acquire()
+            let outcome = try await scene.strike(.replyLate, .acquire) {
+                try await scene.lock.acquire(timeout: .seconds(10))
+            }
+            #expect(outcome.errorKind == "timedOut", "\(outcome)")
+            try await scene.waitUntilRemaining(1)
+            try await scene.finish(holder)
+        }
+    }
+
+    @Test(arguments: faults)
     func `A lease goes on although a renewal is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
         try await withScene(store, fault, lease: .seconds(6)) { scene in
             let lease = try await scene.lock.acquire()
@@ -52,12 +64,14 @@ import Testing
         }
     }
 
-    @Test(arguments: basicFaults)
+    @Test(arguments: faults)
     func `A waiter is served although a heartbeat is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
         try await withScene(store, fault, lease: .seconds(6)) { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue(timeout: .seconds(30))
             try await scene.strike(fault, .heartbeat) {}
+            let before = scene.count(of: .heartbeat)
+            try await waitUntil("the next heartbeat") { scene.count(of: .heartbeat) > before }
             await holder.release()
             try await scene.finish(waiter.value(after: holder))
         }

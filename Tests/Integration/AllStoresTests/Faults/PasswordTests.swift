@@ -44,8 +44,15 @@ import Testing
                 let lease = try await service.lock("job").acquire()
                 #expect(rename(file, "\(file).new") == 0)
                 network.cut()
-                // A token is kept until the server refuses it.
-                if store != .kubernetes {
+                if store == .kubernetes {
+                    // It keeps the token that it has.
+                    network.beginOutage()
+                    await expectError("unreachable") {
+                        try await service.lock("job").acquire(timeout: .milliseconds(100))
+                    }
+                    try network.accept()
+                    try await service.waitForConnection()
+                } else {
                     try await waitUntil("an error with the path") {
                         let error = await LockError.thrown { try await service.lock("job").tryAcquire() }
                         return error?.kind == "unreachable" && error?.description.contains(file) == true

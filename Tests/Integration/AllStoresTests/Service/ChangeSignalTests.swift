@@ -1,6 +1,7 @@
 import LockStores
 import TestSupport
 import Testing
+import ZooKeeperLocks
 
 @testable import DistributedLocks
 @testable import ServerSupport
@@ -20,6 +21,33 @@ import Testing
                 try await waitUntil("the signal", within: .seconds(50)) { signal.isRaised }
             }
             for service in [holder, observer] { await service.close() }
+        }
+    }
+
+    @Test(arguments: TestedStore.allCases)
+    func `The end of a permit raises a signal`(_ store: TestedStore) async throws {
+        try await store.withURL { try await expectSignalsOfPermits(at: $0) }
+    }
+
+    @Test func `So it does with the semaphore of kazoo`() async throws {
+        let target = ZooKeeperUnderTest(server: try await SharedZooKeeper.server(), recipe: .kazooSemaphore)
+        try await expectSignalsOfPermits(at: target.url(for: ClientOptions()))
+    }
+
+    private func expectSignalsOfPermits(at url: String) async throws {
+        try await closing(all: [try LockService(url: url), try LockService(url: url)]) { services in
+            let permit = try services[0].semaphore("slots", permits: 2, options: LockOptions(ttl: .seconds(600))).permit
+            var leases = [try await permit.acquire(), try await permit.acquire()]
+            // The changes of the queue are over by then.
+            await services[0].drain()
+            try await Task.sleep(for: .milliseconds(200))
+            while let lease = leases.popLast() {
+                let signal = ChangeSignal()
+                let status = try await services[1].store.status(of: permit.name, raising: signal)
+                #expect(status.holders.count == leases.count + 1)
+                await lease.release()
+                try await waitUntil("the signal", within: .seconds(50)) { signal.isRaised }
+            }
         }
     }
 }

@@ -22,7 +22,7 @@ import Testing
     /// The URL of a store at that address.
     private func url(of store: TestedStore, connectWait: Duration? = nil) async throws -> String {
         var url = ""
-        try await store.withURL(ClientOptions(hosts: address, connectWait: connectWait)) { url = $0 }
+        try await store.with(ClientOptions(hosts: address, connectWait: connectWait)) { url = $0.store }
         return url
     }
 
@@ -67,7 +67,9 @@ import Testing
         let url = try await url(of: store, connectWait: .seconds(1))
         let finished = try await tool.run([line[0], "--store", url] + line.dropFirst())
         #expect(finished.exitCode == 69 && finished.output == "", "\(finished)")
-        #expect(finished.errors.contains("\(store)://") && finished.errors.contains(address), "\(finished)")
+        // The URL of Kubernetes has no address.
+        let label = url.prefix { $0 != "?" }.replacing("admin@", with: "")
+        #expect(finished.errors.contains(label) && finished.errors.contains(address), "\(finished)")
     }
 
     @Test(arguments: [(TestedStore.redis, "", "connect-timeout=200ms"), (.zookeeper, "u", "session-timeout=1s")])

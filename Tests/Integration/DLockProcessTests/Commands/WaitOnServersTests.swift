@@ -8,7 +8,7 @@ import Testing
 @Suite(.timeLimit(.minutes(10))) struct WaitOnServersTests {
     /// How the lock is held.
     enum Hold: CaseIterable {
-        case exclusive, readers, pool
+        case exclusive, readers, permit, pool
         /// The store keeps it for some more seconds after its release.
         case exclusiveAtLeast, readersAtLeast
     }
@@ -24,6 +24,9 @@ import Testing
             let first = try await locks.read.acquire()
             try await locks.read.withLockInCurrentTask { _ in try await body() }
             await first.release()
+        case .permit:
+            let semaphore = try scene.other.semaphore(scene.name, permits: 2, options: options)
+            try await semaphore.withPermitInCurrentTask { _ in try await body() }
         case .pool:
             let pool = try scene.other.pool(scene.name, of: [0, 1], options: options)
             try await pool.withResourceInCurrentTask { _, _ in try await body() }
@@ -48,10 +51,24 @@ import Testing
                 #expect(scene.count(of: .status) > 0)
             }
 
+            // PostgreSQL is read every 5 s in any case; `ChangeSignalTests` shows its signals.
             let end = max(ContinuousClock.now, start + .seconds(6))
             #expect(try await waiter?.finished().exitCode == 0)
             #expect(ContinuousClock.now < end + .seconds(6))
             #expect(try await scene.other.status(of: scene.name).isIdle)
+        }
+    }
+
+    @Test(arguments: TestedStore.withDetachedLeases, [[], ["--shared"], ["--one-of", "a"]])
+    func `It notices a lease that has become shorter`(_ store: TestedStore, _ mode: [String]) async throws {
+        try await store.with { tool in
+            let lease = try await tool.run(["acquire", "--ttl", "10m"] + mode + ["x"]).output
+            let waiter = try tool.start("wait", "x")
+            try await waiter.waitForErrors("waiting for")
+            try await Task.sleep(for: .milliseconds(500))
+            #expect(try await tool.run("renew", "--ttl", "1s", lease).exitCode == 0)
+            // On Kubernetes it ends only after the clock margin of 10 s.
+            #expect(try await waiter.finished(within: .seconds(store == .kubernetes ? 60 : 20)).exitCode == 0)
         }
     }
 }

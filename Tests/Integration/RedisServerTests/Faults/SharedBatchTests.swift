@@ -123,12 +123,22 @@ import Testing
         _ action: ProxyRule<ProxiedRedis>.Action
     ) async throws {
         try await with { scene in
-            // All three requests are in it.
-            let rule = scene.proxy.when(action) { $0.runs(.share) && $0.words.count == 19 }
+            let hasAllThree: RedisScene.Match = { $0.runs(.share) && $0.words.count == 19 }
+            let rule = scene.proxy.when(action, hasAllThree)
             let permit = try scene.service.semaphore(RedisScene.name, permits: 3).permit
-            let attempts = await Task(executorPreference: scene.store.executor) {
-                (0..<3).map { _ in Task(executorPreference: scene.store.executor) { try await permit.acquire() } }
-            }.value
+            var attempts: [Task<Lease, any Error>] = []
+            // On a busy machine the service makes one of the tasks yield, and the batch leaves without it.
+            try await waitUntil("a batch with all three requests") {
+                for attempt in attempts { await (try await attempt.value).release() }
+                attempts = await Task(executorPreference: scene.store.executor) {
+                    (0..<3).map { _ in Task(executorPreference: scene.store.executor) { try await permit.acquire() } }
+                }.value
+                try await waitUntil("the requests") {
+                    let holders = try await scene.other.status(of: RedisScene.name).holders
+                    return holders.count == 3 || scene.proxy.commands.contains(where: hasAllThree)
+                }
+                return scene.proxy.commands.contains(where: hasAllThree)
+            }
             try await rule.happened()
             attempts[1].cancel()
             await #expect(throws: CancellationError.self) { try await attempts[1].value }

@@ -6,23 +6,6 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct AddressTests {
-    /// Handshakes run one at a time, since each moves the session.
-    @Test func `A server that is silent in the handshake does not hold up the next one for long`() async throws {
-        try await ZooKeeperUnderTest.with(ServerNeeds()) { target in
-            let port = try Descriptors.freePort()
-            try await BadServer.silent.serve(at: "127.0.0.2", port) {
-                let resolver = try FixedResolver("zk", ("127.0.0.2", port), ("127.0.0.1", target.port))
-                // One attempt may take half a minute.
-                let client = ClientOptions(hosts: "zk:1", lease: .seconds(600), requestTimeout: .seconds(60))
-                try await target.withService(client, resolver: resolver) { service in
-                    let start = ContinuousClock.now
-                    try await service.lock("job").expectFree()
-                    #expect(ContinuousClock.now - start < .seconds(15))
-                }
-            }
-        }
-    }
-
     @Test func `A release that waits for a server says so`() async throws {
         try await ZooKeeperUnderTest.with(ServerNeeds()) { target in
             let proxy = try StreamProxy(to: target.port)

@@ -121,16 +121,17 @@ private final class SignallingStore: LockStore {
         #expect(end.current != nil)
     }
 
-    @Test func `A lock that changes all the time is read no more often than by polling, until it is quiet`()
+    @Test(arguments: [10, 50, 500])
+    func `A lock that changes all the time is read no more often than by polling, until it is quiet`(milliseconds: Int)
         async throws
     {
         let (store, locks) = makeService()
         let readers = try locks.readWriteLock("a").read
         let lease = try await readers.acquire()
         let (_, end) = waitUntilFree(locks)
-        for _ in 0..<1_000 {
+        for _ in 0..<10_000 / milliseconds {
             await (try await readers.acquire()).release()
-            await pass(.milliseconds(10))
+            await pass(.milliseconds(milliseconds))
         }
         #expect(store.reads <= 22)
 

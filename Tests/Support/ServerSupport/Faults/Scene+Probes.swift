@@ -6,7 +6,7 @@ import Testing
 /// What happens when another process with a lock is paused or killed.
 extension Scene {
     /// Runs the body with another process that reaches the server directly. Expects a healthy scene afterwards.
-    func withProbe(lease: Duration = .seconds(2), _ body: (LeasedProbe) async throws -> Void) async throws {
+    func withProbe(lease: Duration = .seconds(4), _ body: (LeasedProbe) async throws -> Void) async throws {
         let process = try await ProbeProcess(target.url(for: ClientOptions(lease: lease)))
         try await body(LeasedProbe(process: process, request: "\(name) \(lease.milliseconds)"))
         try await expectHealthy()

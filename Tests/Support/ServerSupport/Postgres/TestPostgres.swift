@@ -55,7 +55,7 @@ final class TestPostgres: TestServer {
             try ChildProgram.run(["cp", tls.server.certificate, tls.server.key, tls.authority.certificate, data])
             settings += ["ssl = on", "ssl_ca_file = 'authority.crt'"]
         }
-        let first = options.needsClientCertificates ? ["hostssl all admin all trust clientcert=verify-ca"] : []
+        let first = options.needsClientCertificates ? ["hostssl all all all scram-sha-256 clientcert=verify-ca"] : []
         let rules =
             first + ["host all,replication admin 127.0.0.1/32 trust"] + options.rules
             + ["host all all 127.0.0.1/32 scram-sha-256", "local all all scram-sha-256"]

@@ -18,6 +18,8 @@ struct ClientOptions: Sendable {
     var requestTimeout: Duration?
     var connectWait: Duration?
     var passwordFile: String?
+    /// `dlock` warns of one in `--store`.
+    var avoidsPasswordInURL = false
     var tls: TLS?
 
     /// For tests that are not about the speed of this machine.

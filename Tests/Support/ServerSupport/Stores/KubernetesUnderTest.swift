@@ -9,7 +9,7 @@ import Testing
 
 /// A namespace of the shared cluster. A server of the test's own is a further API server on the same etcd.
 ///
-/// A proxy cannot read TLS, so clients of the shared server pass `kubectl proxy`, unless they log in.
+/// A proxy cannot read TLS, so clients of the shared server pass `kubectl proxy`, unless they log in or are direct.
 struct KubernetesUnderTest: ServerUnderTest {
     typealias Wire = ProxiedHTTP
 
@@ -17,13 +17,14 @@ struct KubernetesUnderTest: ServerUnderTest {
     let server: TestCluster.Part
     private let needs: ServerNeeds
     private var cluster: TestCluster { namespace.cluster }
-    private var isPlain: Bool { needs.mayBeShared && !needs.hasLogin }
+    private var isPlain: Bool { needs.mayBeShared && !needs.hasLogin && !needs.isDirect }
 
     static func with(_ needs: ServerNeeds, _ body: (Self) async throws -> Void) async throws {
         let namespace = try await TestNamespace()
         guard !needs.mayBeShared else {
             let cluster = namespace.cluster
-            let server = needs.hasLogin ? TestCluster.Part(process: cluster.process) : try await cluster.gateway()
+            let isSecure = needs.hasLogin || needs.isDirect
+            let server = isSecure ? TestCluster.Part(process: cluster.process) : try await cluster.gateway()
             return try await body(Self(namespace: namespace, server: server, needs: needs))
         }
         let target = Self(namespace: namespace, server: try TestCluster.Part(), needs: needs)
@@ -63,8 +64,12 @@ struct KubernetesUnderTest: ServerUnderTest {
         place["certificate-authority"] = .string(client.tls?.authority ?? cluster.certificates.authority.certificate)
         place["tls-server-name"] = client.tls?.serverName.map(JSON.string)
         let kubeconfig = try cluster.kubeconfig(cluster: .object(place), user: user(for: client))
-        // All API servers have the clock of this machine.
-        let own: KeyValuePairs<String, String?> = ["kubeconfig": kubeconfig, "clock-margin": "0"]
+        // Scenarios would wait out the margin, although all API servers have the clock of this machine.
+        let own: KeyValuePairs<String, String?> = [
+            "kubeconfig": kubeconfig, "clock-margin": needs.isDirect ? nil : "0",
+        ]
+        var client = client
+        if needs.isDirect { client.requestTimeout = client.requestTimeout ?? .seconds(20) }
         return "kubernetes://\(namespace.name)" + ClientOptions.query(own, client.timeouts)
     }
 

@@ -6,7 +6,8 @@ import TestSupport
 
 @testable import PostgresLocks
 
-/// A schema of a server. A client with a password file is a role with the name of the schema; all others are `admin`.
+/// A schema of a server. Clients are `app`, which has no special rights. One with a password file is a role with the
+/// name of the schema, and one without a password is `admin`.
 struct PostgresUnderTest: ServerUnderTest {
     typealias Wire = ProxiedPostgres
 
@@ -30,7 +31,8 @@ struct PostgresUnderTest: ServerUnderTest {
     var port: Int { server.port }
 
     func url(for client: ClientOptions) -> String {
-        let user = client.passwordFile == nil ? "admin" : schema.name
+        let usual = client.avoidsPasswordInURL ? "admin" : "app:\(PostgresKind.password)"
+        let user = client.passwordFile == nil ? usual : schema.name
         // A proxy cannot read TLS.
         let own: KeyValuePairs = [
             "lock-schema": schema.name, "sslmode": client.tls == nil ? "disable" : "verify-full",

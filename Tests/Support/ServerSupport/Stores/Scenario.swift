@@ -1,7 +1,7 @@
 import Testing
 
 /// The faults that every store has to survive; `AllStoresTests/Faults` has their tests, and docs/architecture.md the
-/// table. This file is the one place that exempts a store.
+/// table. This file is the one place that exempts a store from a scenario.
 enum Scenario: String, CaseIterable, Sendable {
     case lostReplies = "lost and late requests and replies"
     case cancellation = "cancellation at each request"
@@ -43,6 +43,7 @@ enum Scenario: String, CaseIterable, Sendable {
     /// Runs the part of a test that a ``knownIssue(on:)`` can fail.
     func allowingKnownIssue(on store: TestedStore, _ body: () async throws -> Void) async throws {
         guard let issue = knownIssue(on: store) else { return try await body() }
-        await withKnownIssue("\(issue)", isIntermittent: true) { try await body() }
+        // The client shuffles the addresses of a name.
+        await withKnownIssue("\(issue)", isIntermittent: self == .severalAddresses) { try await body() }
     }
 }

@@ -94,12 +94,15 @@ extension ServerUnderTest {
 struct ServerNeeds: Sendable {
     /// The test kills, pauses or restarts it. Other tests may share a server, which is quicker.
     var isOwn = false
-    /// Clients log in with a password.
+    /// No proxy has to read the requests, so clients connect as in production.
+    var isDirect = false
+    /// Clients log in with a password file.
     var hasLogin = false
     /// Clients connect with TLS. Such a server is the test's own.
     var tls: TLSPort?
 
     static let own = ServerNeeds(isOwn: true)
+    static let direct = ServerNeeds(isDirect: true)
 
     var mayBeShared: Bool { !isOwn && tls == nil }
 }

@@ -1,6 +1,6 @@
 import TestSupport
 
-/// The stores that processes share. A new one gets a case here, and with it every shared test.
+/// The stores that processes share. A new one gets a case here and a ``ServerUnderTest``, and so every shared test.
 enum TestedStore: String, CaseIterable, Sendable {
     case folder, redis, zookeeper, postgres, kubernetes
 
@@ -20,7 +20,7 @@ enum TestedStore: String, CaseIterable, Sendable {
 
     /// Gives the body the URL of an empty store.
     func withURL(_ client: ClientOptions = ClientOptions(), _ body: (String) async throws -> Void) async throws {
-        guard self == .folder else { return try await withServer { try await body($0.url(for: client)) } }
+        guard self == .folder else { return try await withServer(.direct) { try await body($0.url(for: client)) } }
         let folder = try TemporaryFolder()
         try await body(folder.file("store"))
         withExtendedLifetime(folder) {}
