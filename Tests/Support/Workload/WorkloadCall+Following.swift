@@ -13,17 +13,19 @@ extension WorkloadCall {
         // After an error the lease is dropped, which releases it.
         try await body([lease], .unscoped)
 
-        func isShown() async throws -> Bool {
+        @Sendable func isShown() async throws -> Bool {
             try await follower.status(of: subject).holders.contains { $0.owner == lease.owner }
         }
-        // The second read sets up a signal or a watch.
-        _ = try await isShown()
-        try await follower.waitForChange(until: service.clock.now.advanced(by: longest))
-        _ = try await isShown()
+        @Sendable func waitUntilGone() async throws {
+            while try await isShown() { try await follower.waitForChange() }
+        }
+        // By the release it has a signal or a watch, and waits for that.
+        async let gone: Void = waitUntilGone()
+        try await service.clock.sleep(for: longest)
         guard await lease.release() == .released else { return }
 
         let released = service.clock.now
-        while try await isShown() { try await follower.waitForChange() }
+        try await gone
         // Only a simulation has no delays of its own. A Redis without tracking is read every second.
         guard workload.settings.isHealthy, workload.settings.executor != nil else { return }
         let delay = released.duration(to: service.clock.now)

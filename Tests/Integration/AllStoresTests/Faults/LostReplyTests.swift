@@ -64,6 +64,19 @@ import Testing
         }
     }
 
+    @Test(arguments: stores)
+    func `A lease outlasts an outage in which its renewals fail`(_ store: TestedStore) async throws {
+        let client = ClientOptions(lease: .seconds(15), requestTimeout: .seconds(1))
+        try await store.withScene(client: client) { scene in
+            let lease = try await scene.lock.acquire()
+            scene.network.beginOutage()
+            try await waitUntil("a renewal that fails") { lease.state != .held }
+            try scene.network.accept()
+            try await lease.waitUntilConfirmed()
+            try await scene.finish(lease)
+        }
+    }
+
     @Test(arguments: faults)
     func `A waiter is served although a heartbeat is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
         try await withScene(store, fault, lease: .seconds(6)) { scene in

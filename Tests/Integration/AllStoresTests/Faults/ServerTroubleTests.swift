@@ -56,7 +56,9 @@ import Testing
                     let lease = try await scene.lock.acquire(timeout: .seconds(20))
                     let line = try await queue(4, in: scene, lease: .seconds(3))
                     try await target.pause()
+                    let latestEnd = scene.service.clock.now.advanced(by: .seconds(3))
                     try await waitUntil("the loss") { lease.loss == .expired }
+                    #expect(try #require(lease.validUntil) <= latestEnd)
                     try await Task.sleep(for: .milliseconds(1_500))
                     #expect(line.count == 0)
                     target.resume()
