@@ -59,7 +59,10 @@ public final class PostgresStore: LockStore {
         } onEvent: { event in
             receiver.reference.withLock { $0.store }?.handle(event)
         }
-        (label, self.clock, self.random, self.client) = (configuration.label, platform.clock, platform.random, client)
+        label = configuration.label
+        clock = platform.clock
+        random = platform.random
+        self.client = client
         (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
         waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers)
         holders = PostgresHolders(client, on: platform)
