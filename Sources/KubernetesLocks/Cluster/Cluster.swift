@@ -37,4 +37,20 @@ struct Cluster: Sendable {
         (self.address, path) = (address, url.path.split(separator: "/").map { "/" + $0 }.joined())
         source = isPlain ? nil : try CredentialSource(context)
     }
+
+    /// A server without TLS and credentials.
+    init(_ configuration: KubernetesConfiguration, plain address: HostAddress) {
+        self.configuration = configuration
+        self.address = address
+        path = ""
+        source = nil
+    }
+
+    /// The dialer that resolves ``address`` and connects to it.
+    func makeDialer(tls: ServerTLS?, on platform: ClientPlatform) throws(LockError) -> any Dialer {
+        guard let tls else { return platform.dialer }
+        var configuration = configuration
+        configuration.tls = tls
+        return try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop, resolver: platform.resolver)
+    }
 }

@@ -18,7 +18,7 @@ final class ConnectionPool: Sendable {
         var requests = 0
         var urgent: ArraySlice<Latch<Bool>> = []
         var normal: ArraySlice<Latch<Bool>> = []
-        var dialer: (tls: ServerTLS?, value: ChannelDialer)?
+        var dialer: (tls: ServerTLS?, value: any Dialer)?
         var isClosed = false
     }
 
@@ -75,16 +75,11 @@ final class ConnectionPool: Sendable {
     }
 
     /// A new connection comes with its dialer.
-    private func checkOut(_ tls: ServerTLS?) throws -> (HTTPConnection, ChannelDialer?) {
+    private func checkOut(_ tls: ServerTLS?) throws -> (HTTPConnection, (any Dialer)?) {
         try state.withLock { state in
             guard !state.isClosed else { throw LockError.closed(store: cluster.configuration.label) }
             if state.dialer == nil || state.dialer?.tls != tls {
-                var configuration = cluster.configuration
-                configuration.tls = tls
-                let eventLoop = platform.executor.eventLoop
-                state.dialer = (
-                    tls, try ChannelDialer(configuration, eventLoop: eventLoop, resolver: platform.resolver)
-                )
+                state.dialer = (tls, try cluster.makeDialer(tls: tls, on: platform))
             }
             let idle = state.idle.popLast()?.connection
             let connection = idle ?? HTTPConnection(tls: tls, on: platform, timers: timers)

@@ -117,14 +117,8 @@ struct ChannelTransport: Transport {
             DirectSocket(copyOf: $0)
         } ?? nil
     }
-}
 
-extension Transport {
-    /// Passes the bytes to handlers of SwiftNIO. The receiver then gets only the end of the connection.
-    package func install(_ handlers: [any ChannelHandler]) throws -> any Channel {
-        guard let channel = (self as? ChannelTransport)?.channel else {
-            throw ConnectionFailure(.unusable, "the connection has no channel")
-        }
+    func install(_ handlers: [any ChannelHandler]) throws -> any Channel {
         let last = try channel.pipeline.syncOperations.handler(type: TransportHandler.self)
         try channel.pipeline.syncOperations.addHandlers(handlers, position: .before(last))
         return channel

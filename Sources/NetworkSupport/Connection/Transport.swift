@@ -16,6 +16,9 @@ package protocol Transport: Sendable {
 
     /// The server's certificate in DER, after the TLS handshake.
     var peerCertificate: [UInt8]? { get }
+
+    /// Passes the bytes to handlers of SwiftNIO. The receiver then gets only the end of the connection.
+    func install(_ handlers: [any ChannelHandler]) throws -> any Channel
 }
 
 extension Transport {
@@ -27,6 +30,11 @@ extension Transport {
 
     /// None.
     package var peerCertificate: [UInt8]? { nil }
+
+    /// Fails.
+    package func install(_ handlers: [any ChannelHandler]) throws -> any Channel {
+        throw ConnectionFailure(.unusable, "the connection has no channel")
+    }
 }
 
 /// Receives the bytes of one connection, on the event loop.
