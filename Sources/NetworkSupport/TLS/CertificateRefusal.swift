@@ -52,35 +52,24 @@ extension CertificateRefusal: CustomStringConvertible {
 extension CertificateRefusal {
     /// Finds out why the TLS library has refused a certificate.
     init(_ certificate: NIOSSLCertificate, now: UnixTime) {
-        let begin = UnixTime(microseconds: Int64(certificate.notValidBefore) * 1_000_000)
-        let end = UnixTime(microseconds: Int64(certificate.notValidAfter) * 1_000_000)
         self =
-            if end < now {
-                .expired(end)
-            } else if now < begin {
-                .notYetValid(begin)
+            if certificate.validUntil < now {
+                .expired(certificate.validUntil)
+            } else if now < certificate.validFrom {
+                .notYetValid(certificate.validFrom)
             } else if !certificate.isForServers {
                 .notForServers
             } else {
-                certificate.subjectName == certificate.issuerName ? .selfSigned : .untrusted
+                certificate.isSelfIssued ? .selfSigned : .untrusted
             }
     }
-}
 
-extension NIOSSLCertificate {
-    /// Whether the extended key usage, if there is any, names servers or everything.
-    fileprivate var isForServers: Bool {
-        guard let extensionID = NIOSSLObjectIdentifier("2.5.29.37"),
-            let usage = _extensions.first(where: { $0.objectIdentifier == extensionID })
-        else { return true }
-        let bytes = Array(usage.data)
-        return [Self.serverUse, Self.anyUse].contains { bytes.firstRange(of: $0) != nil }
+    /// Refuses the certificate of another server.
+    init?(_ certificate: NIOSSLCertificate, unlessFor identity: ServerIdentity) {
+        let names = certificate.alternativeNames
+        guard !names.contains(where: identity.matches) else { return nil }
+        self = .otherServer(identity, names)
     }
-
-    /// 1.3.6.1.5.5.7.3.1 in DER.
-    private static let serverUse: [UInt8] = [6, 8, 0x2B, 6, 1, 5, 5, 7, 3, 1]
-    /// 2.5.29.37.0 in DER.
-    private static let anyUse: [UInt8] = [6, 4, 0x55, 0x1D, 0x25, 0]
 }
 
 /// Says why a certificate was refused, which the TLS library does not say.
@@ -89,11 +78,13 @@ final class CertificateRefusalHandler: ChannelInboundHandler {
 
     private let encryption: NIOSSLClientHandler
     private let isPinned: Bool
+    private let verifier: LeafAnchorVerifier?
 
     /// A handler to be right behind the one that encrypts.
-    init(behind encryption: NIOSSLClientHandler, isPinned: Bool = false) {
+    init(behind encryption: NIOSSLClientHandler, isPinned: Bool = false, verifier: LeafAnchorVerifier? = nil) {
         self.encryption = encryption
         self.isPinned = isPinned
+        self.verifier = verifier
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -103,6 +94,6 @@ final class CertificateRefusalHandler: ChannelInboundHandler {
         if isPinned, let found = CertificateFingerprint(of: certificate) {
             return context.fireErrorCaught(CertificateRefusal.otherFingerprint(found))
         }
-        context.fireErrorCaught(CertificateRefusal(certificate, now: WallClock.system.now))
+        context.fireErrorCaught(verifier?.refusal ?? CertificateRefusal(certificate, now: WallClock.system.now))
     }
 }

@@ -6,6 +6,12 @@ extension ServerTLS {
     ///
     /// - Throws: `LockError.invalid`.
     func validate() throws(LockError) {
+        try validateCertificates()
+        try validateServerName()
+    }
+
+    /// Checks all but ``serverName``, which may be an address in a kubeconfig.
+    func validateCertificates() throws(LockError) {
         for (path, option) in [(trustRoots, "ca"), (certificateChain, "cert"), (privateKey, "key")] {
             guard let path else { continue }
             guard !path.isEmpty, !path.utf8.contains(0) else { throw .invalid("\(option) must name a PEM file") }
@@ -16,6 +22,9 @@ extension ServerTLS {
             )
         }
         try validateFingerprints()
+    }
+
+    private func validateServerName() throws(LockError) {
         guard let serverName else { return }
         guard HostName.isValid(serverName), case .name = ServerIdentity(serverName) else {
             throw .invalid(

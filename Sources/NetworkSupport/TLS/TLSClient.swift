@@ -5,24 +5,41 @@ import Synchronization
 
 /// Encrypts connections as a configuration says, with its files as they are at each attempt to connect.
 final class TLSClient: Sendable {
+    private struct Prepared {
+        let files: TLSFiles
+        let anchors: TrustAnchors?
+        let context: NIOSSLContext
+
+        init(_ files: TLSFiles, at now: UnixTime) throws(LockError) {
+            self.files = files
+            anchors = try files.trustedCertificates().map { TrustAnchors($0, at: now) }
+            context = try files.makeContext(trusting: anchors)
+        }
+
+        /// Whether no anchor has expired or become valid since.
+        func isCurrent(at now: UnixTime) -> Bool {
+            guard let anchors else { return true }
+            return anchors == TrustAnchors(anchors.certificates, at: now)
+        }
+    }
+
     private let options: ServerTLS
-    /// The last context, which serves again as long as the files are the same.
-    private let prepared: Mutex<(files: TLSFiles, context: NIOSSLContext)>
+    /// The last context, which serves again as long as the files and the anchors are the same.
+    private let prepared: Mutex<Prepared>
 
     /// Reads the files once, so that a mistake in the configuration is found when a store is opened.
     ///
     /// - Throws: `LockError.invalid` that says which file it is, and what is wrong with it.
     init(_ options: ServerTLS) throws(LockError) {
         self.options = options
-        let files = try TLSFiles(options)
-        prepared = Mutex((files, try files.makeContext()))
+        prepared = Mutex(try Prepared(TLSFiles(options), at: WallClock.system.now))
     }
 
     /// Reads the files for one attempt to connect.
-    func makeContext() throws(LockError) -> NIOSSLContext {
+    func makeContext(at now: UnixTime = WallClock.system.now) throws(LockError) -> NIOSSLContext {
         let files = try TLSFiles(options)
         return try prepared.withLock { prepared throws(LockError) in
-            if prepared.files != files { prepared = (files, try files.makeContext()) }
+            if prepared.files != files || !prepared.isCurrent(at: now) { prepared = try Prepared(files, at: now) }
             return prepared.context
         }
     }
@@ -41,14 +58,27 @@ final class TLSClient: Sendable {
         to host: String,
         at position: ChannelPipeline.SynchronousOperations.Position = .last
     ) throws {
-        let handler = try makeHandler(for: options.identity(of: host))
-        let explainer = CertificateRefusalHandler(behind: handler, isPinned: !options.fingerprints.isEmpty)
+        let context = try makeContext()
+        let identity = options.identity(of: host)
+        let verifier = makeVerifier(for: identity)
+        let handler =
+            try verifier?.makeHandler(context, indicating: identity.indicatedName)
+            ?? makeHandler(context, for: identity)
+        let isPinned = !options.fingerprints.isEmpty
+        let explainer = CertificateRefusalHandler(behind: handler, isPinned: isPinned, verifier: verifier)
         try channel.pipeline.syncOperations.addHandler(handler, position: position)
         try channel.pipeline.syncOperations.addHandler(explainer, position: .after(handler))
     }
 
-    private func makeHandler(for identity: ServerIdentity) throws -> NIOSSLClientHandler {
-        let (context, name) = (try makeContext(), identity.indicatedName)
+    /// `nil` unless the CA file has the certificate of a server.
+    private func makeVerifier(for identity: ServerIdentity) -> LeafAnchorVerifier? {
+        let leaves = prepared.withLock { $0.anchors?.leaves ?? [] }
+        guard options.verification == .full, !leaves.isEmpty else { return nil }
+        return LeafAnchorVerifier(leaves, expecting: options.checksName ? identity : nil)
+    }
+
+    private func makeHandler(_ context: NIOSSLContext, for identity: ServerIdentity) throws -> NIOSSLClientHandler {
+        let name = identity.indicatedName
         guard options.fingerprints.isEmpty else { return try makePinningHandler(context, indicating: name) }
         guard options.verification == .full, options.checksName else {
             return try NIOSSLClientHandler(context: context, serverHostname: name)
@@ -58,9 +88,8 @@ final class TLSClient: Sendable {
             context: context,
             serverHostname: name
         ) { certificate, channel in
-            let names = certificate.alternativeNames
-            guard names.contains(where: identity.matches) else {
-                return channel.eventLoop.makeFailedFuture(CertificateRefusal.otherServer(identity, names))
+            if let refusal = CertificateRefusal(certificate, unlessFor: identity) {
+                return channel.eventLoop.makeFailedFuture(refusal)
             }
             return channel.eventLoop.makeSucceededVoidFuture()
         }
@@ -73,19 +102,6 @@ final class TLSClient: Sendable {
         return try NIOSSLClientHandler(context: context, serverHostname: name) { chain, promise in
             let isTrusted = chain.first.flatMap(CertificateFingerprint.init).map(trusted.contains) ?? false
             promise.succeed(isTrusted ? NIOSSLVerificationResult.certificateVerified : .failed)
-        }
-    }
-}
-
-extension NIOSSLCertificate {
-    /// The servers for which the certificate was issued.
-    fileprivate var alternativeNames: [ServerIdentity.AlternativeName] {
-        _subjectAlternativeNames().map { name in
-            switch name.nameType {
-            case .dnsName: .name(String(decoding: name.contents, as: UTF8.self))
-            case .ipAddress: .address(Array(name.contents))
-            default: .other
-            }
         }
     }
 }

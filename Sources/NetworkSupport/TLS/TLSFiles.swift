@@ -15,17 +15,23 @@ struct TLSFiles: Equatable, Sendable {
     ///
     /// - Throws: `LockError.invalid` that says which file it is, and what is wrong with it.
     init(_ options: ServerTLS) throws(LockError) {
-        try options.validate()
+        try options.validateCertificates()
         self.options = options
         trustRoots = try Self.contents(options, of: options.trustRoots, Self.trustRootsName)
         certificateChain = try Self.contents(options, of: options.certificateChain, Self.certificateName)
         privateKey = try Self.contents(options, of: options.privateKey, Self.keyName, .secret)
     }
 
-    /// Parses the files.
+    /// Parses the CA file; `nil` for the CAs of the system.
+    func trustedCertificates() throws(LockError) -> [NIOSSLCertificate]? {
+        guard let trustRoots else { return nil }
+        return try Self.certificates(trustRoots, options.trustRoots, Self.trustRootsName)
+    }
+
+    /// Parses the other files.
     ///
     /// - Throws: `LockError.invalid` that says which file it is, and what is wrong with it.
-    func makeContext() throws(LockError) -> NIOSSLContext {
+    func makeContext(trusting anchors: TrustAnchors?) throws(LockError) -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
         // The library's defaults, and P-521 and Ed25519.
@@ -36,11 +42,7 @@ struct TLSFiles: Equatable, Sendable {
         ]
         // The name is checked by TLSContext, which is stricter.
         configuration.certificateVerification = options.verification == .full ? .noHostnameVerification : .none
-        if let trustRoots {
-            configuration.trustRoots = .certificates(
-                try Self.certificates(trustRoots, options.trustRoots, Self.trustRootsName)
-            )
-        }
+        if let anchors { configuration.trustRoots = try anchors.makeTrustRoots() }
         if let certificateChain, let privateKey {
             let chain = try Self.certificates(certificateChain, options.certificateChain, Self.certificateName)
             configuration.certificateChain = chain.map { .certificate($0) }

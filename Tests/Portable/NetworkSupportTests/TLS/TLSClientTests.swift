@@ -60,7 +60,6 @@ import Testing
         )
         #expect(message { $0.certificateChain = good }.contains("needs its private key"))
         #expect(message { $0.trustRoots = "" }.contains("ca must name a PEM file"))
-        #expect(message { $0.serverName = "10.0.0.1" }.contains("not an address"))
         let huge = try folder.file("huge", [UInt8](repeating: 10, count: 1 << 20 + 1))
         #expect(message { $0.trustRoots = huge }.contains("larger than"))
     }
