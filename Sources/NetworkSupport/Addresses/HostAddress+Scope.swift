@@ -28,7 +28,7 @@ extension HostAddress {
     }
 
     /// The bytes of an address; `nil` if the text is none.
-    static func bytes(of text: String) -> [UInt8]? {
+    package static func bytes(of text: String) -> [UInt8]? {
         bytes(of: text, AF_INET, count: 4) ?? bytes(of: text, AF_INET6, count: 16)
     }
 

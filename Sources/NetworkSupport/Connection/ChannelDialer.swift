@@ -40,6 +40,16 @@ package struct ChannelDialer: Dialer {
 
     /// Opens a connection, and waits for the TLS handshake unless the protocol negotiates TLS.
     package func open(_ endpoint: Endpoint, _ receiver: TransportReceiver) -> EventLoopFuture<any Transport> {
+        open(endpoint, receiver) { _ in }
+    }
+
+    /// The same through a tunnel. `addTunnel` adds the first handlers, which hold back `channelActive` until the tunnel
+    /// is established, or fire an error. One timeout covers the connection, the tunnel and the TLS handshake.
+    package func open(
+        _ endpoint: Endpoint,
+        _ receiver: TransportReceiver,
+        addTunnel: @escaping @Sendable (any Channel) throws -> Void
+    ) -> EventLoopFuture<any Transport> {
         let promise = eventLoop.makePromise(of: (any Transport).self)
         let host = endpoint.addresses.first?.host
         let upgrade = negotiatesTLS ? tls.flatMap { tls in host.map { (tls, $0) } } : nil
@@ -48,6 +58,7 @@ package struct ChannelDialer: Dialer {
             isEncrypted: tls != nil && !negotiatesTLS,
             upgrade: upgrade,
             opened: promise,
+            timeout: timeout,
             words: words
         )
         let bound = NIOLoopBound(handler, eventLoop: eventLoop)
@@ -56,6 +67,7 @@ package struct ChannelDialer: Dialer {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try ClientSocket.prepare(channel)
+                    try addTunnel(channel)
                     if let host, !negotiatesTLS { try encrypt(channel, to: host) }
                     try channel.pipeline.syncOperations.addHandler(bound.value)
                 }
@@ -64,7 +76,8 @@ package struct ChannelDialer: Dialer {
         return promise.futureResult
     }
 
-    private func encrypt(_ channel: any Channel, to host: String) throws {
+    /// Adds TLS to the end of a pipeline, if the configuration has it.
+    package func encrypt(_ channel: any Channel, to host: String) throws {
         do {
             try tls?.encrypt(channel, to: host)
         } catch let error as LockError {

@@ -1,4 +1,6 @@
+import DistributedLocks
 import NIOCore
+import NIOSSL
 import NIOTLS
 
 /// The end of the pipeline of a ``ChannelTransport``. Lives on the event loop of its channel.
@@ -8,9 +10,11 @@ final class TransportHandler: ChannelInboundHandler {
     private let receiver: TransportReceiver
     private let isEncrypted: Bool
     private let upgrade: ChannelTransport.Upgrade?
+    private let timeout: Duration
     private let words: NetworkErrorText
     /// Completed once bytes can be sent; failed by the dialer if the connection cannot be opened.
     private var opened: EventLoopPromise<any Transport>?
+    private var timer: Scheduled<Void>?
     private var isActive = false
     private var failure: ConnectionFailure?
     private var hasEnded = false
@@ -20,13 +24,21 @@ final class TransportHandler: ChannelInboundHandler {
         isEncrypted: Bool,
         upgrade: ChannelTransport.Upgrade?,
         opened: EventLoopPromise<any Transport>,
+        timeout: Duration,
         words: NetworkErrorText
     ) {
         self.receiver = receiver
         self.isEncrypted = isEncrypted
         self.upgrade = upgrade
         self.opened = opened
+        self.timeout = timeout
         self.words = words
+    }
+
+    func handlerAdded(context: ChannelHandlerContext) {
+        timer = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(timeout)) { [self] in
+            abort(ConnectionFailure(.passing, "no answer within \(timeout.shortText)"), context)
+        }
     }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -45,6 +57,7 @@ final class TransportHandler: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        guard isActive else { return abort(ConnectionFailure(error, words), context) }
         failure = failure ?? ConnectionFailure(error, words)
         context.close(promise: nil)
     }
@@ -61,10 +74,22 @@ final class TransportHandler: ChannelInboundHandler {
     }
 
     private func succeed(_ context: ChannelHandlerContext) {
+        timer.take()?.cancel()
         opened.take()?.succeed(ChannelTransport(channel: context.channel, isEncrypted: isEncrypted, upgrade: upgrade))
     }
 
+    /// Ends the attempt to open the connection.
+    private func abort(_ cause: ConnectionFailure, _ context: ChannelHandlerContext) {
+        guard let opened = opened.take() else { return }
+        hasEnded = true
+        opened.fail(failure ?? cause)
+        // Past the handlers of TLS, which would wait for the close_notify of a silent peer.
+        let outermost = try? context.pipeline.syncOperations.context(handlerType: NIOSSLClientHandler.self)
+        (outermost ?? context).close(promise: nil)
+    }
+
     private func end(_ cause: ConnectionFailure) {
+        timer.take()?.cancel()
         // Before the connection is active, the attempt to open it reports the failure.
         guard isActive, !hasEnded else { return }
         hasEnded = true
