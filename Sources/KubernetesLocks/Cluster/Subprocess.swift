@@ -26,9 +26,12 @@ struct Subprocess: Sendable {
         guard pipe(&ends) == 0 else { throw failure("cannot be started: \(String(cString: strerror(errno)))") }
         defer { for end in ends { close(end) } }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        let (child, deadline) = (try spawn(output: ends[1]), clock.now.advanced(by: timeout))
-        var (output, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 16_384))
-        var (status, hasEnded) = (Int32(0), false)
+        let deadline = clock.now.advanced(by: timeout)
+        let child = try spawn(output: ends[1])
+        var output: [UInt8] = []
+        var chunk = [UInt8](repeating: 0, count: 16_384)
+        var status: Int32 = 0
+        var hasEnded = false
         // Not until the end of the pipe, which a daemon of the plugin may keep open.
         while clock.now < deadline, output.count <= Self.longestOutput {
             hasEnded = hasEnded || waitpid(child, &status, WNOHANG) != 0
@@ -42,7 +45,7 @@ struct Subprocess: Sendable {
             }
         }
         if !hasEnded {
-            kill(child, SIGKILL)
+            ProcessTree(root: child).killAll()
             waitpid(child, nil, 0)
         }
         throw failure(
@@ -62,11 +65,14 @@ struct Subprocess: Sendable {
                 throw failure("was not found; \(advice)")
             }
             #if os(Linux)
-                var (actions, attributes) = (posix_spawn_file_actions_t(), posix_spawnattr_t())
+                var actions = posix_spawn_file_actions_t()
+                var attributes = posix_spawnattr_t()
             #else
-                var (actions, attributes): (posix_spawn_file_actions_t?, posix_spawnattr_t?) = (nil, nil)
+                var actions: posix_spawn_file_actions_t?
+                var attributes: posix_spawnattr_t?
             #endif
-            let (arguments, pairs) = (words.map { strdup($0) }, environment.map { strdup("\($0)=\($1)") })
+            let arguments = words.map { strdup($0) }
+            let pairs = environment.map { strdup("\($0)=\($1)") }
             posix_spawn_file_actions_init(&actions)
             posix_spawnattr_init(&attributes)
             defer {
@@ -77,10 +83,11 @@ struct Subprocess: Sendable {
             posix_spawn_file_actions_adddup2(&actions, output, 1)
             posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
             // This thread may block all signals.
-            var (signals, child) = (sigset_t(), pid_t())
+            var signals = sigset_t()
             sigemptyset(&signals)
             posix_spawnattr_setsigmask(&attributes, &signals)
             posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
+            var child = pid_t()
             let code = posix_spawn(&child, path, &actions, &attributes, arguments + [nil], pairs + [nil])
             guard code == 0 else { throw failure("cannot be started: \(String(cString: strerror(code)))") }
             return child

@@ -1,0 +1,27 @@
+import DistributedLocks
+import DistributedLocksTesting
+import Foundation
+import TestSupport
+import Testing
+
+@testable import KubernetesLocks
+
+@Suite struct SubprocessTests {
+    @Test func `A plugin that times out leaves no descendant`() async throws {
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        // All of its processes keep this pipe open.
+        try #require(mkfifo(folder.file("pipe"), 0o600) == 0)
+        let pipe = open(folder.file("pipe"), O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+        defer { close(pipe) }
+        let script = "exec 2>\(folder.file("pipe")); /bin/sleep 90 & (/bin/sleep 90 & echo >&2; wait) & wait"
+        let plugin = Subprocess(title: "it", words: ["/bin/sh", "-c", script], variables: [:], advice: "")
+        let clock = ManualClock()
+        let run = Task { try await blocking { try plugin.run(on: clock.leaseClock) } }
+        var byte: UInt8 = 0
+        try await waitUntil("the grandchild") { read(pipe, &byte, 1) == 1 }
+        clock.jump(by: plugin.timeout)
+        await #expect(throws: LockError.invalid("it has not ended within 30 s")) { try await run.value }
+        try await waitUntil("the end of all processes") { read(pipe, &byte, 1) == 0 }
+    }
+}
