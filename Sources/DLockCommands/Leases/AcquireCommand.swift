@@ -49,13 +49,14 @@ struct AcquireCommand: AsyncParsableCommand {
     func run() async throws {
         let signals = try SignalSource.started()
         if !waiting.quiet { NameArgument.warn(of: [lock.name] + kind.also) }
-        let service = try store.openService(quiet: waiting.quiet) { configuration in
+        let opened = try store.openStore(quiet: waiting.quiet) { configuration in
             // This process ends at once, and others would look for it in vain.
             configuration.holder.processID = nil
             configuration.holder.label = reporting.label
         }
+        let service = opened.service
         try service.checkDetaching()
-        let (leases, signal) = await signals.interrupting { try await acquire(service) }
+        let (leases, signal) = await signals.interrupting { try await acquire(in: opened) }
         if let signal {
             // The locks may have been granted in the meantime.
             if let leases = try? leases.get() { await giveBack(leases, service) }
@@ -75,7 +76,8 @@ struct AcquireCommand: AsyncParsableCommand {
     }
 
     /// The leases, in the order of the command line.
-    private func acquire(_ service: LockService) async throws -> [DetachedLease] {
+    private func acquire(in opened: OpenedStore) async throws -> [DetachedLease] {
+        let service = opened.service
         let names = try ([lock.name] + kind.also).map(NameArgument.lockName)
         try service.check(ttl: ttl)
         // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
@@ -83,22 +85,25 @@ struct AcquireCommand: AsyncParsableCommand {
         if !waiting.quiet { pool.warn(names: names) }
         let heir = LockHeir()
         defer { heir.dismiss() }
-        if pool.isGiven { return try await reserve(names[0], options, service, heir).detach(ttl: ttl) }
+        let appoint = appointing(heir, store: opened.storeForRelease)
+        if pool.isGiven { return try await reserve(names[0], options, service, appoint).detach(ttl: ttl) }
         let group = try service.group(names, permits: kind.permits, isShared: kind.shared, options: options)
-        let held = try await wait(for: group, service, heir)
+        let held = try await wait(for: group, service, appoint)
         let leases = try await held.detach(ttl: ttl)
         return LeaseArgument.unique(names.compactMap { name in leases.first { $0.name == name } })
     }
 
-    private func appointing(_ heir: LockHeir) -> @Sendable (LeaseGroup) async -> Void {
-        { [store, ttl] held in
-            if let lockReturn = LockReturn(held, store: store.writtenStore, retryingFor: ttl) {
+    private typealias Appoint = @Sendable (LeaseGroup) async -> Void
+
+    private func appointing(_ heir: LockHeir, store: ByteString?) -> Appoint {
+        { [ttl] held in
+            if let lockReturn = LockReturn(held, store: store, retryingFor: ttl) {
                 heir.appoint(lockReturn)
             }
         }
     }
 
-    private func reserve(_ name: LockName, _ options: LockOptions, _ service: LockService, _ heir: LockHeir)
+    private func reserve(_ name: LockName, _ options: LockOptions, _ service: LockService, _ appoint: @escaping Appoint)
         async throws -> LeaseGroup
     {
         let (locks, line) = (try pool.locks(name, service, options: options), WaitingLine(isEnabled: !waiting.quiet))
@@ -108,17 +113,17 @@ struct AcquireCommand: AsyncParsableCommand {
                 count: pool.count ?? 1,
                 limit,
                 onQueued: { onQueued(name, $0) },
-                beforeWaiting: appointing(heir)
+                beforeWaiting: appoint
             )
         }
     }
 
     /// Queues again if an outage outlasts the ordinary lease of one lock while another is awaited.
-    private func wait(for group: LockGroup, _ service: LockService, _ heir: LockHeir) async throws -> LeaseGroup {
+    private func wait(for group: LockGroup, _ service: LockService, _ appoint: @escaping Appoint) async throws
+        -> LeaseGroup
+    {
         let start = service.clock.now
-        let (sequenced, appoint) = (
-            try order.request(group, lock.lockName, rerun: sequenceOptions.rerun), appointing(heir)
-        )
+        let sequenced = try order.request(group, lock.lockName, rerun: sequenceOptions.rerun)
         var timeout = waiting.timeout
         while true {
             do {

@@ -16,13 +16,27 @@ extension StoreNaming {
         quiet: Bool = false,
         _ configure: (inout LockConfiguration) -> Void = { _ in }
     ) throws -> LockService {
+        try openStore(choice, quiet: quiet, configure).service
+    }
+
+    /// The same, for a command that passes its store on to other processes.
+    func openStore(
+        _ choice: StoreChoice? = nil,
+        quiet: Bool,
+        _ configure: (inout LockConfiguration) -> Void
+    ) throws -> OpenedStore {
         let choice = try choice ?? self.choice
         warn(about: choice, quiet: quiet)
         var configuration = LockConfiguration()
         configuration.logger = .silent
         configuration.tokenOffset = try Self.tokenOffset
         configure(&configuration)
-        return LockService(try choice.store.open(quiet ? .silent : .console), configuration: configuration)
+        let store = try choice.store.open(quiet ? .silent : .console)
+        return OpenedStore(
+            service: LockService(store, configuration: configuration),
+            pinnedURL: store.pinnedURL ?? choice.store.url,
+            storeForRelease: store.pinnedURL.map { ByteString($0) } ?? writtenStore
+        )
     }
 
     /// What is added to all fencing tokens: `DLOCK_TOKEN_OFFSET`.

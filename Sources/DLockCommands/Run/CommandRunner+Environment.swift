@@ -27,10 +27,10 @@ extension CommandRunner {
         environment["DLOCK_ALSO_TOKENS"] = others.isEmpty ? nil : ByteString(otherTokens)
         // Not DLOCK_STORE, which stays as the user has set it: a `dlock` in the command reads it, and has to find the
         // same store as without the lock around it.
-        environment["DLOCK_HELD_STORE"] = ByteString(storeURL)
+        environment["DLOCK_HELD_STORE"] = ByteString(opened.pinnedURL)
         environment["DLOCK_HELD_OWNER"] = leases[name].map { ByteString($0.owner.description) }
         var surroundings = surroundings
-        surroundings.add(leases, first: name, in: storeURL)
+        surroundings.add(leases, first: name, in: storeURL, pinnedAs: opened.pinnedURL)
         environment[SurroundingHolds.variable] = ByteString(surroundings.text)
         // But the command must not see the password of this store.
         if hidesStore { environment["DLOCK_STORE"] = ByteString(storeURL) }

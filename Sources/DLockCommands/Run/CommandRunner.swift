@@ -14,6 +14,7 @@ struct CommandRunner {
 
     let request: Invocation
     let signals: SignalSource
+    let opened: OpenedStore
     let service: LockService
     /// The name that the command line has first.
     let name: LockName
@@ -39,7 +40,7 @@ struct CommandRunner {
         }
         if !request.leases.isEmpty { try request.checkStoreOfLease() }
         let outerHolds = surroundings.locks(in: choice.store.url)
-        service = try request.openService(choice, quiet: request.quiet) { configuration in
+        opened = try request.openStore(choice, quiet: request.quiet) { configuration in
             configuration.holder.label = request.holderLabel
             if let ttl = request.ttl { configuration.ttl = ttl }
             configuration.releaseTimeout = Self.silentWait
@@ -63,6 +64,7 @@ struct CommandRunner {
                 }
             }
         }
+        service = opened.service
         if let signal = request.yieldSignal, !request.quiet, !service.signalsContention {
             Console.error("this store does not report waiters: --yield-signal \(signal) will never be sent")
         }
@@ -219,6 +221,6 @@ struct CommandRunner {
     func lockReturn(_ leases: LeaseGroup) -> LockReturn? {
         if case .leases = target { return nil }
         let lifetime = service.outages.lifetime(ttl: request.ttl ?? LockConfiguration().ttl)
-        return LockReturn(leases, store: request.writtenStore, retryingFor: lifetime)
+        return LockReturn(leases, store: opened.storeForRelease, retryingFor: lifetime)
     }
 }

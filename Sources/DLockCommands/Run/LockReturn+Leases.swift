@@ -5,7 +5,7 @@ extension LockReturn {
     ///
     /// - Parameters:
     ///   - leases: The leases.
-    ///   - store: The store as the command line has it.
+    ///   - store: The store, in place of `DLOCK_STORE`.
     ///   - time: How long to retry.
     init?(_ leases: LeaseGroup, store: ByteString?, retryingFor time: Duration) {
         guard leases.validUntil != nil else { return nil }

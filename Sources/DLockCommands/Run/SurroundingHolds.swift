@@ -39,11 +39,21 @@ struct SurroundingHolds: Hashable, Sendable {
     ///   - leases: The leases.
     ///   - name: The lock that the command line names first; a `dlock` in the command counts as inside of that one.
     ///   - store: The URL of the store.
-    mutating func add(_ leases: LeaseGroup, first name: LockName, in store: String) {
+    ///   - pinned: Its URL in `DLOCK_HELD_STORE`.
+    mutating func add(_ leases: LeaseGroup, first name: LockName, in store: String, pinnedAs pinned: String) {
+        // A nested dlock of any version compares URLs as text, so a lock is listed under each URL of its store.
+        let urls = aliases(of: pinned).union([store, pinned]).sorted()
         let others = leases.leases.filter { $0.name != name }
         for lease in others + leases.leases.filter({ $0.name == name }) {
-            holds.append(Hold(store: store, lock: OuterHold(name: lease.name, owner: lease.owner)))
+            let lock = OuterHold(name: lease.name, owner: lease.owner)
+            holds += urls.map { Hold(store: $0, lock: lock) }
         }
+    }
+
+    /// All URLs under which the locks of a store are listed.
+    private func aliases(of store: String) -> Set<String> {
+        let locks = Set(locks(in: store))
+        return Set(holds.filter { locks.contains($0.lock) }.map(\.store))
     }
 
     /// The value of ``variable``.
