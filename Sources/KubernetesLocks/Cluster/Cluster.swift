@@ -10,6 +10,8 @@ struct Cluster: Sendable {
     let path: String
     /// `nil` without TLS, as behind `kubectl proxy`.
     let source: CredentialSource?
+    /// `nil` for a direct connection.
+    let proxy: Proxy?
 
     var leases: String { "/apis/coordination.k8s.io/v1/namespaces/\(configuration.namespace ?? "")/leases" }
 
@@ -18,9 +20,8 @@ struct Cluster: Sendable {
         try given.validate()
         let context = try KubeContext(given, clock: clock)
         var configuration = given
-        (configuration.namespace, configuration.context) = (
-            given.namespace ?? context.namespace ?? "default", context.name
-        )
+        configuration.namespace = given.namespace ?? context.namespace ?? "default"
+        configuration.context = context.name
         try configuration.validate()
         self.configuration = configuration
         let server = context.cluster["server"].string ?? ""
@@ -34,8 +35,14 @@ struct Cluster: Sendable {
                 "the server of \(configuration.label) must be https://host[:port], or http:// on this machine"
             )
         }
-        (self.address, path) = (address, url.path.split(separator: "/").map { "/" + $0 }.joined())
+        self.address = address
+        path = url.path.split(separator: "/").map { "/" + $0 }.joined()
         source = isPlain ? nil : try CredentialSource(context)
+        if let proxyURL = context.cluster["proxy-url"].string {
+            proxy = try Proxy(url: proxyURL, from: .kubeconfig)
+        } else {
+            proxy = try given.proxyVariables.proxy(for: address)
+        }
     }
 
     /// A server without TLS and credentials.
@@ -44,13 +51,15 @@ struct Cluster: Sendable {
         self.address = address
         path = ""
         source = nil
+        proxy = nil
     }
 
     /// The dialer that resolves ``address`` and connects to it.
     func makeDialer(tls: ServerTLS?, on platform: ClientPlatform) throws(LockError) -> any Dialer {
-        guard let tls else { return platform.dialer }
         var configuration = configuration
         configuration.tls = tls
+        if let proxy { return try ProxyDialer(proxy, to: address, configuration, on: platform) }
+        guard tls != nil else { return platform.dialer }
         return try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop, resolver: platform.resolver)
     }
 }

@@ -4,7 +4,7 @@ package import NetworkSupport
 /// The cluster and the namespace of the locks.
 ///
 /// In a pod, the store uses the pod's service account, unless a kubeconfig or a context is named here or in
-/// `KUBECONFIG`. Elsewhere it uses `~/.kube/config`.
+/// `KUBECONFIG`. Elsewhere it uses `~/.kube/config`. It follows `proxy-url`, `HTTPS_PROXY` and `NO_PROXY`.
 public struct KubernetesConfiguration: Hashable, Sendable {
     /// The namespace; by default that of the pod or the context.
     public var namespace: String?
@@ -24,6 +24,7 @@ public struct KubernetesConfiguration: Hashable, Sendable {
 
     /// The environment variables that select the cluster.
     var variables: [String: String] = [:]
+    let proxyVariables: ProxyVariables
     /// Set only for a dialer.
     package var tls: ServerTLS?
 
@@ -41,6 +42,7 @@ public struct KubernetesConfiguration: Hashable, Sendable {
     }
 
     private init(environment: (String) -> String?) {
+        proxyVariables = ProxyVariables(environment)
         for name in ["KUBECONFIG", "KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT", "HOME", "PATH"] {
             variables[name] = environment(name).flatMap { $0.isEmpty ? nil : $0 }
         }
