@@ -20,15 +20,17 @@ final class CredentialCache: Sendable {
     private let state = Mutex(State())
 
     init(_ cluster: Cluster, clock: LeaseClock, wallClock: WallClock) {
-        (self.cluster, self.clock, self.wallClock) = (cluster, clock, wallClock)
+        self.cluster = cluster
+        self.clock = clock
+        self.wallClock = wallClock
     }
 
     /// Waits only for the first credentials, and for those that replace `rejected`.
     func credentials(replacing rejected: Credentials? = nil) async throws -> Credentials {
         guard let source = cluster.source else { return Credentials() }
-        let (current, due) = state.withLock { ($0.current, $0.due) }
-        guard let current, current != rejected else { return try await load(source).value().get() }
-        if let due, due <= clock.now { _ = load(source) }
+        let known = state.withLock { $0 }
+        guard let current = known.current, current != rejected else { return try await load(source).value().get() }
+        if let due = known.due, due <= clock.now { _ = load(source) }
         return current
     }
 
@@ -40,7 +42,8 @@ final class CredentialCache: Sendable {
 
     private func load(_ source: CredentialSource) -> Load {
         // A plugin may ask an identity provider.
-        let (pause, fresh) = (source.hasPlugin ? Duration.seconds(2) : .zero, Load())
+        let pause = source.hasPlugin ? Duration.seconds(2) : .zero
+        let fresh = Load()
         let load = state.withLock { state in
             if let load = state.load, load.end.map({ $0.duration(to: clock.now) < pause }) ?? true {
                 return load.result

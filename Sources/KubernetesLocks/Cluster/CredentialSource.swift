@@ -20,7 +20,11 @@ struct Credentials: Equatable, Sendable, CustomReflectable {
 struct CredentialSource: Sendable {
     private let context: KubeContext
 
-    var hasPlugin: Bool { context.user["exec"] != .null }
+    /// As in client-go, a token or a client certificate takes the place of the plugin.
+    var hasPlugin: Bool {
+        let others = ["token", "tokenFile", "client-certificate", "client-certificate-data"]
+        return context.user["exec"] != .null && others.allSatisfy { context.user[$0].string == nil }
+    }
 
     /// Reads the files once, so that a mistake is found when the store is opened.
     init(_ context: KubeContext) throws(LockError) {
@@ -48,7 +52,7 @@ struct CredentialSource: Sendable {
                 }
                 tls.contents[key] = Array(data)
             } else if let path = owner[key].string {
-                tls.contents[key] = try context.read(path, "the \(key)")
+                tls.contents[key] = try KubeContext.read(path, "the \(key)")
             }
             return tls.contents[key] == nil ? nil : key
         }
@@ -56,10 +60,19 @@ struct CredentialSource: Sendable {
         tls.certificateChain = try add("client-certificate", of: context.user)
         tls.privateKey = try add("client-key", of: context.user)
         tls.serverName = context.cluster["tls-server-name"].string
-        guard let path = context.user["tokenFile"].string else {
-            return Credentials(token: context.user["token"].string, tls: tls)
+        guard tls.serverName.map(HostName.isValid) ?? true else {
+            throw .invalid("tls-server-name in the kubeconfig must be a host name or an IP address, without a port")
         }
-        return Credentials(token: String(decoding: try context.read(path, "the token"), as: UTF8.self), tls: tls)
+        return Credentials(token: try storedToken(), tls: tls)
+    }
+
+    /// As in client-go, `token` is the fallback for a `tokenFile` that is unreadable or empty.
+    private func storedToken() throws(LockError) -> String? {
+        let fallback = context.user["token"].string
+        guard let path = context.user["tokenFile"].string else { return fallback }
+        guard let fallback else { return try KubeContext.readText(path, "the token") }
+        guard let token = try? KubeContext.readText(path, "the token"), !token.isEmpty else { return fallback }
+        return token
     }
 
     /// https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins
@@ -76,19 +89,20 @@ struct CredentialSource: Sendable {
             info["spec"]["cluster"] = [
                 "server": context.cluster["server"], "tls-server-name": context.cluster["tls-server-name"],
                 "certificate-authority-data": .string(roots), "config": own?["extension"] ?? .null,
+                "proxy-url": context.cluster["proxy-url"],
             ]
         }
         var plugin = Subprocess(
             title: "the credential plugin \(excerpt(command))",
-            words: [command.contains("/") ? context.resolve(command) : command]
-                + exec["args"].elements.map { $0.string ?? "" },
+            words: [command] + exec["args"].elements.map { $0.string ?? "" },
             variables: context.variables,
             advice: exec["installHint"].string.map(excerpt) ?? "install it"
         )
         for pair in exec["env"].elements { plugin.variables[pair["name"].string ?? ""] = pair["value"].string ?? "" }
         plugin.variables["KUBERNETES_EXEC_INFO"] = try? info.text
         let status = JSON(parsing: try plugin.run(on: clock))?["status"] ?? .null
-        (credentials.token, credentials.expiry) = (status["token"].string, UnixTime(status["expirationTimestamp"]))
+        credentials.token = status["token"].string
+        credentials.expiry = UnixTime(status["expirationTimestamp"])
         if let certificate = status["clientCertificateData"].string, let key = status["clientKeyData"].string {
             credentials.tls?.contents.merge([
                 "clientCertificateData": Array(certificate.utf8), "clientKeyData": Array(key.utf8),

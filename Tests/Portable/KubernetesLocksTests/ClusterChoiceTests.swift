@@ -65,6 +65,19 @@ import Testing
         #expect(error.description.contains(words) && !error.description.contains("sesame"), "\(error)")
     }
 
+    @Test(
+        arguments: [
+            (#""token":"own","exec":{"command":"missing"}"#, "own"),
+            (#""tokenFile":"token","exec":{"command":"missing"}"#, "one"),
+            (#""client-certificate":"ca.crt","client-key":"ca.crt","exec":{"command":"missing"}"#, nil),
+            (#""token":"own","tokenFile":"missing""#, "own"), (#""token":"own","tokenFile":"token""#, "one"),
+        ] as [(String, String?)]
+    )
+    func `Credentials have the precedence of client-go`(user: String, token: String?) throws {
+        let credentials = try cluster(kubeconfig: Self.file(user: user)).source?.load(on: .continuous)
+        #expect(credentials?.token == token)
+    }
+
     @Test func `A plugin that hangs is killed`() {
         let plugin = Subprocess(
             title: "it",
