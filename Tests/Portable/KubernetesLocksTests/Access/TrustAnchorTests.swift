@@ -1,0 +1,70 @@
+import DistributedLocks
+import TestSupport
+import Testing
+
+@testable import KubernetesLocks
+@testable import NetworkSupport
+
+/// All stores share this code.
+@Suite struct TrustAnchorTests {
+    private static let anchors: [[TestChain]] = [
+        [.intermediate], [.sibling, .intermediate], [.root, .intermediate], [.server], [.sibling, .server],
+        [.siblingServer, .intermediate],
+    ]
+
+    @Test(
+        arguments: anchors,
+        [[.server], [.server, .intermediate], [.server, .intermediate, .root]] as [[TestChain]]
+    )
+    func `Each certificate of the CA file is a trust anchor`(trusted: [TestChain], chain: [TestChain]) async throws {
+        #expect(try await TestDial(trusted: trusted).failure(at: [.tls(chain), .echo]) == nil)
+    }
+
+    @Test(
+        arguments: [
+            ([.sibling], [.server, .intermediate, .root], "no trusted CA"),
+            ([.intermediate], [.siblingServer, .sibling, .intermediate, .root], "no trusted CA"),
+            ([.server], [.siblingServer, .server], "no trusted CA"),
+            ([.server], [.forgedServer, .server], "no trusted CA"),
+            ([.server, .intermediate], [.forgedServer, .server], "no trusted CA"),
+            ([.expiredCA], [.orphanedServer], "no trusted CA"),
+            ([.intermediate], [.expiredServer], "expired at"),
+            ([.expiredServer], [.expiredServer], "expired at"),
+            ([.server, .intermediate], [.expiredServer], "expired at"),
+            ([.intermediate], [.clientOnlyServer], "not a server certificate"),
+            ([.clientOnlyServer], [.clientOnlyServer], "not a server certificate"),
+        ] as [([TestChain], [TestChain], String)]
+    )
+    func `Nothing else is trusted`(trusted: [TestChain], chain: [TestChain], words: String) async throws {
+        let failure = try #require(await TestDial(trusted: trusted).failure(at: [.tls(chain), .echo]))
+        #expect(failure.kind == .unusable)
+        #expect(failure.reason.contains(words))
+    }
+
+    @Test(arguments: anchors, ["other.test", "192.0.2.2"])
+    func `The name is checked with any anchor`(trusted: [TestChain], name: String) async throws {
+        var dial = TestDial(trusted: trusted)
+        dial.cluster["tls-server-name"] = .string(name)
+        let failure = try #require(await dial.failure(at: [.tls([.server]), .echo]))
+        #expect(failure.reason.contains("not for \(name) but for api.test"))
+    }
+
+    @Test func `The server name of a kubeconfig may be an address`() async throws {
+        let dial = TestDial(
+            cluster: ["server": "https://other.test", "tls-server-name": "192.0.2.1"],
+            peerName: "other.test"
+        )
+        #expect(try await dial.failure(at: [.tls([.server]), .echo]) == nil)
+    }
+
+    @Test func `A context does not outlast its anchor`() throws {
+        var tls = ServerTLS()
+        tls.trustRoots = "ca"
+        tls.contents["ca"] = Array(TestChain.expiredCA.pem.utf8)
+        let client = try TLSClient(tls)
+        let in2020 = UnixTime(microseconds: 1_600_000_000_000_000)
+        let context = try client.makeContext(at: in2020)
+        #expect(try client.makeContext(at: in2020) === context)
+        #expect(try client.makeContext() !== context)
+    }
+}
