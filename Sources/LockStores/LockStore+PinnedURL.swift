@@ -9,11 +9,9 @@ extension LockStore {
     /// `kubectl config use-context`; `nil` for a store without such defaults.
     package var pinnedURL: String? {
         #if Kubernetes
-            guard let store = self as? KubernetesStore else { return nil }
-            // The type selects the store's own property instead of this one.
-            return store.pinnedURL as String
+            (self as? KubernetesStore)?.resolvedURL
         #else
-            return nil
+            nil
         #endif
     }
 }

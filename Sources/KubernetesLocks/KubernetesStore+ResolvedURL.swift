@@ -1,4 +1,4 @@
 extension KubernetesStore {
     /// The URL with the namespace and the context that are in use.
-    package var pinnedURL: String { api.cluster.configuration.publicURL }
+    package var resolvedURL: String { api.cluster.configuration.publicURL }
 }
