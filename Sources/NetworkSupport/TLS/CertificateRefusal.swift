@@ -78,13 +78,18 @@ final class CertificateRefusalHandler: ChannelInboundHandler {
 
     private let encryption: NIOSSLClientHandler
     private let isPinned: Bool
-    private let verifier: LeafAnchorVerifier?
+    /// The reason, if it was not the TLS library that refused the certificate.
+    private let ownReason: (NIOSSLCertificate) -> CertificateRefusal?
 
     /// A handler to be right behind the one that encrypts.
-    init(behind encryption: NIOSSLClientHandler, isPinned: Bool = false, verifier: LeafAnchorVerifier? = nil) {
+    init(
+        behind encryption: NIOSSLClientHandler,
+        isPinned: Bool = false,
+        ownReason: @escaping (NIOSSLCertificate) -> CertificateRefusal? = { _ in nil }
+    ) {
         self.encryption = encryption
         self.isPinned = isPinned
-        self.verifier = verifier
+        self.ownReason = ownReason
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -94,6 +99,6 @@ final class CertificateRefusalHandler: ChannelInboundHandler {
         if isPinned, let found = CertificateFingerprint(of: certificate) {
             return context.fireErrorCaught(CertificateRefusal.otherFingerprint(found))
         }
-        context.fireErrorCaught(verifier?.refusal ?? CertificateRefusal(certificate, now: WallClock.system.now))
+        context.fireErrorCaught(ownReason(certificate) ?? CertificateRefusal(certificate, now: WallClock.system.now))
     }
 }

@@ -17,6 +17,9 @@ extension NIOSSLCertificate {
         extensionValue("2.5.29.19")?.dropFirst(2).starts(with: [1, 1, 0xFF]) ?? false
     }
 
+    /// Whether it counts as a CA in a CA file. Certificates of version 1 have no basic constraints.
+    var mayIssue: Bool { isCA || isSelfIssued || _extensions.isEmpty }
+
     /// Whether the extended key usage, if there is any, names servers or everything.
     var isForServers: Bool {
         guard let usage = extensionValue("2.5.29.37") else { return true }

@@ -60,26 +60,29 @@ final class TLSClient: Sendable {
     ) throws {
         let context = try makeContext()
         let identity = options.identity(of: host)
-        let verifier = makeVerifier(for: identity)
-        let handler =
-            try verifier?.makeHandler(context, indicating: identity.indicatedName)
-            ?? makeHandler(context, for: identity)
-        let isPinned = !options.fingerprints.isEmpty
-        let explainer = CertificateRefusalHandler(behind: handler, isPinned: isPinned, verifier: verifier)
+        let leaves = options.verification == .full ? prepared.withLock { $0.anchors?.leaves ?? [] } : []
+        let handler = try makeHandler(context, for: identity, leaves: leaves)
+        let explainer = CertificateRefusalHandler(behind: handler, isPinned: !options.fingerprints.isEmpty) {
+            leaves.contains($0) ? CertificateRefusal($0, unlessFor: identity) : nil
+        }
         try channel.pipeline.syncOperations.addHandler(handler, position: position)
         try channel.pipeline.syncOperations.addHandler(explainer, position: .after(handler))
     }
 
-    /// `nil` unless the CA file has the certificate of a server.
-    private func makeVerifier(for identity: ServerIdentity) -> LeafAnchorVerifier? {
-        let leaves = prepared.withLock { $0.anchors?.leaves ?? [] }
-        guard options.verification == .full, !leaves.isEmpty else { return nil }
-        return LeafAnchorVerifier(leaves, expecting: options.checksName ? identity : nil)
-    }
-
-    private func makeHandler(_ context: NIOSSLContext, for identity: ServerIdentity) throws -> NIOSSLClientHandler {
+    private func makeHandler(_ context: NIOSSLContext, for identity: ServerIdentity, leaves: [NIOSSLCertificate]) throws
+        -> NIOSSLClientHandler
+    {
         let name = identity.indicatedName
-        guard options.fingerprints.isEmpty else { return try makePinningHandler(context, indicating: name) }
+        guard options.fingerprints.isEmpty else {
+            let trusted = options.fingerprints.compactMap(CertificateFingerprint.init)
+            return try makePinningHandler(context, indicating: name) {
+                CertificateFingerprint(of: $0).map(trusted.contains) ?? false
+            }
+        }
+        guard leaves.isEmpty else {
+            let trusted = leaves.filter { !options.checksName || CertificateRefusal($0, unlessFor: identity) == nil }
+            return try makePinningHandler(context, indicating: name) { trusted.contains($0) }
+        }
         guard options.verification == .full, options.checksName else {
             return try NIOSSLClientHandler(context: context, serverHostname: name)
         }
@@ -95,12 +98,15 @@ final class TLSClient: Sendable {
         }
     }
 
-    /// Accepts only the certificates with the configured fingerprints. Only the first of a chain counts: the server
-    /// proves that it has the key of no other.
-    private func makePinningHandler(_ context: NIOSSLContext, indicating name: String?) throws -> NIOSSLClientHandler {
-        let trusted = options.fingerprints.compactMap(CertificateFingerprint.init)
-        return try NIOSSLClientHandler(context: context, serverHostname: name) { chain, promise in
-            let isTrusted = chain.first.flatMap(CertificateFingerprint.init).map(trusted.contains) ?? false
+    /// Accepts only some certificates. Only the first of a chain counts: the server proves that it has the key of no
+    /// other.
+    private func makePinningHandler(
+        _ context: NIOSSLContext,
+        indicating name: String?,
+        trusting isPinned: @escaping @Sendable (NIOSSLCertificate) -> Bool
+    ) throws -> NIOSSLClientHandler {
+        try NIOSSLClientHandler(context: context, serverHostname: name) { chain, promise in
+            let isTrusted = chain.first.map(isPinned) ?? false
             promise.succeed(isTrusted ? NIOSSLVerificationResult.certificateVerified : .failed)
         }
     }

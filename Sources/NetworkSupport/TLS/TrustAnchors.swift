@@ -13,7 +13,8 @@ import NIOSSL
 /// flag for partial chains.
 struct TrustAnchors: Equatable, Sendable {
     let certificates: [NIOSSLCertificate]
-    /// The certificates of servers that some CA has issued; see ``LeafAnchorVerifier``.
+    /// The usable certificates of a file without a CA, which are pinned. NIOSSL can replace the verification of
+    /// BoringSSL, but has no safe way to add to it.
     let leaves: [NIOSSLCertificate]
     private let intermediates: [NIOSSLCertificate]
 
@@ -21,13 +22,13 @@ struct TrustAnchors: Equatable, Sendable {
         self.certificates = certificates
         // BoringSSL checks neither the dates, nor the usage, nor the CA flag of such an anchor.
         let usable = certificates.filter { !$0.isSelfIssued && $0.isUsable(at: now) }
-        leaves = usable.filter { !$0.isCA || !$0.alternativeNames.isEmpty }
+        leaves = certificates.contains(where: \.mayIssue) ? [] : usable
         intermediates = usable.filter(\.isCA)
     }
 
     /// The certificates for BoringSSL. Those of servers are left out, since it would let them issue others.
     func makeTrustRoots() throws(LockError) -> NIOSSLTrustRoots {
-        let issuers = certificates.filter { $0.isSelfIssued || $0.isCA || $0.alternativeNames.isEmpty }
+        let issuers = certificates.filter(\.mayIssue)
         do {
             let trusted = try intermediates.flatMap(Self.addingTrustSettings)
             return .certificates(trusted + issuers.filter { !intermediates.contains($0) })

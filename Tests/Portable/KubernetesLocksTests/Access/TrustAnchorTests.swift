@@ -8,7 +8,7 @@ import Testing
 /// All stores share this code.
 @Suite struct TrustAnchorTests {
     private static let anchors: [[TestChain]] = [
-        [.intermediate], [.sibling, .intermediate], [.root, .intermediate], [.server], [.sibling, .server],
+        [.intermediate], [.sibling, .intermediate], [.root, .intermediate], [.server], [.siblingServer, .server],
         [.siblingServer, .intermediate],
     ]
 
