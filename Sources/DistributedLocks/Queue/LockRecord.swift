@@ -11,9 +11,21 @@ package struct LockRecord: Hashable, Sendable {
         let token: FencingToken
         /// Only for a status.
         let wallTime: UnixTime
+        /// How long the client's writes take. Offers and waiters last longer if they are slow.
+        let latency: Duration
 
-        package init(client: UInt64, stamp: RecordEntry.Stamp, token: FencingToken, wallTime: UnixTime) {
-            (self.client, self.stamp, self.token, self.wallTime) = (client, stamp, token, wallTime)
+        package init(
+            client: UInt64,
+            stamp: RecordEntry.Stamp,
+            token: FencingToken,
+            wallTime: UnixTime,
+            latency: Duration = .zero
+        ) {
+            self.client = client
+            self.stamp = stamp
+            self.token = token
+            self.wallTime = wallTime
+            self.latency = latency
         }
     }
 
@@ -37,7 +49,14 @@ package struct LockRecord: Hashable, Sendable {
     package subscript(owner: OwnerID) -> RecordEntry? { entries.first { $0.owner == owner } }
 
     /// All waiters together write at most once a second, so that the holder's renewals get through.
-    package var heartbeatInterval: Duration { .seconds(max(5, Set(waiters.lazy.map(\.client)).count)) }
+    package var heartbeatInterval: Duration { .seconds(max(5, waitingClients)) }
+
+    private var waitingClients: Int { Set(waiters.lazy.map(\.client)).count }
+
+    /// A waiter writes three times in its lifetime. All waiters together take at most a quarter of the time.
+    private func waiterLifetime(_ write: Write) -> Duration {
+        max(heartbeatInterval, write.latency * 4 * waitingClients) * 3
+    }
 
     /// Whether the first waiter could hold the name.
     package var canPromote: Bool {
@@ -62,7 +81,7 @@ package struct LockRecord: Hashable, Sendable {
         let index = entries.prefix { $0.owner != request.owner }.count
         (entries[index].client, entries[index].stamp) = (write.client, write.stamp)
         guard entries[index].state != .waiting else {
-            entries[index].lifetime = heartbeatInterval * 3
+            entries[index].lifetime = waiterLifetime(write)
             return .queued(place: entries[index].place, ahead: index - holders.count)
         }
         (entries[index].state, entries[index].lifetime) = (.held, ttl)
@@ -163,7 +182,10 @@ package struct LockRecord: Hashable, Sendable {
             guard let token = mark.token, token <= write.token else { return entry }
             (entry.mode, entry.token) = (mark.mode, token)
             guard entry.state == .waiting else { return entry }
-            (entry.state, entry.stamp, entry.lifetime) = (.offered, write.stamp, Self.offerTimeout)
+            entry.state = .offered
+            entry.stamp = write.stamp
+            // For this write, an acceptance that gets a conflict, and its retry.
+            entry.lifetime = max(Self.offerTimeout, write.latency * 3)
             entry.holder.heldSince = write.wallTime
             return entry
         }

@@ -10,6 +10,8 @@ struct APIRequest: Sendable {
 
     let verb: Verb
     var path: String
+    /// As a 404 names it.
+    var resource = "leases"
     var query: [String: String] = [:]
     var body: JSON?
     var priority = ConnectionPool.Priority.normal
@@ -32,26 +34,5 @@ struct APIRequest: Sendable {
         }
         let target = cluster.path + path + (options.isEmpty ? "" : "?" + options)
         return HTTPRequestHead(version: .http1_1, method: method, uri: target, headers: headers)
-    }
-
-    /// The error for a reply. `unreachable` is worth a retry.
-    func error(status: UInt, message: String, store: String) -> LockError {
-        let error: LockError =
-            switch status {
-            case 401:
-                .denied(store: store, reason: "the server rejects the credentials; renew the token or certificate")
-            case 403 where message.split(separator: "\"").contains("system:anonymous"):
-                .denied(store: store, reason: "the context has no credentials; give its user a token or a certificate")
-            // An admission controller or a quota answers with 403, too.
-            case 403 where message.split(separator: " ").contains("cannot"):
-                .denied(
-                    store: store,
-                    reason: "\(message); check the namespace, or add the verb \"\(verb)\" on leases to its Role"
-                )
-            case 403: .denied(store: store, reason: message)
-            case 408, 429, 500...: .unreachable(store: store, reason: message)
-            default: .storeFailed(store: store, reason: "cannot \(verb) the Lease: \(message)")
-            }
-        return error.caused(by: .server(code: "\(status)"))
     }
 }

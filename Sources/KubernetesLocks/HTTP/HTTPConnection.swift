@@ -16,7 +16,10 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
     }
 
     private struct State {
+        /// While the connection is being opened.
+        var opener: NIOLoopBound<ConnectionOpener>?
         var channel: (any Channel)?
+        var endpoint: Endpoint?
         var failure: ConnectionFailure?
         /// Of opening, or of the present request.
         var done = Latch<Void>()
@@ -40,36 +43,42 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
     var isOpen: Bool { state.withLock { $0.channel != nil } }
 
     func open(_ address: HostAddress, by dialer: any Dialer, until deadline: LeaseClock.Instant) async throws {
-        // The resolver answers on the event loop, which must still run then.
-        platform.tasks.begin()
+        let timeout = platform.clock.now.duration(to: deadline)
         platform.executor.onLoop { [self] in
-            dialer.resolve(.host(address)).whenComplete { [self] result in
-                platform.tasks.end()
-                do { dial(try platform.random.shuffled(result.get())[...], by: dialer) } catch { end(error) }
+            let opener = ConnectionOpener(
+                to: .host(address),
+                timeout: timeout,
+                tlsScheme: "https",
+                on: platform.dialing(by: dialer),
+                timers: timers,
+                receiver: TransportReceiver(onBytes: { _ in }, onEnd: { self.end($0) })
+            )
+            let bound = NIOLoopBound(opener, eventLoop: platform.executor.eventLoop)
+            let isWanted = state.withLock { state in
+                if state.failure == nil { state.opener = bound }
+                return state.failure == nil
             }
+            if isWanted { opener.start(opened) }
         }
         try await wait(until: deadline)
         if let failure = state.withLock({ $0.failure }) { throw failure }
     }
 
-    private func dial(_ endpoints: ArraySlice<Endpoint>, by dialer: any Dialer) {
-        guard let endpoint = endpoints.first, state.withLock({ $0.failure }) == nil else {
-            return end(SystemResolver.unknownHost)
-        }
-        dialer.open(endpoint, TransportReceiver(onBytes: { _ in }, onEnd: { self.end($0) })).whenComplete {
-            [self] result in
-            do {
-                let channel = try result.get().install([
-                    HTTPRequestEncoder(), ByteToMessageHandler(HTTPResponseDecoder()), self,
-                ])
-                let (failure, done) = state.withLock { state in
-                    state.channel = channel
-                    return (state.failure, state.done)
-                }
-                if let failure { end(failure) } else { done.open(()) }
-            } catch {
-                if endpoints.count > 1 { dial(endpoints.dropFirst(), by: dialer) } else { end(error) }
+    private func opened(_ result: Result<ConnectionOpener.Opened, ConnectionFailure>) {
+        do {
+            let winner = try result.get()
+            let endpoint = winner.endpoint
+            let decoder = ByteToMessageHandler(HTTPResponseDecoder())
+            let channel = try winner.transport.install([HTTPRequestEncoder(), decoder, self])
+            let (failure, done) = state.withLock { state in
+                state.opener = nil
+                state.channel = channel
+                state.endpoint = endpoint
+                return (state.failure, state.done)
             }
+            if let failure { end(failure) } else { done.open(()) }
+        } catch {
+            end(error)
         }
     }
 
@@ -140,10 +149,12 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
     func close() { end(Self.closed) }
 
     private func end(_ error: any Error) {
-        let (channel, done) = state.withLock { state in
-            state.failure = state.failure ?? ConnectionFailure(dialing: error, tlsScheme: "https")
-            return (state.channel.take(), state.done)
+        let failure = ConnectionFailure(dialing: error, tlsScheme: "https")
+        let (opener, channel, done) = state.withLock { state in
+            state.failure = state.failure ?? state.endpoint.map { failure.at("\($0)") } ?? failure
+            return (state.opener.take(), state.channel.take(), state.done)
         }
+        if let opener { platform.executor.onLoop { opener.value.stop() } }
         if let channel { platform.executor.onLoop { channel.close(promise: nil) } }
         done.open(())
     }

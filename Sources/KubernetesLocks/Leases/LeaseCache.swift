@@ -24,27 +24,15 @@ final class LeaseCache: Sendable {
         try take(await api.read(APIRequest(verb: .get, path: path(of: name))), of: name)
     }
 
+    func listRequest(_ query: [String: String]) -> APIRequest {
+        APIRequest(verb: .list, path: api.cluster.leases, query: query.merging(["limit": "64"]) { $1 })
+    }
+
     /// One page of Leases, without those that cannot be read, and the start of the next one.
-    func page(_ query: [String: String], by send: (APIRequest) async throws -> APIClient.Reply) async throws -> (
-        views: [LeaseView], next: String?
-    ) {
-        let reply = try await send(
-            APIRequest(verb: .list, path: api.cluster.leases, query: query.merging(["limit": "64"]) { $1 })
-        )
+    func page(in reply: APIClient.Reply) -> (views: [LeaseView], next: String?) {
         let objects = reply.body?["items"].elements.compactMap { try? LeaseObject($0) } ?? []
         let views = objects.map { view($0.annotation.name, $0, after: self[$0.annotation.name], reply.server) }
         return (views, reply.body?["metadata"]["continue"].string)
-    }
-
-    /// The view that is probably the latest, and so saves a read before a write.
-    func guess(_ name: LockName) -> LeaseView? {
-        let now = api.clock.now
-        guard let view = self[name], let object = view.object, view.server.sent.duration(to: now) < .seconds(60) else {
-            return nil
-        }
-        // Right after a release, a new request is as likely to come first as the next holder's acceptance.
-        let limit = object.annotation.record.entries.isEmpty ? Duration.seconds(1) : .milliseconds(50)
-        return object.wakes(client) || view.received.duration(to: now) < limit ? view : nil
     }
 
     func take(_ reply: APIClient.Reply, of name: LockName) throws(LockError) -> LeaseView {

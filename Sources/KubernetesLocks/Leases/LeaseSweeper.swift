@@ -4,50 +4,80 @@ import Synchronization
 
 /// Deletes idle Leases that this package has created. Those who create Leases do that, so no controller is needed.
 final class LeaseSweeper: Sendable {
+    private struct State {
+        /// Opens when the present sweep has ended.
+        var running: Latch<Void>?
+        var notBefore: LeaseClock.Instant?
+    }
+
+    private static let mostDeletions = 32
+    private static let pagesOfGroup = 4
+    private static let pauseAfterFullSweep = Duration.seconds(10)
+    private static let pauseAfterDenial = Duration.seconds(600)
+
     private let cache: LeaseCache
-    private let isDenied = Atomic(false)
-    /// The last sweep. Closing gives it a moment, or short commands would never complete one.
-    let done = Mutex<Latch<Void>?>(nil)
+    private let state = Mutex(State())
 
     private var api: APIClient { cache.api }
 
     init(_ cache: LeaseCache) { self.cache = cache }
 
+    /// One creation in eight sweeps one group.
     func leaseCreated() {
-        let (random, latch) = (api.platform.random, Latch<Void>())
-        guard random.next() % 8 == 0, !isDenied.load(ordering: .relaxed) else { return }
-        let isFree = done.withLock { done in
-            if done == nil || done?.current != nil { done = latch }
-            return done === latch
+        let random = api.platform.random
+        if random.next() % 8 == 0 { start(group: random.next() % LeaseObject.groups) }
+    }
+
+    /// A quota has refused a creation, so all groups are swept.
+    func quotaExceeded() { start(group: nil) }
+
+    /// Closing gives a sweep a moment, or short commands would never complete one.
+    func finish(until deadline: LeaseClock.Instant) async {
+        await state.withLock { $0.running }?.wait(until: deadline, on: api.clock)
+    }
+
+    private func start(group: UInt64?) {
+        let done = Latch<Void>()
+        let now = api.clock.now
+        let mayStart = state.withLock { state in
+            guard state.running == nil, state.notBefore ?? now <= now else { return false }
+            state.running = done
+            return true
         }
-        guard isFree else { return }
+        guard mayStart else { return }
         api.platform.tasks.start { [self] in
-            do { try await sweep(group: random.next() % LeaseObject.groups) } catch {
-                if case LockError.denied = error { isDenied.store(true, ordering: .relaxed) }
+            var pause = group == nil ? Self.pauseAfterFullSweep : .zero
+            do throws(APIFailure) {
+                try await sweep(group: group)
+            } catch {
+                if case .forbidden = error.kind { pause = Self.pauseAfterDenial }
             }
-            latch.open(())
+            state.withLock { $0 = State(running: nil, notBefore: api.clock.now.advanced(by: pause)) }
+            done.open(())
         }
     }
 
-    /// Deletes at most 32 Leases, from at most four pages.
-    func sweep(group: UInt64) async throws {
-        var (query, budget) = (["labelSelector": "\(LeaseObject.createdLabel)=\(group)"], 32)
-        for _ in 0..<4 where budget > 0 {
-            let (views, next) = try await cache.page(query) { try await api.send($0) }
-            for view in views
-            where budget > 0
-                && view.object?.isGarbage(at: view.server.date, margin: api.cluster.configuration.clockMargin) == true
-            {
+    /// Sweeps one group, or all.
+    func sweep(group: UInt64?) async throws(APIFailure) {
+        var query = ["labelSelector": LeaseObject.createdLabel + (group.map { "=\($0)" } ?? "")]
+        var budget = Self.mostDeletions
+        for _ in 0..<Self.pagesOfGroup * (group == nil ? Int(LeaseObject.groups) : 1) {
+            let page = cache.page(in: try await api.send(cache.listRequest(query)))
+            for view in page.views.filter(isGarbage).prefix(budget) {
                 try await delete(view)
                 budget -= 1
             }
-            guard let next else { return }
+            guard budget > 0, let next = page.next else { return }
             query["continue"] = next
         }
     }
 
+    private func isGarbage(_ view: LeaseView) -> Bool {
+        view.object?.isGarbage(at: view.server.date, margin: api.cluster.configuration.clockMargin) ?? false
+    }
+
     /// Deletes a Lease, unless it has changed.
-    func delete(_ view: LeaseView) async throws {
+    func delete(_ view: LeaseView) async throws(APIFailure) {
         guard let metadata = view.object?.metadata else { return }
         let body: JSON = ["preconditions": ["uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"]]]
         _ = try await api.send(APIRequest(verb: .delete, path: cache.path(of: view.name), body: body))

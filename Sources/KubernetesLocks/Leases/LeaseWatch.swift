@@ -9,7 +9,8 @@ protocol WatchReceiver: Sendable {
     /// Events may have been missed. Each Lease with this client's label follows.
     func watchBegan()
     func received(_ event: WatchEvent)
-    func watchFailed(_ error: LockError)
+    /// It has failed for a while. After a final failure, the receiver has to start it again.
+    func watchFailed(_ error: LockError, isFinal: Bool)
 }
 
 /// The one watch of a store, for the Leases that have its label. Events are only hints.
@@ -18,7 +19,7 @@ final class LeaseWatch: Sendable {
         var isRunning = false
         /// Set if the Role allows only a watch by name.
         var name: LockName?
-        var request: Task<Void, any Error>?
+        var request: Task<APIFailure?, Never>?
     }
 
     private let api: APIClient
@@ -40,53 +41,66 @@ final class LeaseWatch: Sendable {
     func restart() { state.withLock { $0.request }?.cancel() }
 
     private func run(_ receiver: some WatchReceiver) async {
-        var (backoff, failingSince) = (Backoff(random: api.platform.random), LeaseClock.Instant?.none)
-        var wasOutage = false
-        while state.withLock({ state in
-            state.isRunning = !receiver.names.isEmpty
-            return state.isRunning
-        }) {
+        var retries = RetryPolicy(isPatient: true, random: api.platform.random)
+        while keepsRunning(for: receiver) {
             let start = api.clock.now
+            let failure = await watch(receiver)
+            let now = api.clock.now
+            // A stream that has served for a while begins a new series.
+            if failure == nil || start.duration(to: now) > .seconds(10) { retries.reset() }
             var next = start.advanced(by: .seconds(1))
-            do {
-                do { try await watch(nil, receiver) } catch let error as LockError
-                    where error.cause == .server(code: "403")
-                {
-                    let names = receiver.names
-                    guard names.count == 1 else { throw error }
-                    try await watch(names.first, receiver)
+            if let failure {
+                if case .closed = failure.error { return }
+                let retryTime = retries.retryTime(after: failure, at: now)
+                let failingTime = retries.failingTime(at: now)
+                // One bad answer of a gateway must not end all waits.
+                if retryTime == nil, failingTime > .seconds(3) {
+                    state.withLock { $0.isRunning = false }
+                    return receiver.watchFailed(failure.error, isFinal: true)
                 }
-                failingSince = nil
-            } catch let error as LockError {
-                if case .closed = error { return }
-                let now = api.clock.now
-                // A stream that has served for a while begins a new series.
-                let isOtherKind = exchange(&wasOutage, with: error.isOutage) != error.isOutage
-                let since = isOtherKind || start.duration(to: now) > .seconds(10) ? now : failingSince ?? now
-                (next, failingSince) = (api.retryTime(after: error, since: since, .watch, &backoff) ?? next, since)
-                if since.duration(to: now) > .seconds(error.isOutage ? 15 : 3) {
-                    // After a refusal, the receiver starts it again.
-                    state.withLock { $0.isRunning = error.isOutage }
-                    receiver.watchFailed(error)
-                    guard error.isOutage else { return }
-                }
-            } catch {}
-            guard await api.platform.tasks.pause(for: api.clock.now.duration(to: next), on: api.clock) else { return }
+                if failingTime > .seconds(15) { receiver.watchFailed(failure.error, isFinal: false) }
+                next = retryTime ?? next
+            }
+            guard await api.platform.tasks.pause(for: now.duration(to: next), on: api.clock) else { return }
         }
     }
 
-    private func watch(_ name: LockName?, _ receiver: some WatchReceiver) async throws {
+    private func keepsRunning(for receiver: some WatchReceiver) -> Bool {
+        state.withLock { state in
+            state.isRunning = !receiver.names.isEmpty
+            return state.isRunning
+        }
+    }
+
+    /// Watches by label; by name if the Role allows only that.
+    private func watch(_ receiver: some WatchReceiver) async -> APIFailure? {
+        let failure = await watch(nil, receiver)
+        let names = receiver.names
+        guard failure?.error.cause == .server(code: "403"), names.count == 1 else { return failure }
+        return await watch(names.first, receiver)
+    }
+
+    /// Returns `nil` if the server or ``restart()`` has ended the request.
+    private func watch(_ name: LockName?, _ receiver: some WatchReceiver) async -> APIFailure? {
         let selector = name?.leaseSelector ?? ["labelSelector": LeaseObject.wakeLabel(of: client)]
-        let task = Task(executorPreference: api.platform.executor) { [self] in
-            try await api.watch(selector) { [self] event in
-                switch event {
-                case nil: receiver.watchBegan()
-                case .failed?: restart()
-                case let event?: receiver.received(event)
+        let task = Task(executorPreference: api.platform.executor) { [self] () -> APIFailure? in
+            do throws(APIFailure) {
+                try await api.watch(selector) { [self] event in
+                    switch event {
+                    case nil: receiver.watchBegan()
+                    case .failed?: restart()
+                    case let event?: receiver.received(event)
+                    }
                 }
+                return nil
+            } catch {
+                return Task.isCancelled ? nil : error
             }
         }
-        state.withLock { ($0.request, $0.name) = (task, name) }
-        try await task.value
+        state.withLock { state in
+            state.request = task
+            state.name = name
+        }
+        return await task.value
     }
 }

@@ -60,7 +60,8 @@ struct LeaseObject: Sendable {
         let times = metadata["managedFields"].elements
             .filter { $0["fieldsV1"]["f:spec"] != .null && $0["manager"].string != Self.userAgent }
             .compactMap { UnixTime($0["time"]) }
-        let seconds = Int32(clamping: spec["leaseDurationSeconds"].integer ?? .max)
+        // client-go takes a Lease without a duration at once.
+        let seconds = Int32(clamping: spec["leaseDurationSeconds"].integer ?? 0)
         let write = "\(spec["renewTime"].string ?? "") \(seconds)".utf8.digest
         entry.stamp = .init(write: write, time: times.max().map { $0 + .seconds(1) })
         (entry.state, entry.lifetime) = (.foreign, .seconds(seconds))

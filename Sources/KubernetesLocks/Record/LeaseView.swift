@@ -2,6 +2,14 @@ import DistributedLocks
 
 /// A version of a lock, and when its entries expire on this client's clock. The server expires nothing.
 struct LeaseView: Sendable {
+    /// The life of one entry on this client's clock.
+    private struct Life {
+        let stamp: RecordEntry.Stamp
+        /// About when its write was sent. Exclusion does not depend on it.
+        let start: LeaseClock.Instant
+        var end: LeaseClock.Instant
+    }
+
     private static let arrivalGap = Duration.milliseconds(30)
 
     let name: LockName
@@ -9,7 +17,7 @@ struct LeaseView: Sendable {
     let object: LeaseObject?
     let server: ServerClock
     let received: LeaseClock.Instant
-    private var expiries: [OwnerID: (stamp: RecordEntry.Stamp, end: LeaseClock.Instant)] = [:]
+    private var lives: [OwnerID: Life] = [:]
 
     /// An entry expires when it was seen unchanged for its lifetime. The server's clock can shorten that; for a holder
     /// only with `margin`, and only if there is no recent view.
@@ -21,21 +29,28 @@ struct LeaseView: Sendable {
         margin: Duration?,
         at now: LeaseClock.Instant
     ) {
-        (self.name, self.object, self.server, received) = (name, object, server, now)
+        self.name = name
+        self.object = object
+        self.server = server
+        received = now
         let margin = margin.flatMap { margin in
             last.map { $0.received.duration(to: now) <= margin } == true ? nil : margin
         }
         let time = server.earliest(at: now)
         for entry in annotation.record.entries {
-            if let known = last?.expiries[entry.owner], known.stamp == entry.stamp {
-                expiries[entry.owner] = known
+            if let known = last?.lives[entry.owner], known.stamp == entry.stamp {
+                lives[entry.owner] = known
                 continue
             }
             var rest = entry.lifetime
             if let start = entry.stamp.time, let margin = entry.isWorking ? margin : .zero {
                 rest -= min(rest, max(.zero, time - start - margin))
             }
-            expiries[entry.owner] = (entry.stamp, now.advanced(by: rest))
+            var age = max(.zero, time - (entry.stamp.time ?? time))
+            // Whatever the clocks of the servers say, the write was stored after the last view.
+            if let last { age = min(age, last.received.duration(to: now) + .seconds(1)) }
+            let start = now.advanced(by: .zero - age)
+            lives[entry.owner] = Life(stamp: entry.stamp, start: start, end: now.advanced(by: rest))
         }
     }
 
@@ -46,12 +61,31 @@ struct LeaseView: Sendable {
         return annotation
     }
 
-    func expiry(of entry: RecordEntry) -> LeaseClock.Instant { expiries[entry.owner]?.end ?? received }
+    func expiry(of entry: RecordEntry) -> LeaseClock.Instant { lives[entry.owner]?.end ?? received }
+
+    /// The time since an entry was written; up to two seconds too short.
+    func age(of entry: RecordEntry, at now: LeaseClock.Instant) -> Duration {
+        (lives[entry.owner]?.start ?? received).duration(to: now)
+    }
+
+    func hasOffer(for client: UInt64) -> Bool {
+        annotation.record.holders.contains { $0.state == .offered && $0.client == client }
+    }
+
+    /// Whether a write without a read is worth trying.
+    func isProbablyLatest(for client: UInt64, at now: LeaseClock.Instant) -> Bool {
+        guard let object, server.sent.duration(to: now) < .seconds(60) else { return false }
+        // After a slow reply a read costs little, and bounds the server's clock more closely.
+        guard server.roundTrip < .seconds(1) else { return false }
+        // Right after a release, a new request is as likely to come first as the next holder's acceptance.
+        let limit = object.annotation.record.entries.isEmpty ? Duration.seconds(1) : .milliseconds(50)
+        return object.wakes(client) || received.duration(to: now) < limit
+    }
 
     /// Keeps waiters and offers at least until then.
     mutating func spareWaiters(until end: LeaseClock.Instant) {
         for entry in annotation.record.entries where entry.isQueued && expiry(of: entry) < end {
-            expiries[entry.owner]?.end = end
+            lives[entry.owner]?.end = end
         }
     }
 
@@ -97,22 +131,5 @@ struct LeaseView: Sendable {
         // If a later waiter had to make an offer, the first one is probably dead.
         let own = Set(record.waiters.filter { waiting.contains($0.owner) }.map(\.stamp))
         return record.holders.filter { $0.state == .offered && own.contains($0.stamp) }.map(expiry).min()
-    }
-
-    /// Whether waiters have to pause, since their writes may be why a renewal is overdue.
-    ///
-    /// A dead holder and a detached lease look the same, so there are only two short pauses. The second one also holds
-    /// back withdrawals, whose clients may not stay for it.
-    func yieldsToHolder(isWithdrawal: Bool, at now: LeaseClock.Instant) -> Bool {
-        annotation.record.holders.contains { holder in
-            // The server's clock is too coarse for shorter leases.
-            guard holder.state == .held, holder.lifetime >= .seconds(5), let time = holder.stamp.time else {
-                return false
-            }
-            let (age, length) = (server.latest(at: now) - time - .seconds(1), min(.seconds(4), holder.lifetime / 4))
-            return (isWithdrawal ? [2] : [3, 2]).map { holder.lifetime / $0 }.contains {
-                $0 <= age && age < $0 + length
-            }
-        }
     }
 }

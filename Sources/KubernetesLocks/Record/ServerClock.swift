@@ -7,6 +7,8 @@ struct ServerClock: Sendable {
     let sent: LeaseClock.Instant
     let received: LeaseClock.Instant
 
+    var roundTrip: Duration { sent.duration(to: received) }
+
     func earliest(at now: LeaseClock.Instant) -> UnixTime { date + received.duration(to: now) * 0.99 }
     func latest(at now: LeaseClock.Instant) -> UnixTime { date + (.seconds(1) + sent.duration(to: now) * 1.01) }
 }

@@ -9,8 +9,7 @@ enum WatchEvent: Sendable {
     /// A bookmark, or a Lease that cannot be read.
     case other
 
-    init(_ line: some Sequence<UInt8>) {
-        let json = JSON(parsing: line) ?? .null
+    init(_ json: JSON) {
         switch json["type"].string {
         case "ADDED", "MODIFIED": self = (try? .changed(LeaseObject(json["object"]))) ?? .other
         case "DELETED": self = (try? .gone(LeaseObject(json["object"]))) ?? .other

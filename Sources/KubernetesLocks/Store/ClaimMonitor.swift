@@ -20,7 +20,8 @@ final class ClaimMonitor: Sendable {
     }
 
     private struct Interest {
-        var held: Set<OwnerID> = []
+        /// In the order of their grants.
+        var held: [OwnerID] = []
         var waiting: Set<OwnerID> = []
         var observers: [Observer] = []
         var timer: Timers.Ticket?
@@ -61,9 +62,11 @@ final class ClaimMonitor: Sendable {
         let (value, isNew) = update(claim.name) { interest, state in
             let value = body(&state.table)
             interest.waiting.remove(claim.owner)
-            if state.table[claim.owner]?.signals != nil { return (value, interest.held.insert(claim.owner).inserted) }
-            interest.held.remove(claim.owner)
-            return (value, false)
+            let isHeld = state.table[claim.owner]?.signals != nil
+            let isNew = isHeld && !interest.held.contains(claim.owner)
+            if isNew { interest.held.append(claim.owner) }
+            if !isHeld { interest.held.removeAll { $0 == claim.owner } }
+            return (value, isNew)
         }
         guard isNew else { return value }
         api.timers.schedule(at: api.clock.now.advanced(by: Self.watchDelay)) { [self] in
@@ -101,7 +104,9 @@ final class ClaimMonitor: Sendable {
     func close() -> [LockClaim] {
         let (ended, interests) = state.withLock { ($0.table.close(), exchange(&$0.interests, with: [:])) }
         ended.announce(.closed) { _ in }
-        for observer in interests.values.flatMap(\.observers) { observer.signal?.raise() }
+        for (_, interest) in interests.sorted(by: { $0.key < $1.key }) {
+            for observer in interest.observers { observer.signal?.raise() }
+        }
         return ended.toRelease
     }
 
@@ -126,7 +131,8 @@ final class ClaimMonitor: Sendable {
             interest.timer = (ends + [check].compactMap(\.self)).filter { now < $0 }.min().map {
                 api.timers.schedule(at: $0) { self.review(name) }
             }
-            return (check == now, !interest.held.isSubset(of: record.holders.filter { $0.state == .held }.map(\.owner)))
+            let stillHeld = Set(record.holders.filter { $0.state == .held }.map(\.owner))
+            return (check == now, !stillHeld.isSuperset(of: interest.held))
         }
         for observer in changed { observer.signal?.raise() }
         for signal in awaited { signal.raise() }
@@ -163,7 +169,7 @@ final class ClaimMonitor: Sendable {
 }
 
 extension ClaimMonitor: WatchReceiver {
-    var names: [LockName] { state.withLock { Array($0.interests.keys) } }
+    var names: [LockName] { state.withLock { $0.interests.keys.sorted() } }
 
     /// A Lease that has lost its label meanwhile sends no event.
     func watchBegan() {
@@ -189,13 +195,13 @@ extension ClaimMonitor: WatchReceiver {
     }
 
     /// Without events, waiters would miss their turns.
-    func watchFailed(_ error: LockError) {
-        if !error.isOutage {
+    func watchFailed(_ error: LockError, isFinal: Bool) {
+        if isFinal {
             api.timers.schedule(at: api.clock.now.advanced(by: .seconds(30))) { [self] in
                 if let name = names.first { watch.start(for: name, self) }
             }
         }
-        if let waiters, waiters.hasWaiters, !error.isOutage { return waiters.failWaiters(error) { _ in true } }
+        if let waiters, waiters.hasWaiters, isFinal { return waiters.failWaiters(error) { _ in true } }
         guard !state.withLock({ exchange(&$0.hasWarned, with: true) }) else { return }
         api.platform.logger.warning("the watch fails, so changes are noticed late: \(error)")
     }

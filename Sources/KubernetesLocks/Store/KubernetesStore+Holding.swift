@@ -4,15 +4,22 @@ import NetworkSupport
 extension KubernetesStore {
     /// Extends leases, with one write for each name; see `LockStore.renew`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
-        await withTaskGroup(of: (Int, Renewal).self) { group in
-            for (index, request) in requests.enumerated() { group.addTask { (index, await self.renew(request)) } }
+        // A contended name holds back the answers for the others.
+        let limit = (requests.map(\.ttl).min() ?? .zero) / 4
+        return await withTaskGroup(of: (Int, Renewal).self) { group in
+            for (index, request) in requests.enumerated() {
+                group.addTask { (index, await self.renew(request, competesFor: limit)) }
+            }
             return await group.reduce(into: []) { $0.append($1) }.sorted { $0.0 < $1.0 }.map(\.1)
         }
     }
 
-    private func renew(_ request: RenewalRequest) async -> Renewal {
+    private func renew(_ request: RenewalRequest, competesFor limit: Duration = .zero) async -> Renewal {
         do {
-            let (loss, sent) = try await change(request.claim.name) { annotation, write, _ in
+            let (loss, sent) = try await change(request.claim.name, .renewal(competesFor: limit)) {
+                annotation,
+                write,
+                _ in
                 annotation.record.renew(request.claim.owner, ttl: request.ttl, write)
             }
             guard let loss else {
@@ -47,7 +54,7 @@ extension KubernetesStore {
     /// Downgrades the writer, or upgrades the only reader; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         // A downgrade also undoes an upgrade that is still in flight.
-        try await change(claim.name, mode == .shared ? .release : .holding) { annotation, write, _ in
+        try await change(claim.name, mode == .shared ? .downgrade : .holding) { annotation, write, _ in
             try annotation.record.setMode(mode, of: claim.owner, write)
         }.value
     }

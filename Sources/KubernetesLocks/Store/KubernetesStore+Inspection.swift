@@ -8,7 +8,9 @@ extension KubernetesStore {
 
     /// The holders and waiters of `name`; see `LockStore.status`.
     public func status(of name: LockName) async throws -> LockStatus {
-        try await cache.read(name).status(at: clock.now)
+        let view = try await cache.read(name)
+        try await namespace.check(hasLeases: view.object != nil)
+        return view.status(at: clock.now)
     }
 
     /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
@@ -31,8 +33,11 @@ extension KubernetesStore {
         guard observers.count < Self.mostObservers || observers[cache.client] != nil,
             observerDenial.withLock({ $0 }).map({ $0.duration(to: now) > Self.observation }) ?? true
         else { return false }
+        // Polling for a moment is better than waiting for the holder.
+        let quiet = QuietPeriod(latency: writer.latency.high, isWithdrawal: false)
+        guard !quiet.isOn(in: view, at: now) else { return false }
         do {
-            return try await change(view.name, .waiting) { annotation, write, _ in
+            return try await change(view.name, .observing) { annotation, write, _ in
                 annotation.observers[write.client] = end + Self.observation
                 return annotation.observers.count <= Self.mostObservers
                     || annotation.observers.removeValue(forKey: write.client) == nil
@@ -47,7 +52,8 @@ extension KubernetesStore {
     public func list() async throws -> [LockStatus] {
         var (all, query) = ([LockStatus](), [String: String]())
         while true {
-            let (views, next) = try await cache.page(query) { try await api.read($0) }
+            let (views, next) = cache.page(in: try await api.read(cache.listRequest(query)))
+            try await namespace.check(hasLeases: !views.isEmpty)
             all += views.map { $0.status(at: clock.now) }.filter { !$0.isIdle }
             guard let next, next != query["continue"] else { return all.sorted { $0.name < $1.name } }
             query["continue"] = next
@@ -64,7 +70,7 @@ extension KubernetesStore {
 extension KubernetesStore: ChangeWatching {
     package func watch(_ name: LockName?, onChange: @escaping @Sendable () -> Void) async throws {
         let seen = Mutex<[LockName: (holders: [RecordEntry], waiters: [OwnerID])]>([:])
-        try await api.watch(name?.leaseSelector ?? [:]) { event in
+        let onEvent: @Sendable (WatchEvent?) -> Void = { event in
             switch event {
             case .changed(let object):
                 // The heartbeats of waiters change no status.
@@ -75,6 +81,11 @@ extension KubernetesStore: ChangeWatching {
             case .failed, .other, nil: break
             }
             onChange()
+        }
+        do throws(APIFailure) {
+            try await api.watch(name?.leaseSelector ?? [:], onEvent: onEvent)
+        } catch {
+            throw error.thrown
         }
     }
 }

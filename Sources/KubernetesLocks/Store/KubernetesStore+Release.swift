@@ -15,13 +15,16 @@ extension KubernetesStore {
             }
             // Not earlier: the caller may be the body that this cancels.
             defer { entry?.endAttachments(.ended) }
+            await awaitCredentials()
             return try await result(of: remove(claim, keptFor: kept), claim.name).value
         }
     }
 
-    func remove(_ claim: LockClaim, keptFor time: Duration?) -> LeaseChange<ClaimRemoval> {
+    func remove(_ claim: LockClaim, keptFor time: Duration?, until deadline: LeaseClock.Instant? = nil)
+        -> SubmittedChange<ClaimRemoval>
+    {
         let end = time.map(clock.now.advanced(by:))
-        return writer.submit(claim.name, .release) { [clock] annotation, write, earlier in
+        return writer.submit(claim.name, .release(claim.owner, until: deadline)) { [clock] annotation, write, earlier in
             let rest = end.map(clock.now.duration(to:)) ?? .zero
             let removal =
                 rest > .zero

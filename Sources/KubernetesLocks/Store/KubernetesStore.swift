@@ -23,6 +23,7 @@ public final class KubernetesStore: LockStore {
     let writer: LeaseWriter
     let monitor: ClaimMonitor
     let waiters: QueueClient
+    let namespace: NamespaceCheck
     /// When an observer was last denied its registration.
     let observerDenial = Mutex<LeaseClock.Instant?>(nil)
     private let shutdown: StoreShutdown
@@ -69,7 +70,10 @@ public final class KubernetesStore: LockStore {
     init(_ api: APIClient, _ wallClock: WallClock) {
         var capabilities = StoreCapabilities.leasedQueue
         capabilities.lifetime = .expiring(.seconds(1) ... .seconds(30 * 86_400))
-        (self.api, self.capabilities, cache) = (api, capabilities, LeaseCache(api))
+        self.api = api
+        self.capabilities = capabilities
+        cache = LeaseCache(api)
+        namespace = NamespaceCheck(api)
         writer = LeaseWriter(cache, wallClock: wallClock)
         monitor = ClaimMonitor(writer)
         let heartbeats = LeaseHeartbeats(writer: writer, monitor: monitor)
@@ -88,43 +92,57 @@ public final class KubernetesStore: LockStore {
     }
 
     private func releaseAll() async {
+        writer.beginClosing()
         let deadline = await waiters.close(closeHolders: monitor.close) { [self] claim, kept, deadline in
             guard api.health.isConnected else { return false }
-            return (try? await remove(claim, keptFor: kept).value(until: deadline, api.timers)) != nil
+            return (try? await remove(claim, keptFor: kept, until: deadline).outcome().get()) != nil
         }
-        await writer.sweeper.done.withLock { $0 }?.wait(until: deadline, on: clock)
+        await writer.sweeper.finish(until: deadline)
     }
 
     private func disconnect() {
+        writer.close()
         api.close()
-        writer.hurryAll()
+    }
+
+    /// Whether the server has served a request just now.
+    var isAnswering: Bool { api.health.lastAnswer.map { $0.duration(to: clock.now) < .seconds(2) } ?? false }
+
+    func effort(for waitLimit: WaitLimit) -> AcquireEffort {
+        AcquireEffort(waitLimit, now: clock.now, requestTimeout: api.cluster.configuration.requestTimeout)
+    }
+
+    /// A plugin may take longer than a request, so it runs before the timeout begins. The request reports its error.
+    func awaitCredentials() async { _ = try? await api.credentials.credentials() }
+
+    /// The error of a change, for users.
+    func translate(_ error: any Error, _ name: LockName) -> any Error {
+        guard let failure = error as? RequestFailure else { return error }
+        guard failure == .overdue else { return failure.lockError(store: label) }
+        let reason =
+            isAnswering
+            ? "no write to the Lease \(name.leaseName) has succeeded in time; writes are slow, or too many clients use it"
+            : "\(api.cluster.address): no answer in time"
+        return LockError.unreachable(store: label, reason: reason)
     }
 
     /// Waits for a change of a Lease, with errors for users.
-    func result<Value>(of change: LeaseChange<Value>, _ name: LockName) async throws -> (
+    func result<Value>(of change: SubmittedChange<Value>, _ name: LockName) async throws -> (
         value: Value, sent: LeaseClock.Instant
     ) {
         do {
-            // A plugin may take longer than a request.
-            _ = try? await api.credentials.credentials()
-            let result = try await change.value(until: api.deadline, api.timers)
+            let result = try await change.outcome().get()
             monitor.review(name)
             return result
-        } catch let failure as RequestFailure {
-            guard let last = api.health.server?.received, last.duration(to: clock.now) < .seconds(2) else {
-                throw failure.lockError(store: label)
-            }
-            throw LockError.unreachable(
-                store: label,
-                reason:
-                    "no write to the Lease \(name.leaseName) has succeeded in time; too many clients may be using it"
-            )
+        } catch {
+            throw translate(error, name)
         }
     }
 
     func change<Value>(_ name: LockName, _ purpose: ChangePurpose = .holding, _ body: @escaping LeaseChange<Value>.Body)
         async throws -> (value: Value, sent: LeaseClock.Instant)
     {
+        await awaitCredentials()
         try Task.checkCancellation()
         return try await result(of: writer.submit(name, purpose, body), name)
     }
@@ -135,8 +153,7 @@ extension KubernetesStore: Reconnecting {
 
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
         _ = try await api.credentials.credentials()
-        let effort = AcquireEffort(waitLimit, now: clock.now, requestTimeout: api.cluster.configuration.requestTimeout)
-        try await api.connect(effort.connectionWait(at: clock.now))
+        try await api.connect(effort(for: waitLimit).connectionWait(at: clock.now))
     }
 
     /// The errors of a failover are all `unreachable`.

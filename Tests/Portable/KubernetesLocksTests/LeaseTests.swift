@@ -114,14 +114,32 @@ import Testing
         #expect(try states == ["2 held", "3 offered"])
     }
 
-    @Test mutating func `Waiters pause twice for an overdue renewal`() throws {
+    @Test(arguments: [(0, false, 10..<18), (0, true, 14..<18), (3, false, 8..<22), (5, true, 8..<25)])
+    mutating func `Waiters pause for an overdue renewal, and longer if writes are slow`(
+        latency: Int,
+        isWithdrawal: Bool,
+        expected: Range<Int>
+    ) throws {
         try ask(1)
-        for (isWithdrawal, expected) in [(false, [10, 11, 12, 13, 15, 16, 17, 18]), (true, [15, 16, 17, 18])] {
-            let seconds = try (0..<40).filter {
-                try view(at: $0).yieldsToHolder(isWithdrawal: isWithdrawal, at: instant($0))
-            }
-            #expect(seconds == expected)
-        }
+        let quiet = QuietPeriod(latency: .seconds(latency), isWithdrawal: isWithdrawal)
+        #expect(try (0..<40).filter { try quiet.isOn(in: view(at: $0), at: instant($0)) } == Array(expected))
+    }
+
+    @Test mutating func `An offer that has outlived its time is accepted with a new token`() throws {
+        for number in 1...3 as ClosedRange<UInt64> { try ask(number) }
+        let first = owner(1)
+        try write { annotation, _ in annotation.record.remove(first) }
+        var annotation = try view().annotation
+        let later = Self.start + .seconds(60)
+        let token = try LeaseObject(json).nextToken(at: later)
+        let write = LockRecord.Write(client: 2, stamp: .init(write: 9, time: later), token: token, wallTime: later)
+        #expect(try annotation.ask(claimant(2), write, store: "s") == .granted(token))
+    }
+
+    @Test mutating func `A foreign holder without a duration has expired`() throws {
+        json["spec"] = ["holderIdentity": "gone"]
+        try ask(1)
+        #expect(try states == ["1 held"])
     }
 
     @Test mutating func `The server's clock ends a holder only for a newcomer, and after the margin`() throws {

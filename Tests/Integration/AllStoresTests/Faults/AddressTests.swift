@@ -16,27 +16,21 @@ import Testing
     func `A name whose first address is no good works by the second`(_ store: TestedStore, _ bad: BadServer)
         async throws
     {
-        try await store.withServer { target in
+        // HTTP has no greeting, so only TLS shows that an address is good.
+        try await store.withServer(store == .kubernetes ? .direct : ServerNeeds()) { target in
             let port = try Descriptors.freePort()
             let resolver = try FixedResolver("localhost", ("127.0.0.2", port), ("127.0.0.1", target.port))
-            let hasIssue = Scenario.severalAddresses.knownIssue(on: store) != nil && bad != .refuses
             // One attempt may take half a minute.
             var client = named
-            if !hasIssue {
-                client.lease = .seconds(600)
-                client.requestTimeout = .seconds(60)
-            }
-            func lockOnce() async throws {
+            client.lease = .seconds(600)
+            client.requestTimeout = .seconds(60)
+            try await bad.serve(at: "127.0.0.2", port) {
                 try await target.withService(client, resolver: resolver) { service in
                     // A request that does not wait tries each address once, and no attempt has to time out.
                     let start = ContinuousClock.now
                     try await service.lock("job").expectFree()
                     #expect(ContinuousClock.now - start < .seconds(15))
                 }
-            }
-            try await bad.serve(at: "127.0.0.2", port) {
-                guard hasIssue else { return try await lockOnce() }
-                try await Scenario.severalAddresses.allowingKnownIssue(on: store, lockOnce)
             }
         }
     }
@@ -110,9 +104,7 @@ import Testing
                     #expect(bad == .silent || text.contains("localhost:1"), "\(text)")
                     // An attempt that has not ended has no reason yet.
                     let isOpen = bad == .silent && store != .zookeeper
-                    try await Scenario.missingServer.allowingKnownIssue(on: store) {
-                        #expect(text.contains(isOpen ? "localhost:1" : "localhost:1 (127.0.0.2): "), "\(text)")
-                    }
+                    #expect(text.contains(isOpen ? "localhost:1" : "localhost:1 (127.0.0.2): "), "\(text)")
                 }
             }
         }
@@ -137,9 +129,7 @@ import Testing
                 let error = await LockError.thrown { try await service.lock("job").acquire() }
                 #expect(error?.cause == .system(errno: ECONNREFUSED))
                 #expect(ContinuousClock.now - again >= .seconds(1))
-                try await Scenario.missingServer.allowingKnownIssue(on: store) {
-                    #expect(error?.description.contains("gave up after connect-wait=1s") == true, "\(error as Any)")
-                }
+                #expect(error?.description.contains("gave up after connect-wait=1s") == true, "\(error as Any)")
             }
         }
     }

@@ -58,8 +58,6 @@ import Testing
             for bad in [BadServer.silent, .hangsUp, .nonsense] {
                 let port = try Descriptors.freePort()
                 let resolver = try FixedResolver("localhost", ("127.0.0.2", port), ("127.0.0.1", target.port))
-                var hasty = client
-                if store == .kubernetes { hasty.requestTimeout = .seconds(5) }
                 try await bad.serve(at: "127.0.0.2", port) {
                     if Scenario.severalHosts.obstacle(on: store) == nil, bad != .nonsense {
                         var listing = client
@@ -68,10 +66,8 @@ import Testing
                             try await $0.lock("job").waitForTurn(within: .seconds(80))
                         }
                     }
-                    try await Scenario.severalAddresses.allowingKnownIssue(on: store) {
-                        try await target.withService(hasty, resolver: resolver) {
-                            try await $0.lock("job").expectFree()
-                        }
+                    try await target.withService(client, resolver: resolver) {
+                        try await $0.lock("job").expectFree()
                     }
                 }
             }

@@ -6,8 +6,7 @@ import Testing
 
 @Suite struct ScenarioTableTests {
     private func cell(_ scenario: Scenario, _ store: TestedStore) -> String {
-        if let obstacle = scenario.obstacle(on: store) { return "no: \(obstacle)" }
-        return scenario.knownIssue(on: store).map { "known issue: \($0)" } ?? "yes"
+        scenario.obstacle(on: store).map { "no: \($0)" } ?? "yes"
     }
 
     @Test func `The table in the documentation is the one that the tests follow`() throws {

@@ -10,7 +10,7 @@ extension FuzzTarget {
         if let annotation = try? Annotation(parsing: text) {
             try require(Annotation(parsing: annotation.text) == annotation, "an annotation is read as written")
         }
-        guard case .changed(let object) = WatchEvent(bytes) else { return }
+        guard case .changed(let object) = WatchEvent(JSON(parsing: bytes) ?? .null) else { return }
         let server = ServerClock(date: time, sent: now, received: now)
         let view = LeaseView(object.annotation.name, object, after: nil, server: server, margin: .seconds(10), at: now)
         let write = LockRecord.Write(

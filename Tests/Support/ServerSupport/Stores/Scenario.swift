@@ -1,5 +1,3 @@
-import Testing
-
 /// The faults that every store has to survive; `AllStoresTests/Faults` has their tests, and docs/architecture.md the
 /// table. This file is the one place that exempts a store from a scenario.
 enum Scenario: String, CaseIterable, Sendable {
@@ -29,21 +27,5 @@ enum Scenario: String, CaseIterable, Sendable {
         case (.kubernetes, .severalHosts): "a kubeconfig names one server"
         default: nil
         }
-    }
-
-    /// A fault of a store that its tests find, and that has not been fixed.
-    func knownIssue(on store: TestedStore) -> String? {
-        switch (store, self) {
-        case (.kubernetes, .missingServer): "errors name neither the IP address nor `connect-wait`"
-        case (.kubernetes, .severalAddresses): "it goes on to the next address only if the first refuses"
-        default: nil
-        }
-    }
-
-    /// Runs the part of a test that a ``knownIssue(on:)`` can fail.
-    func allowingKnownIssue(on store: TestedStore, _ body: () async throws -> Void) async throws {
-        guard let issue = knownIssue(on: store) else { return try await body() }
-        // The client shuffles the addresses of a name.
-        await withKnownIssue("\(issue)", isIntermittent: self == .severalAddresses) { try await body() }
     }
 }

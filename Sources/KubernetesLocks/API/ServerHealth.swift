@@ -1,0 +1,94 @@
+import DistributedLocks
+import NetworkSupport
+
+/// What a client knows of its server, and what each failure means in that light: a value without I/O.
+struct ServerHealth: Sendable {
+    /// A denial so soon after an outage probably comes from a server that is starting.
+    private static let startTime = Duration.seconds(10)
+
+    private(set) var isConnected = false
+    private(set) var hasBeenConnected = false
+    private(set) var lastOutage: LeaseClock.Instant?
+    /// When the server has last served a request other than a watch.
+    private(set) var lastAnswer: LeaseClock.Instant?
+    /// The last `Retry-After`.
+    private var throttle: (since: LeaseClock.Instant, time: Duration, error: LockError)?
+    private var lastWarning: LeaseClock.Instant?
+
+    mutating func connected() {
+        isConnected = true
+        hasBeenConnected = true
+    }
+
+    mutating func answered(at now: LeaseClock.Instant) { lastAnswer = now }
+
+    /// A connection could not be opened, or has failed after that.
+    mutating func connectionFailed(
+        _ cause: ConnectionFailure,
+        wasOpen: Bool,
+        store: String,
+        at now: LeaseClock.Instant
+    ) -> APIFailure {
+        isConnected = wasOpen
+        lastOutage = now
+        var cause = cause
+        // The advice about TLS names options that this URL does not have.
+        if cause.kind == .unusable,
+            cause.reason.split(separator: " ").contains(where: { ["certificate", "TLS"].contains($0) })
+        {
+            cause.reason = cause.reason.prefix { $0 != ";" } + "; check the cluster's address and certificates"
+        }
+        var failure = APIFailure(.final, cause.lockError(store: store))
+        failure.mayTakeEffect = wasOpen
+        if hasBeenConnected, failure.error.isOutage {
+            failure.kind = .outage
+        } else if cause.kind == .passing {
+            failure.kind = .neverConnected
+        }
+        return failure
+    }
+
+    /// The server has answered with an error.
+    mutating func refused(_ request: APIRequest, _ refusal: APIRefusal, store: String, at now: LeaseClock.Instant)
+        -> APIFailure
+    {
+        var failure = APIFailure(.final, refusal.error(of: request.verb, store: store))
+        failure.mayTakeEffect = refusal.mayTakeEffect
+        let mayBeStarting = lastOutage.map { $0.duration(to: now) < Self.startTime } ?? false
+        switch refusal.status {
+        case 403 where refusal.isOfQuota:
+            failure.kind = .quotaExceeded
+        case 401 where mayBeStarting, 403 where mayBeStarting:
+            failure = APIFailure(.outage, failure.error.asOutage)
+        case 401 where lastAnswer != nil:
+            failure.kind = .unauthorized
+        case 403:
+            failure.kind = .forbidden(wasAccepted: lastAnswer != nil)
+        case _ where failure.error.isOutage:
+            if request.verb != .watch { lastOutage = now }
+            if let time = refusal.retryAfter { throttle = (now, time, failure.error) }
+            failure.kind = .outage
+            failure.notBefore = throttling(request.priority, at: now)?.notBefore
+        default: break
+        }
+        return failure
+    }
+
+    /// The failure of a request that must not be sent yet.
+    func throttling(_ priority: ConnectionPool.Priority, at now: LeaseClock.Instant) -> APIFailure? {
+        guard let throttle else { return nil }
+        // A renewal must not wait past its lease.
+        let end = throttle.since.advanced(by: priority == .urgent ? min(throttle.time, .seconds(1)) : throttle.time)
+        guard now < end else { return nil }
+        var failure = APIFailure(.outage, throttle.error)
+        failure.notBefore = end
+        return failure
+    }
+
+    /// Allows one warning a minute.
+    mutating func mayWarn(at now: LeaseClock.Instant) -> Bool {
+        if let lastWarning, lastWarning.duration(to: now) < .seconds(60) { return false }
+        lastWarning = now
+        return true
+    }
+}

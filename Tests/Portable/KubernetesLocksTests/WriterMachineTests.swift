@@ -1,0 +1,122 @@
+import DistributedLocks
+import NetworkSupport
+import Testing
+
+@testable import KubernetesLocks
+
+/// The decisions of the writer, step by step.
+@Suite struct WriterMachineTests {
+    private let owner = OwnerID(high: 1, low: 1)
+    private var machine = WriterMachine(client: 1, store: "s", random: .system)
+    private var now = LeaseClock.Instant(offset: .zero)
+    private var lastID: UInt64 = 0
+
+    private var moment: WriterMachine.Moment {
+        WriterMachine.Moment(now: now, wallTime: UnixTime(microseconds: 0), latency: WriteLatency())
+    }
+
+    private func view(version: Int) throws -> LeaseView {
+        let name = try LockName("job")
+        var json = LeaseObject.empty(name)
+        json["metadata"]["uid"] = "u"
+        json["metadata"]["resourceVersion"] = "\(version)"
+        let server = ServerClock(date: UnixTime(microseconds: 0), sent: now, received: now)
+        return LeaseView(name, try LeaseObject(json), after: nil, server: server, margin: nil, at: now)
+    }
+
+    private mutating func add(_ purpose: ChangePurpose, writes: Bool) {
+        let change = LeaseChange<Void> { annotation, _, _ in
+            if writes { annotation.unknown.append("changed") }
+        }
+        lastID += 1
+        machine.add(PendingChange(change, id: lastID, purpose, timeout: .seconds(5), random: .system, at: now))
+    }
+
+    @discardableResult
+    private mutating func begin(cached version: Int) throws -> String {
+        word(for: machine.begin(cached: try view(version: version), isRecent: true, moment))
+    }
+
+    private mutating func read(version: Int) throws -> String {
+        word(for: machine.received(try view(version: version), moment))
+    }
+
+    private func word(for step: WriterMachine.Step) -> String {
+        guard case .update(let body) = step else { return "\(step)" }
+        return "update \(body["metadata"]["resourceVersion"].string ?? "")"
+    }
+
+    private mutating func pass(_ seconds: Int) {
+        now = now.advanced(by: .seconds(seconds))
+        machine.clockReached(now)
+    }
+
+    private mutating func ended() -> [String] {
+        machine.takeEnded().map { _, end in
+            guard case .failure = end.sent else { return "done" }
+            return end.mayBeWritten ? "unknown" : "failed"
+        }
+    }
+
+    @Test mutating func `An answer without a write needs a read that began after the call`() throws {
+        add(.trying(owner), writes: false)
+        #expect(try begin(cached: 7) == "read")
+        add(.holding, writes: false)
+        #expect(try read(version: 7) == "begin")
+        #expect(ended() == ["done"])
+        #expect(try begin(cached: 7) == "read")
+    }
+
+    @Test(arguments: [(7, "update 7"), (8, "begin")])
+    mutating func `Nothing is answered from a version that a lost update names`(version: Int, step: String) throws {
+        add(.holding, writes: true)
+        #expect(try begin(cached: 7) == "update 7")
+        var failure = APIFailure(.outage, .unreachable(store: "s", reason: "reset"))
+        failure.mayTakeEffect = true
+        _ = machine.failed(failure, at: now)
+        machine.cancel(lastID)
+        #expect(ended() == ["unknown"])
+
+        add(.trying(owner), writes: false)
+        #expect(try begin(cached: 7) == "read")
+        #expect(try read(version: version) == step)
+    }
+
+    @Test mutating func `A release cancels the request of its owner, and writes even if nothing changes`() throws {
+        add(.waiting(owner, until: nil), writes: true)
+        add(.release(owner), writes: false)
+        #expect(ended() == ["failed"])
+        #expect(try begin(cached: 7) == "update 7")
+    }
+
+    @Test(arguments: [(7, "read"), (8, "update 8")])
+    mutating func `After a conflict only a later version saves the read`(version: Int, step: String) throws {
+        add(.holding, writes: true)
+        try begin(cached: 7)
+        #expect(machine.conflicted(at: now) == .pause(until: now))
+        #expect(try begin(cached: version) == step)
+    }
+
+    @Test mutating func `A write in flight outlasts the timeout, but not a wait limit; a renewal also its conflict`()
+        throws
+    {
+        add(.trying(owner), writes: true)
+        add(.waiting(owner, until: now.advanced(by: .seconds(5))), writes: true)
+        add(.renewal(competesFor: .seconds(30)), writes: true)
+        try begin(cached: 7)
+        pass(6)
+        #expect(ended() == ["unknown"])
+        _ = machine.conflicted(at: now)
+        pass(0)
+        #expect(ended() == ["failed"])
+        pass(5)
+        #expect(ended() == ["failed"])
+    }
+
+    @Test mutating func `A write whose annotation was dropped is no success`() throws {
+        add(.trying(owner), writes: true)
+        try begin(cached: 7)
+        _ = machine.stored(try view(version: 8))
+        #expect(ended() == ["failed"])
+    }
+}
