@@ -4,25 +4,31 @@ import Testing
 /// What every simulation has to do besides keeping the promises.
 package enum SimulationProperty: CaseIterable, Sendable {
     case sameSeedMakesSameRun
-    case leavesNothingInMemory
     case repeatsGivenRun
 
     /// The last one only if `DLOCK_RUN` is set.
     package static var allCases: [Self] {
-        [.sameSeedMakesSameRun, .leavesNothingInMemory] + (SimulationSeeds.givenRun == nil ? [] : [.repeatsGivenRun])
+        [.sameSeedMakesSameRun] + (SimulationSeeds.givenRun == nil ? [] : [.repeatsGivenRun])
     }
 }
 
 /// The tests that the simulation of every store has to pass.
 extension SeededSimulation {
-    /// No run of these seeds breaks a promise, and there are grants to look at.
+    /// No run of these seeds breaks a promise, and there are grants to look at. The first ten leave nothing in
+    /// memory.
     package static func expectPromises(in seeds: Range<UInt64>) async {
         var grants = 0
         for seed in seeds {
-            let simulation = Self(seed: seed)
-            simulation.run()
-            grants += simulation.checker.grants
-            if simulation.violation != nil { Issue.record("\(report(simulation))") }
+            let parts: [(name: String, object: WeakReference)]
+            do {
+                let simulation = Self(seed: seed)
+                simulation.run()
+                grants += simulation.checker.grants
+                if simulation.violation != nil { Issue.record("\(report(simulation))") }
+                parts = simulation.weakParts
+            }
+            let remains = parts.filter { $0.object.isAlive }.map(\.name)
+            if seed < 10 { #expect(remains == [], "seed \(seed)") }
             // Other tests need a processor, too.
             await Task.yield()
         }
@@ -32,7 +38,6 @@ extension SeededSimulation {
     package static func expect(_ property: SimulationProperty) async throws {
         switch property {
         case .sameSeedMakesSameRun: await expectRepeatableRuns()
-        case .leavesNothingInMemory: for seed: UInt64 in 0..<10 { #expect(remains(of: seed) == []) }
         case .repeatsGivenRun: try expectPromisesInGivenRun()
         }
     }

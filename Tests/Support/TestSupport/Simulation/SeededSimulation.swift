@@ -36,20 +36,16 @@ extension SeededSimulation {
 
     // MARK: Memory
 
-    /// What of a simulation is still in memory after its end, in words.
-    package static func remains(of seed: UInt64) -> [String] {
+    /// What must not stay in memory after its end.
+    var weakParts: [(name: String, object: WeakReference)] {
         var parts: [(name: String, object: WeakReference)] = []
-        do {
-            let simulation = Self(seed: seed)
-            simulation.run()
-            parts.append(("the simulation", WeakReference(simulation)))
-            parts.append(("the servers", WeakReference(simulation.servers)))
-            for process in simulation.storeProcesses {
-                parts.append(("process \(process.number)", WeakReference(process)))
-                parts.append(("the service of process \(process.number)", WeakReference(process.service)))
-            }
+        parts.append(("the simulation", WeakReference(self)))
+        parts.append(("the servers", WeakReference(servers)))
+        for process in storeProcesses {
+            parts.append(("process \(process.number)", WeakReference(process)))
+            parts.append(("the service of process \(process.number)", WeakReference(process.service)))
         }
-        return parts.filter { $0.object.isAlive }.map(\.name)
+        return parts
     }
 
     // MARK: Many runs
