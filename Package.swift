@@ -257,10 +257,10 @@ let integrationTests: [Target] = [
         exclude: ["Promises/Examples", "Promises/Lists"]
     ),
     tests("Integration/FileProcessTests", ["ServerSupport"]),
-    tests("Integration/KubernetesServerTests", ["ServerSupport"]),
+    tests("Integration/KubernetesServerTests", ["KubernetesFake", "ServerSupport"]),
     tests("Integration/PostgresServerTests", ["ServerSupport", .product("InMemoryLogging", of: "swift-log")]),
     tests("Integration/RedisServerTests", ["RedisFake", "ServerSupport"]),
-    tests("Integration/SimulationTests", ["RedisFake", "ZooKeeperFake"]),
+    tests("Integration/SimulationTests", ["KubernetesFake", "RedisFake", "ZooKeeperFake"]),
     tests("Integration/ZooKeeperServerTests", ["ServerSupport"]),
 
     tests(
@@ -271,6 +271,7 @@ let integrationTests: [Target] = [
             "Redis/Peers", "ZooKeeper/Peers",
         ]
     ),
+    tests("Support/KubernetesFake", ["KubernetesLocks", "TestSupport", .nioEmbedded]),
     tests("Support/RedisFake", ["CLua51", "TestSupport"]),
     // Lua 5.1, on which the fake Redis server runs the scripts.
     .systemLibrary(name: "CLua51", path: "Tests/Support/CLua51", providers: [.apt(["liblua5.1-0-dev"])]),

@@ -10,6 +10,6 @@ for target in package.targets {
     // A simulation runs on one thread, so it needs no atomic reference counts. What starts that thread does.
     guard roots == ["SimulationTests"] else { continue }
     target.swiftSettings?.append(.unsafeFlags(["-enforce-exclusivity=unchecked"]))
-    guard target.type != .test || target.name == "RedisFake" else { continue }
+    guard target.type != .test || ["RedisFake", "KubernetesFake"].contains(target.name) else { continue }
     target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-assume-single-threaded"]))
 }

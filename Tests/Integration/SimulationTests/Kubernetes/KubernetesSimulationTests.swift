@@ -1,0 +1,23 @@
+import TestSupport
+import Testing
+
+@testable import KubernetesFake
+
+/// ``SimulationSeeds`` says which seeds run.
+@Suite(.ownThread) struct KubernetesSimulationTests {
+    @Test(.serialized, arguments: SimulationSeeds.chunks(usual: 25))
+    func `The promises hold at any moment, all waiters get their locks, and no claim is left behind`(
+        _ seeds: Range<UInt64>
+    ) async {
+        await KubernetesSimulation.expectPromises(in: seeds)
+    }
+
+    @Test func `Closing withdraws a waiter even while a renewal is overdue`() async {
+        await KubernetesSimulation.expectPromises(in: 1_567..<1_568)
+    }
+
+    @Test(arguments: SimulationProperty.allCases)
+    func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
+        try await KubernetesSimulation.expect(property)
+    }
+}
