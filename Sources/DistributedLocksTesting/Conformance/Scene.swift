@@ -143,10 +143,15 @@ final class Scene: Sendable {
         }
     }
 
-    /// A request with a short wait limit rightly ends as unreachable if its client could not connect in that time, or
-    /// the answer was late. The check begins again then; the last try counts as it is.
+    /// A request with a short wait limit rightly throws if its client could not connect in that time, or the answer was
+    /// late: `timedOut` if the server has answered other requests meanwhile, and `unreachable` if not. The check begins
+    /// again then; the last try counts as it is.
     func repeatIfUnanswered(_ result: Result<some Any, any Error>) throws {
-        if case .failure(LockError.unreachable) = result, !isLastTry { throw TooSlow() }
+        guard !isLastTry else { return }
+        switch result {
+        case .failure(LockError.unreachable), .failure(LockError.timedOut): throw TooSlow()
+        default: return
+        }
     }
 
     /// ``before(_:_:)`` the end of a lease of ``shortTTL`` that is asked for now.

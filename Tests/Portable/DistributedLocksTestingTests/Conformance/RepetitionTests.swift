@@ -41,6 +41,16 @@ import Testing
         #expect(outcome == (lateAnswers < 5 ? .passed : nil))
     }
 
+    @Test(arguments: [4, 5])
+    func `A request that times out before its answer is tried five times`(lateAnswers: Int) async throws {
+        let check = try #require(StoreConformance.checks.first { $0.name == "deadlines.past" })
+        let store = FaultyStore(MemoryStore())
+        let timeout = LockError.timedOut(try LockName("a"), after: .milliseconds(683), Contention())
+        for _ in 0..<lateAnswers { try store.inject(nil, .refusal(timeout), into: .acquire) }
+        let outcome = try? await check.run(on: StoreFixture { store })
+        #expect(outcome == (lateAnswers < 5 ? .passed : nil))
+    }
+
     @Test func `A check that does not apply is skipped, however slow the machine was`() async throws {
         let check = ConformanceCheck("toy.skips", "nothing") { scene in
             try await scene.before(scene.clock.now) { throw Skip(reason: "it does not apply") }
