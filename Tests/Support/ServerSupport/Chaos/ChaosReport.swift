@@ -13,6 +13,9 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         var recovery = 0
     }
 
+    /// A run with fewer grants shows too little.
+    static let fewestGrants = 51
+
     /// Broken promises.
     package private(set) var violations: [String] = []
     /// How often locks were granted.

@@ -48,6 +48,6 @@ extension ChaosReport {
     package func check() {
         print("\n\(self)\n")
         #expect(violations.isEmpty, "\(violations.prefix(20).joined(separator: "\n"))")
-        #expect(grants > 50 && bodies.holdCount > 0, "nothing happened that is worth to be checked")
+        #expect(grants >= Self.fewestGrants && bodies.holdCount > 0, "nothing happened that is worth to be checked")
     }
 }

@@ -87,7 +87,7 @@ package final class ChaosRun: Sendable {
         let all = faults + processFaults + clockFaults
         let end = ContinuousClock.now + options.duration
         try await rest(&random)
-        while ContinuousClock.now < end {
+        while goesOn(plannedEnd: end) {
             let fault = all[Int.random(in: 0..<all.count, using: &random)]
             let longest = Int.random(in: 0..<4, using: &random) == 0 ? options.ttl * 2 : options.ttl / 3
             let duration = longest * Double.random(in: 0.05...1, using: &random)
@@ -97,6 +97,15 @@ package final class ChaosRun: Sendable {
             state.withLock { $0.records.append(record) }
             try await rest(&random)
         }
+    }
+
+    /// On a busy machine a short run has too few grants to be checked. It then lasts up to two minutes longer.
+    private func goesOn(plannedEnd end: ContinuousClock.Instant) -> Bool {
+        let now = ContinuousClock.now
+        if now < end { return true }
+        guard now < end + .seconds(120) else { return false }
+        let grants = state.withLock { $0.workers }.reduce(0) { $0 + $1.transcript.holds.count }
+        return grants < ChaosReport.fewestGrants
     }
 
     /// Between two faults: seldom so long that everything is as before.
