@@ -242,7 +242,10 @@ let portableTests: [Target] = [
     // Random calls of the whole API. Not a test target, since StoreProbe runs it too.
     .target(
         name: "Workload",
-        dependencies: ["DistributedLocksTesting", .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle")],
+        dependencies: [
+            "DistributedLocks", "DistributedLocksTesting",
+            .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle"),
+        ],
         path: "Tests/Support/Workload",
         swiftSettings: swiftSettings
     ),
