@@ -45,7 +45,8 @@ def main() -> None:
     with ExitStack() as stack:
         folder = temporary_folder(stack)
         url = redis.Server(stack).url
-        cases = [(url, "parallel"), (url, "scoped"), (url, "fresh"), (url, "cycle"), ("memory:", "cycle")]
+        cases = [(url, scenario) for scenario in ("parallel", "scoped", "yielding", "fresh", "cycle")]
+        cases.append(("memory:", "cycle"))
         for store, scenario in cases:
             options = ["--store", store, "--scenario", scenario]
             short, long = (count(dlock, library, options, length, Path(folder, "profile")) for length in (20, 140))

@@ -28,7 +28,7 @@ DEPTHS = (8, 64, 256)
 MODES = ("readers", "permits")
 SHARERS = 100
 # Other ways to use many names, which stand in the table of "parallel".
-VARIANTS = {"scoped": ", withLock", "fresh": ", new names"}
+VARIANTS = {"scoped": ", withLock", "yielding": ", withLock, suspending", "fresh": ", new names"}
 # What our client sends: keys and arguments of acquire.lua, and of free.lua (nobody waits) or release.lua.
 KEYS = ["{key}", *("{{key}}:dlock:" + name for name in ("fence", "queue", "clients"))]
 HOLDER = "1700000000000000 {client} 12345 hostname -"

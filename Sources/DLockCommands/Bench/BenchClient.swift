@@ -33,7 +33,8 @@ struct BenchClient: Sendable {
         case .pool: try await sharePool()
         case .leaders: try await campaign()
         case .pair: try await cyclePair()
-        case .cycle, .parallel, .scoped, .fresh, .readers, .permits: try await cycle(scenario, among: clients)
+        case .cycle, .parallel, .scoped, .yielding, .fresh, .readers, .permits:
+            try await cycle(scenario, among: clients)
         }
     }
 
@@ -49,6 +50,11 @@ struct BenchClient: Sendable {
             let token: FencingToken
             if scenario == .scoped {
                 token = try await lock.withLock { $0.fencingToken }
+            } else if scenario == .yielding {
+                token = try await lock.withLock { lease in
+                    await Task.yield()
+                    return lease.fencingToken
+                }
             } else {
                 let lease = try await lock.acquire()
                 token = lease.fencingToken

@@ -15,7 +15,8 @@ struct BenchCommand: AsyncParsableCommand {
               cycle     one task acquires and releases one lock
               parallel  many tasks do so, each with its own lock
               scoped    the same, with withLock
-              fresh     the same, with a new name for each lock
+              yielding  as scoped, with a body that suspends once
+              fresh     as parallel, with a new name for each lock
               handoff   many clients take turns with one lock
               readers   many tasks share one lock as readers
               permits   many tasks share one lock with permits

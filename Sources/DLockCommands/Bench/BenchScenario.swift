@@ -20,6 +20,8 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     case leaders
     /// As ``parallel``, with `withLock`.
     case scoped
+    /// As ``scoped``, with a body that suspends once, as real ones do.
+    case yielding
     /// As ``parallel``, with a new name for each lock.
     case fresh
     /// As ``handoff``, for the last resource of a pool whose other resources stay held.
@@ -29,7 +31,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     static let standard: [BenchScenario] = [.cycle, .parallel, .handoff]
 
     /// Whether the tasks have one name together.
-    var sharesName: Bool { self != .parallel && self != .scoped && self != .fresh }
+    var sharesName: Bool { ![.parallel, .scoped, .yielding, .fresh].contains(self) }
 
     /// Whether independent clients wait for each other.
     var isContended: Bool { self == .handoff || self == .leaders || self == .pool }
@@ -38,14 +40,14 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var isParallel: Bool {
         switch self {
         case .cycle, .pair, .handoff, .leaders, .pool: false
-        case .parallel, .scoped, .fresh, .readers, .permits: true
+        case .parallel, .scoped, .yielding, .fresh, .readers, .permits: true
         }
     }
 
     /// The lock of one client.
     func lock(_ name: String, of service: LockService, clients: Int) throws -> DistributedLock {
         switch self {
-        case .cycle, .pair, .parallel, .scoped, .fresh, .handoff, .leaders, .pool: try service.lock(name)
+        case .cycle, .pair, .parallel, .scoped, .yielding, .fresh, .handoff, .leaders, .pool: try service.lock(name)
         case .readers: try service.readWriteLock(name).read
         case .permits: try service.semaphore(name, permits: clients).permit
         }
@@ -55,7 +57,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var standardClients: Int {
         switch self {
         case .cycle, .pair: 1
-        case .parallel, .scoped, .fresh, .readers, .permits: 64
+        case .parallel, .scoped, .yielding, .fresh, .readers, .permits: 64
         case .handoff, .leaders, .pool: 10
         }
     }
@@ -64,7 +66,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var possibleClients: ClosedRange<Int> {
         switch self {
         case .cycle, .pair: 1...1
-        case .parallel, .scoped, .fresh, .readers, .permits: 1...10_000
+        case .parallel, .scoped, .yielding, .fresh, .readers, .permits: 1...10_000
         case .handoff, .leaders, .pool: 2...10_000
         }
     }
@@ -78,7 +80,7 @@ enum BenchScenario: String, CaseIterable, ExpressibleByArgument, Sendable {
     var measured: String {
         switch self {
         case .cycle, .pair, .parallel, .fresh, .readers, .permits: "acquire + release"
-        case .scoped: "withLock"
+        case .scoped, .yielding: "withLock"
         case .handoff, .pool: "start of a release to the start of the next body"
         case .leaders: "start of a resignation to the start of the next leader's body"
         }

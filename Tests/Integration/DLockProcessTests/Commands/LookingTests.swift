@@ -84,7 +84,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["scoped", "fresh"])
+    @Test(arguments: ["scoped", "yielding", "fresh"])
     func `The benchmark measures withLock, and a new name for each lock`(_ scenario: String) async throws {
         let finished = try await tool.run("bench", "--json", "--scenario", scenario, "--duration", "300ms")
         let results = try finished.jsonLines()
