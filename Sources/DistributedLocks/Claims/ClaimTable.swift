@@ -20,10 +20,6 @@
         @usableFromInline package var place: Place
         @usableFromInline package var state: State
         @usableFromInline let number: UInt64
-        /// How many leases have attached the claim.
-        @usableFromInline var attachments: Int32 = 0
-        /// Whether it stays held when the store closes.
-        @usableFromInline var isBorrowed = false
 
         @inlinable init(claim: LockClaim, place: Place, state: State, number: UInt64) {
             (self.claim, self.place, self.state, self.number) = (claim, place, state, number)
@@ -79,15 +75,6 @@
         lastNumber += 1
         entries[claim.owner] = Entry(claim: claim, place: place, state: state, number: lastNumber)
         return true
-    }
-
-    /// An acquire has failed. If the store certainly has nothing of the claim, it is pending, and needs no withdrawal.
-    package mutating func acquireFailed(_ claim: LockClaim, at place: Place, isUntouched: Bool) {
-        switch entries[claim.owner]?.state {
-        case nil: if isUntouched { enter(claim, at: place, .pending) }
-        case .pending: if !isUntouched { entries[claim.owner] = nil }
-        case .waiting, .held: break
-        }
     }
 
     /// Takes a claim out.

@@ -6,8 +6,8 @@ package enum WaitOutcome<Granted: Sendable>: Sendable {
     case granted(Granted)
     /// The claim has lost its place in the queue: the request has to be repeated.
     case again
-    /// The wait limit has passed.
-    case outOfTime(Contention)
+    /// The wait limit has passed. Indirect, since it is much larger than the others.
+    indirect case outOfTime(Contention)
     /// The acquire throws this error.
     case failed(any Error)
 

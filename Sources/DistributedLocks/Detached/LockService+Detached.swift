@@ -98,6 +98,6 @@ extension LockService {
         guard let grant else { throw LockError.lost(lease.name, .ended) }
         var adopted = LockRequest(claim: lease.claim, holder: configuration.holder, ttl: lease.ttl, waitLimit: .none)
         (adopted.isAttached, adopted.isBorrowed) = (true, isBorrowed)
-        return adopt(grant, request: adopted, options: LockOptions(ttl: lease.ttl), at: clock.now)
+        return adopt(grant, request: adopted, terms: keeper.terms(for: LockOptions(ttl: lease.ttl)), at: clock.now)
     }
 }

@@ -7,6 +7,8 @@ import Synchronization
 public final class Lease: Sendable {
     let record: LeaseRecord
     let keeper: LeaseKeeper
+    /// Not in the ``LeaseRecord``: it is their listener, which would make a reference cycle.
+    private let signals: GrantSignals
     /// The entry of a pool's resource. Without it the resource does not exclude a drain of the pool.
     let entry: Lease?
     /// When the request for a pool's resource began.
@@ -17,11 +19,14 @@ public final class Lease: Sendable {
     init(
         record: LeaseRecord,
         keeper: LeaseKeeper,
+        signals: GrantSignals,
         entry: Lease? = nil,
         asked: LeaseClock.Instant? = nil,
         onListening: (@Sendable () -> Void)? = nil
     ) {
-        (self.entry, self.asked) = (entry, asked)
+        self.signals = signals
+        self.entry = entry
+        self.asked = asked
         self.onListening = onListening
         self.record = record
         self.keeper = keeper
@@ -33,7 +38,7 @@ public final class Lease: Sendable {
 
     /// The same lease, which also counts as lost when `entry` is.
     func depending(on entry: Lease, asked: LeaseClock.Instant, onListening: @escaping @Sendable () -> Void) -> Lease {
-        Lease(record: record, keeper: keeper, entry: entry, asked: asked, onListening: onListening)
+        Lease(record: record, keeper: keeper, signals: signals, entry: entry, asked: asked, onListening: onListening)
     }
 
     /// The name that is held.
@@ -53,7 +58,7 @@ public final class Lease: Sendable {
     package var storeToken: FencingToken { record.token.lowered(by: keeper.configuration.tokenOffset) }
 
     /// The holder, as other clients see it.
-    public var holder: Holder { record.holder.withSequence }
+    public var holder: Holder { record.requester.holder.withSequence }
 
     /// Whether the lease may be relied on at this moment, by the clock.
     public var state: LeaseState {
@@ -168,7 +173,7 @@ public final class Lease: Sendable {
     /// - Parameter action: Called on any thread: return quickly.
     public func onContention(_ action: @escaping @Sendable () -> Void) {
         onListening?()
-        record.contentionSignal?.listen { [weak record, clock = keeper.clock] in
+        signals.contention?.listen { [weak record, clock = keeper.clock] in
             guard let record, record.state(at: clock.now).isValid else { return }
             action()
         }

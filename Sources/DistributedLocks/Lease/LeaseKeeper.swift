@@ -53,8 +53,7 @@ final class LeaseKeeper: Sendable {
     let interruption: Interruption
     let usage: StoreUsage
     let timers: TimerQueue<Timer>
-    /// The pace of leases with the default time to live.
-    private let standardPace: RenewalPace
+    private let defaultTerms: LockTerms
     private let leases: Mutex<Leases>
     private let reference = Reference()
 
@@ -63,7 +62,7 @@ final class LeaseKeeper: Sendable {
         self.configuration = configuration
         capabilities = store.capabilities
         clock = store.clock
-        standardPace = RenewalPace(ttl: configuration.ttl)
+        defaultTerms = LockTerms(LockOptions(), configuration, lifetime: capabilities.lifetime)
         releases = BackgroundTasks(executor: store.executor)
         renewals = BackgroundTasks(executor: store.executor)
         interruption = Interruption(executor: configuration.taskExecutor)
@@ -97,22 +96,27 @@ final class LeaseKeeper: Sendable {
     /// The end of a clean-up that begins now.
     var cleanupDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.cleanupTimeout) }
 
-    /// Makes a lease of a grant, and keeps it.
+    func terms(for options: LockOptions) -> LockTerms {
+        if options == defaultTerms.options { return defaultTerms }
+        return LockTerms(options, configuration, lifetime: capabilities.lifetime)
+    }
+
+    /// Makes a lease of a grant, and keeps it. `token` is the one that the user sees.
     func adopt(
         _ grant: Grant,
+        token: FencingToken,
         request: LockRequest,
-        options: LockOptions,
+        terms: LockTerms,
         span: LockSpan?,
         at now: LeaseClock.Instant
     ) -> Lease {
-        let ttl = request.isBorrowed ? min(request.ttl, Self.borrowedPace) : capabilities.lifetime.renewed(request.ttl)
-        let pace = ttl == configuration.ttl ? standardPace : RenewalPace(ttl: ttl)
+        let pace = request.isBorrowed ? RenewalPace(ttl: min(request.ttl, Self.borrowedPace)) : terms.pace
         let machine = LeaseMachine(
             validity: grant.validity,
             pace: grant.validity == .unlimited ? pace : pace.jittered(configuration.random),
             start: now,
-            atLeast: options.holdAtLeast,
-            atMost: options.holdAtMost,
+            atLeast: terms.options.holdAtLeast,
+            atMost: terms.options.holdAtMost,
             storeKeeps: capabilities.releasesLater
         )
         // Twice the time: the sweep may have been planned for a lease that was granted a moment later.
@@ -122,6 +126,7 @@ final class LeaseKeeper: Sendable {
             grant,
             request,
             machine,
+            token: token,
             start: now,
             youngUntil: isYoung ? youngUntil : nil,
             span: span,
@@ -134,11 +139,13 @@ final class LeaseKeeper: Sendable {
             leases.sweep = timers.schedule(.sweep, at: now.advanced(by: Self.youth))
         }
         if !isYoung, wake != nil { record.reschedule(in: timers) }
-        grant.lossSignal?.listen(as: record.sharedSignal == nil ? nil : ObjectIdentifier(record)) { reason in
-            record.reference.keeper?.handle(record) { machine, now in machine.lossReported(reason, at: now) }
+        if let signal = record.sharedSignal {
+            signal.listen(as: ObjectIdentifier(record), record.lossReported)
+        } else {
+            grant.signals.reportLoss(to: record)
         }
         if isClosed { handle(record) { machine, now in machine.close(at: now) } }
-        return Lease(record: record, keeper: self)
+        return Lease(record: record, keeper: self, signals: grant.signals)
     }
 
     /// Called right before a user gets the lease: from now on its loss is announced, and `holdAtLeast` counts.
@@ -157,6 +164,7 @@ final class LeaseKeeper: Sendable {
     }
 
     /// Releases a lease for its user. Bounded in time, and unaffected by cancellation.
+    @inline(always)
     func release(_ record: LeaseRecord) async -> Lease.ReleaseResult {
         await result(ofRelease: beginRelease(record), record)
     }
@@ -335,18 +343,22 @@ extension LeaseKeeper {
             return giveBackInTask(record, keptUntil: change.keptUntil, onCallersThread: onCallersThread)
         }
         releases.begin()
-        // Closing may not have counted this release, and the store keeps track only of those in a task.
+        // Closing may not have counted this release. Only a release in a task reports a store that closes first.
         guard !isClosed else {
             giveBackInTask(record, onCallersThread: true)
             return releases.end()
         }
-        promptStore.release(record.claim) { [self] attempt in
-            defer { releases.end() }
-            switch attempt {
-            case .answered(let removal): ended(record, claimReturn.result(of: removal, leaseEnd: record.end))
-            case .declined: giveBackInTask(record, onCallersThread: true)
-            case .failed(let error): giveBackInTask(record, after: error, onCallersThread: false)
-            }
+        record.keepAlive(self)
+        // A closure that captures only one object needs no allocation.
+        promptStore.release(record.claim) { record.reference.keeper?.promptReleaseEnded(record, $0) }
+    }
+
+    private func promptReleaseEnded(_ record: LeaseRecord, _ attempt: PromptRelease) {
+        defer { releases.end() }
+        switch attempt {
+        case .answered(let removal): ended(record, claimReturn.result(of: removal, leaseEnd: record.end))
+        case .declined: giveBackInTask(record, onCallersThread: true)
+        case .failed(let error): giveBackInTask(record, after: error, onCallersThread: false)
         }
     }
 

@@ -99,13 +99,18 @@ struct LeaseMachine: ~Copyable, Sendable {
         if case .until(let deadline) = validity { plan = .due(pace.next(after: start, deadline: deadline)) }
     }
 
+    /// The state for the user, once the end has been announced.
+    @inline(always) var finalState: LeaseState? {
+        switch phase {
+        case .ended(let state), .stopping(let state): state
+        case .lingering: .released
+        case .live: nil
+        }
+    }
+
     /// The state for the user at `now`.
     @inline(always) func state(at now: LeaseClock.Instant) -> LeaseState {
-        switch phase {
-        case .ended(let state), .stopping(let state): return state
-        case .lingering: return .released
-        case .live: break
-        }
+        if let finalState { return finalState }
         if let reason = expiry(at: now) { return .lost(reason) }
         guard case .until(let deadline) = validity else { return .held }
         return isFailing || isOverdue(at: now) ? .unconfirmed(until: deadline) : .held

@@ -10,6 +10,8 @@ final class LeaseRecord: Sendable {
         var machine: LeaseMachine
         var observers: [Observer] = []
         var nextObserver = 0
+        /// Cancels the task of the first body.
+        var cancelBody: (@Sendable () -> Void)?
         var wake: (at: LeaseClock.Instant, number: Int, ticket: TimerQueue<LeaseKeeper.Timer>.Ticket)?
         var nextWake = 0
         var keeper: LeaseKeeper?
@@ -46,21 +48,23 @@ final class LeaseRecord: Sendable {
 
     let name: LockName
     let owner: OwnerID
-    let holder: Holder
+    let requester: Requester
     let ttl: Duration
     let isBorrowed: Bool
     let start: LeaseClock.Instant
-    let contentionSignal: ContentionSignal?
     /// The signal of an attached claim, which may outlive this lease.
     let sharedSignal: LossSignal?
     let span: LockSpan?
     let reference: LeaseKeeper.Reference
+    /// Its place in the keeper's ``LeaseTable``.
+    let slot = Atomic(0)
     private let inner: Mutex<Inner>
 
     init(
-        _ grant: Grant,
-        _ request: LockRequest,
+        _ grant: borrowing Grant,
+        _ request: borrowing LockRequest,
         _ machine: consuming LeaseMachine,
+        token: FencingToken,
         start: LeaseClock.Instant,
         youngUntil: LeaseClock.Instant?,
         span: LockSpan?,
@@ -68,17 +72,16 @@ final class LeaseRecord: Sendable {
     ) {
         name = grant.claim.name
         owner = grant.claim.owner
-        holder = request.holder
+        requester = request.requester
         ttl = request.ttl
         isBorrowed = request.isBorrowed
-        contentionSignal = grant.contentionSignal
         sharedSignal = request.isAttached ? grant.lossSignal : nil
         self.start = start
         self.span = span
         reference = keeper
         let form: BodyForm = request.isBorrowed ? .borrower : .owner
         inner = Mutex(
-            Inner(machine: machine, mode: grant.claim.mode, token: grant.token, form: form, youngUntil: youngUntil)
+            Inner(machine: machine, mode: grant.claim.mode, token: token, form: form, youngUntil: youngUntil)
         )
     }
 
@@ -176,7 +179,8 @@ final class LeaseRecord: Sendable {
         on clock: LeaseClock,
         _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects
     ) -> Change {
-        var observers: [Observer] = []
+        var observers: [Observer]?
+        var cancelBody: (@Sendable () -> Void)?
         let change = inner.withLock { inner in
             let now = clock.now
             let effects = event(&inner.machine, now)
@@ -189,11 +193,18 @@ final class LeaseRecord: Sendable {
                 isLingering: inner.machine.isLingering,
                 movesTimer: inner.wanted != inner.wake?.at
             )
-            guard effects.contains(.announce), !inner.observers.isEmpty else { return change }
+            guard effects.contains(.announce) else { return change }
+            if !change.state.isValid {
+                cancelBody = inner.cancelBody
+                inner.cancelBody = nil
+            }
+            guard !inner.observers.isEmpty else { return change }
             observers = inner.observers
             if !change.state.isValid { inner.observers = [] }
             return change
         }
+        if case .lost = change.state { cancelBody?() }
+        guard let observers else { return change }
         for observer in observers { observer.call(change.state) }
         return change
     }
@@ -242,7 +253,7 @@ final class LeaseRecord: Sendable {
         }
     }
 
-    /// Keeps the keeper alive for a lease that its user has dropped and that is to be given back later.
+    /// Keeps the keeper alive until the claim has left the store. The user may drop the lease and the service earlier.
     func keepAlive(_ keeper: LeaseKeeper) {
         inner.withLock { if $0.result == nil { $0.keeper = keeper } }
     }
@@ -258,6 +269,12 @@ final class LeaseRecord: Sendable {
     }
 }
 
+extension LeaseRecord: LossListener {
+    func lossReported(_ reason: LossReason) {
+        reference.keeper?.handle(self) { machine, now in machine.lossReported(reason, at: now) }
+    }
+}
+
 extension LeaseRecord {
     /// Whether a body runs under the lease.
     var hasBody: Bool { inner.withLock { $0.machine.bodies > 0 } }
@@ -268,6 +285,16 @@ extension LeaseRecord {
             inner.form = form
             inner.machine.beginBody()
         }
+    }
+
+    /// Calls `cancel` when the loss of the lease is announced; at once if it has been.
+    func cancelOnLoss(_ cancel: @escaping @Sendable () -> Void) {
+        let state = inner.withLock { inner in
+            let state = inner.machine.finalState
+            if state == nil { inner.cancelBody = cancel }
+            return state
+        }
+        if case .lost = state { cancel() }
     }
 
     /// A re-entrant body begins, if the lease is valid and covers `mode`. `onJoin` is called in the same step.

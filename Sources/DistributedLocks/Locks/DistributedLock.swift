@@ -8,7 +8,16 @@ public struct DistributedLock: Sendable {
     public let name: LockName
     /// How it is locked.
     public let mode: LockMode
-    let options: LockOptions
+    let terms: LockTerms
+
+    var options: LockOptions { terms.options }
+
+    init(service: LockService, name: LockName, mode: LockMode, options: LockOptions) {
+        self.service = service
+        self.name = name
+        self.mode = mode
+        terms = service.keeper.terms(for: options)
+    }
 
     /// Waits for the lock, fairly where the store can, and holds it.
     ///
@@ -73,7 +82,8 @@ public struct DistributedLock: Sendable {
         if options.reentrant, let lease = HeldLeases.current.join(self) {
             return try await ScopedHold(covering: lease).run(body)
         }
-        return try await ScopedHold(acquire(timeout: timeout)).run(body)
+        let lease = try await service.acquire(self, waitLimit: service.waitLimit(timeout: timeout))
+        return try await ScopedHold(lease).run(body)
     }
 
     /// Runs `body` while holding the lock, which it waits for until an instant; see ``withLock(timeout:_:)``.

@@ -97,25 +97,53 @@ extension LockService {
             if Task.isCancelled { throw CancellationError() }
         } catch {
             await withdraw(request)
-            if error is CancellationError, !Task.isCancelled, let contention = watch?.reason {
-                throw LockError.busy(lock.name, contention.observed(at: configuration.wallClock.now))
-            }
-            if error is CancellationError, !Task.isCancelled { try checkOpen() }
-            if case LockError.timedOut(_, _, let contention) = error {
-                throw conflict(contention, lock, request.waitLimit, since: start, watch)
-            }
-            throw naming(lock.name, in: error)
+            throw explain(error, lock, request.waitLimit, since: start, watch)
         }
+        if let lease = try lease(from: acquisition, request, lock, since: start, watch) { return lease }
+        await withdraw(request)
+        throw LockError.unreachable(store: store.label, reason: "its reply arrived after the lease had expired")
+    }
+
+    // The next two are not inlined: their variables would be part of the frame that each waiter keeps.
+
+    /// The lease of a grant; `nil` if it has expired already. Throws if the lock is unavailable.
+    @inline(never)
+    private func lease(
+        from acquisition: Acquisition,
+        _ request: LockRequest,
+        _ lock: DistributedLock,
+        since start: LeaseClock.Instant,
+        _ watch: DeadlockWatch?
+    ) throws -> Lease? {
         switch acquisition {
         case .granted(let grant):
             let now = keeper.clock.now
-            if case .until(let deadline) = grant.validity, deadline <= now {
-                await withdraw(request)
-                throw LockError.unreachable(store: store.label, reason: "its reply arrived after the lease had expired")
-            }
-            return adopt(grant, request: request, options: lock.options, at: now)
-        case .unavailable(let contention): throw conflict(contention, lock, request.waitLimit, since: start, watch)
+            if case .until(let deadline) = grant.validity, deadline <= now { return nil }
+            return adopt(grant, request: request, terms: lock.terms, at: now)
+        case .unavailable(let contention):
+            throw conflict(contention, lock, request.waitLimit, since: start, watch)
         }
+    }
+
+    /// The error of a failed request, as its caller sees it.
+    @inline(never)
+    private func explain(
+        _ error: any Error,
+        _ lock: DistributedLock,
+        _ limit: WaitLimit,
+        since start: LeaseClock.Instant,
+        _ watch: DeadlockWatch?
+    ) -> any Error {
+        if error is CancellationError, !Task.isCancelled {
+            if let contention = watch?.reason {
+                return LockError.busy(lock.name, contention.observed(at: configuration.wallClock.now))
+            }
+            if keeper.isClosed { return LockError.closed(store: store.label) }
+        }
+        if case LockError.timedOut(_, _, let contention) = error {
+            return conflict(contention, lock, limit, since: start, watch)
+        }
+        return naming(lock.name, in: error)
     }
 
     /// Asks the store, in a way that closing can interrupt.
@@ -141,11 +169,10 @@ extension LockService {
     }
 
     /// Makes a lease of a grant, and keeps it.
-    func adopt(_ grant: Grant, request: LockRequest, options: LockOptions, at now: LeaseClock.Instant) -> Lease {
-        var grant = grant
-        grant.token = grant.token.raised(by: configuration.tokenOffset)
-        let span = spans?.startHold(grant.claim, token: grant.token)
-        return keeper.adopt(grant, request: request, options: options, span: span, at: now)
+    func adopt(_ grant: Grant, request: LockRequest, terms: LockTerms, at now: LeaseClock.Instant) -> Lease {
+        let token = grant.token.raised(by: configuration.tokenOffset)
+        let span = spans?.startHold(grant.claim, token: token)
+        return keeper.adopt(grant, token: token, request: request, terms: terms, span: span, at: now)
     }
 
     /// Withdraws a request within one time limit, from which the time since the caller's deadline is subtracted.
@@ -173,18 +200,14 @@ extension LockService {
         owner: OwnerID,
         onQueued: (@Sendable (Contention) -> Void)?
     ) -> LockRequest {
-        var holder = configuration.holder
-        holder.waitingSince = configuration.wallClock.now
-        if let label = lock.options.label { holder.label = label }
-        var request = LockRequest(
-            claim: LockClaim(name: lock.name, mode: lock.mode, owner: owner),
-            holder: holder,
-            ttl: lock.options.ttl ?? configuration.ttl,
+        LockRequest(
+            LockClaim(name: lock.name, mode: lock.mode, owner: owner),
+            by: Requester(identity: lock.terms.identity, waitingSince: configuration.wallClock.now),
+            ttl: lock.terms.ttl,
             waitLimit: waitLimit,
+            interruption: keeper.interruption,
             onQueued: onQueued
         )
-        request.interruption = keeper.interruption
-        return request
     }
 
     /// The action for a request that has to wait: it begins the watch for deadlocks, and reports the dated contention.

@@ -5,9 +5,9 @@ extension LockService {
         guard hasAllModes || keeper.capabilities.modes.contains(lock.mode.kind) else {
             throw .unsupported(store: store.label, feature: lock.mode.kind.featureName)
         }
-        try check(ttl: lock.options.ttl ?? configuration.ttl)
+        try check(ttl: lock.terms.ttl)
         let longest = keeper.capabilities.maximumLabelLength
-        if let label = lock.options.label ?? configuration.holder.label, label.utf8.count > longest {
+        if let label = lock.terms.identity.holder.label, label.utf8.count > longest {
             throw .invalid("a label in \(store.label) has at most \(longest) bytes; this one has \(label.utf8.count)")
         }
         guard let atMost = lock.options.holdAtMost else { return }

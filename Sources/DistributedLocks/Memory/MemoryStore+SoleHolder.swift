@@ -3,16 +3,23 @@ import Synchronization
 extension MemoryStore {
     /// The exclusive holder of a name whose claim does not expire. The name gets a queue only if anything but this
     /// holder's release happens to it.
-    final class SoleHolder: Sendable {
+    final class SoleHolder: SignalSource {
         let owner: OwnerID
-        let holder: Holder
+        let requester: Requester
         let ttl: Duration
         let token: FencingToken
-        let signals = HolderSignals(noticingWaiters: true)
+        private let signals = LazySignals()
 
-        init(_ request: LockRequest, token: FencingToken) {
-            (owner, holder, ttl, self.token) = (request.claim.owner, request.holder, request.ttl, token)
+        init(_ request: borrowing LockRequest, token: FencingToken) {
+            owner = request.claim.owner
+            requester = request.requester
+            ttl = request.ttl
+            self.token = token
         }
+
+        var lossSignal: LossSignal { signals.loss }
+        var contentionSignal: ContentionSignal { signals.contention }
+        func reportLoss(to listener: any LossListener) { signals.reportLoss(to: listener) }
     }
 
     /// Grants a name that is not in use; `nil` if the request needs a queue.
@@ -31,7 +38,7 @@ extension MemoryStore {
         }
         guard let sole else { return nil }
         observers.raise(name)
-        return sole.signals.grant(request.claim, sole.token, .unlimited)
+        return Grant(claim: request.claim, token: sole.token, validity: .unlimited, signals: sole)
     }
 
     /// Removes a claim if it holds its name without a queue.
@@ -49,12 +56,12 @@ extension MemoryStore {
     func makeQueue(of name: LockName, _ state: inout State) throws(LockError) -> QueueRecord {
         var (record, news) = (QueueRecord(), QueueNews<Tag>())
         guard let sole = state.soleHolders.removeValue(forKey: name) else { return record }
-        let tag = Tag(ttl: sole.ttl, arrival: clock.now, waitingSince: sole.holder.waitingSince)
-        let entry = QueueEntry(owner: sole.owner, mode: .exclusive, holder: sole.holder, tag: tag)
+        let tag = Tag(ttl: sole.ttl, arrival: clock.now, waitingSince: sole.requester.waitingSince)
+        let entry = QueueEntry(owner: sole.owner, mode: .exclusive, holder: sole.requester.holder, tag: tag)
         let context = QueueContext<Tag>(floor: sole.token, since: { $0.tag.waitingSince })
         if case .granted(let token, let place) = try record.queue.request(entry, mayWait: false, context, &news) {
             let claim = LockClaim(name: name, mode: .exclusive, owner: sole.owner)
-            state.claims.enter(claim, at: place, .held(token, sole.signals))
+            state.claims.enter(claim, at: place, .held(token, HolderSignals(sole)))
         }
         return record
     }

@@ -71,9 +71,9 @@ package final class ChangeObservers<Key: Hashable & Sendable>: Sendable {
     }
 
     /// Reports a change to the readers of one name.
-    package func raise(_ key: Key) {
+    package func raise(_ key: @autoclosure () -> Key) {
         guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
-        for observer in observers.withLock({ $0.removeValue(forKey: key) }) ?? [] { observer.signal?.raise() }
+        for observer in observers.withLock({ $0.removeValue(forKey: key()) }) ?? [] { observer.signal?.raise() }
     }
 
     /// Reports a change to all readers.

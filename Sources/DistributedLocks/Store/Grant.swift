@@ -14,13 +14,14 @@ public struct Grant: Sendable {
     /// The claim that is held.
     public let claim: LockClaim
     /// The fencing token: larger than that of every earlier grant of the same name.
-    public internal(set) var token: FencingToken
+    public private(set) var token: FencingToken
     /// How long the grant is valid.
     public let validity: Validity
     /// The signal through which the store reports the loss of the claim, if the store can notice it by itself.
-    public let lossSignal: LossSignal?
+    public var lossSignal: LossSignal? { signals.loss }
     /// The signal through which the store reports that another claim waits for the name, if the store can notice that.
-    public let contentionSignal: ContentionSignal?
+    public var contentionSignal: ContentionSignal? { signals.contention }
+    let signals: GrantSignals
 
     /// Makes a grant.
     public init(
@@ -33,7 +34,13 @@ public struct Grant: Sendable {
         self.claim = claim
         self.token = token
         self.validity = validity
-        self.lossSignal = lossSignal
-        self.contentionSignal = contentionSignal
+        signals = .given(lossSignal, contentionSignal)
+    }
+
+    package init(claim: LockClaim, token: FencingToken, validity: Validity, signals source: any SignalSource) {
+        self.claim = claim
+        self.token = token
+        self.validity = validity
+        signals = .onDemand(source)
     }
 }

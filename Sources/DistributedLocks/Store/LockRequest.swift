@@ -3,7 +3,8 @@ public struct LockRequest: Sendable {
     /// The claim.
     public let claim: LockClaim
     /// The requesting client, as other clients see it in a status or while they wait.
-    public package(set) var holder: Holder
+    public var holder: Holder { requester.holder }
+    package var requester: Requester
     /// The requested time to live. Stores whose leases do not expire ignore it.
     public let ttl: Duration
     /// How long to wait.
@@ -15,7 +16,7 @@ public struct LockRequest: Sendable {
     /// moment longer then to make sure of the grant.
     package var beginsLater = false
     /// Raised when the service closes, and keeps the store open for its bodies; see ``Interruptible``.
-    package var interruption = Interruption.never
+    package var interruption: Interruption
     /// Whether the claim is that of a detached lease.
     var isAttached = false
     /// Whether it also stays in the store when its lease ends in this process.
@@ -29,8 +30,27 @@ public struct LockRequest: Sendable {
         waitLimit: WaitLimit,
         onQueued: (@Sendable (Contention) -> Void)? = nil
     ) {
+        self.init(
+            claim,
+            by: Requester(holder),
+            ttl: ttl,
+            waitLimit: waitLimit,
+            interruption: .never,
+            onQueued: onQueued
+        )
+    }
+
+    init(
+        _ claim: LockClaim,
+        by requester: Requester,
+        ttl: Duration,
+        waitLimit: WaitLimit,
+        interruption: Interruption,
+        onQueued: (@Sendable (Contention) -> Void)?
+    ) {
         self.claim = claim
-        self.holder = holder
+        self.requester = requester
+        self.interruption = interruption
         self.ttl = ttl
         self.waitLimit = waitLimit
         self.onQueued = onQueued

@@ -25,7 +25,8 @@ extension Annotation {
     mutating func ask(_ claimant: Claimant, mayWait: Bool = true, _ write: LockRecord.Write, store: String)
         throws(LockError) -> LockRecord.Answer
     {
-        var (next, entry) = (self, RecordEntry(claimant.claim.owner, claimant.claim.mode, claimant.holder))
+        var next = self
+        var entry = RecordEntry(claimant.claim.owner, claimant.claim.mode, claimant.holder)
         entry.place = claimant.queuedAt
         // An old offer may come from a backup, and higher tokens may have been granted since.
         if let offer = record[entry.owner], offer.state == .offered, write.age(of: offer) > offer.lifetime {

@@ -3,7 +3,7 @@ import Logging
 import NetworkSupport
 import Synchronization
 
-/// The holders, waiters and observers of one store. It tells them what the latest view of their Lease means.
+/// Tells the holders, waiters and observers of one store what the latest view of their Lease means.
 final class ClaimMonitor: Sendable {
     private struct Hold: Equatable {
         let owner: OwnerID
@@ -21,7 +21,7 @@ final class ClaimMonitor: Sendable {
 
     private struct Interest {
         /// In the order of their grants.
-        var held: [OwnerID] = []
+        var held: [ClaimRecord] = []
         var waiting: Set<OwnerID> = []
         var observers: [Observer] = []
         var timer: Timers.Ticket?
@@ -33,10 +33,7 @@ final class ClaimMonitor: Sendable {
     }
 
     private struct State {
-        /// A pending claim has never reached the server.
-        var table = ClaimTable<Void, Never, Void>()
         var interests: [LockName: Interest] = [:]
-        weak var waiters: QueueClient?
         var hasWarned = false
     }
 
@@ -44,76 +41,70 @@ final class ClaimMonitor: Sendable {
     private static let watchDelay = Duration.milliseconds(250)
 
     let watch: LeaseWatch
+    let queue: QueueClient
     private let writer: LeaseWriter
     private let state = Mutex(State())
 
     private var cache: LeaseCache { writer.cache }
     private var api: APIClient { cache.api }
 
-    init(_ writer: LeaseWriter) { (self.writer, watch) = (writer, LeaseWatch(writer.cache)) }
-
-    var waiters: QueueClient? {
-        get { state.withLock { $0.waiters } }
-        set { state.withLock { $0.waiters = newValue } }
+    init(_ writer: LeaseWriter, queue: QueueClient) {
+        self.writer = writer
+        self.queue = queue
+        watch = LeaseWatch(writer.cache)
     }
 
-    /// Changes the entry of a claim in the table.
-    func change<Value: Sendable>(_ claim: LockClaim, _ body: (inout ClaimTable<Void, Never, Void>) -> Value) -> Value {
-        let (value, isNew) = update(claim.name) { interest, state in
-            let value = body(&state.table)
-            interest.waiting.remove(claim.owner)
-            let isHeld = state.table[claim.owner]?.signals != nil
-            let isNew = isHeld && !interest.held.contains(claim.owner)
-            if isNew { interest.held.append(claim.owner) }
-            if !isHeld { interest.held.removeAll { $0 == claim.owner } }
-            return (value, isNew)
+    func beginHold(_ holder: ClaimRecord) {
+        update(holder.name) { interest in
+            interest.waiting.remove(holder.owner)
+            if holder.isHeld { interest.held.append(holder) }
         }
-        guard isNew else { return value }
-        api.timers.schedule(at: api.clock.now.advanced(by: Self.watchDelay)) { [self] in
-            if state.withLock({ $0.table.contains(claim.owner) }) { watch.start(for: claim.name, self) }
+        api.timers.schedule(at: api.clock.now.advanced(by: Self.watchDelay)) { [self, weak holder] in
+            if let holder, holder.isHeld { watch.start(for: holder.name, self) }
         }
-        return value
     }
 
-    func lose(_ claim: LockClaim, _ reason: LossReason) {
-        let signals = state.withLock { $0.table[claim.owner]?.signals }
-        guard let signals else { return }
-        _ = change(claim) { $0.remove(claim.owner) }
-        signals.loss.raise(reason)
+    func endHold(_ holder: ClaimRecord) {
+        update(holder.name) { interest in interest.held.removeAll { $0 === holder } }
+    }
+
+    func lose(_ owner: OwnerID, _ reason: LossReason) {
+        if let holder = queue.lose(owner, reason) { endHold(holder) }
     }
 
     func beginWait(_ claim: LockClaim) {
-        update(claim.name) { interest, _ in _ = interest.waiting.insert(claim.owner) }
+        update(claim.name) { interest in _ = interest.waiting.insert(claim.owner) }
         watch.start(for: claim.name, self)
         review(claim.name)
     }
 
-    func endWait(_ claim: LockClaim) { change(claim) { _ in } }
+    func endWait(_ claim: LockClaim) {
+        update(claim.name) { interest in _ = interest.waiting.remove(claim.owner) }
+    }
 
     /// Raises `signal` when the holders are no longer those of `view`, or at `end`.
     func observe(_ view: LeaseView, at now: LeaseClock.Instant, _ signal: ChangeSignal, until end: LeaseClock.Instant) {
         let holders = view.live(at: now).record.holders.map(Hold.init)
-        update(view.name) { interest, _ in
+        update(view.name) { interest in
             interest.observers.append(Observer(signal: signal, holders: holders, end: end))
         }
         watch.start(for: view.name, self)
         review(view.name)
     }
 
-    /// Reports the loss to all holders, and returns the claims to release.
-    func close() -> [LockClaim] {
-        let (ended, interests) = state.withLock { ($0.table.close(), exchange(&$0.interests, with: [:])) }
-        ended.announce(.closed) { _ in }
+    /// Forgets all names, and wakes their observers.
+    func close() {
+        let interests = state.withLock { exchange(&$0.interests, with: [:]) }
         for (_, interest) in interests.sorted(by: { $0.key < $1.key }) {
             for observer in interest.observers { observer.signal?.raise() }
         }
-        return ended.toRelease
     }
 
     /// Acts on the latest view of a name.
     func review(_ name: LockName) {
-        var (changed, awaited) = ([Observer](), [ContentionSignal]())
-        let (mustWrite, mustRead) = update(name) { interest, state in
+        var changed: [Observer] = []
+        var awaited: [ClaimRecord] = []
+        let (mustWrite, mustRead) = update(name) { interest in
             guard !interest.isEmpty else { return (false, false) }
             let (view, now) = (cache[name], api.clock.now)
             guard let view else { return (false, interest.reads == 0) }
@@ -124,7 +115,7 @@ final class ClaimMonitor: Sendable {
             }
             changed = Array(interest.observers[start...])
             interest.observers.removeSubrange(start...)
-            if !record.waiters.isEmpty { awaited = interest.held.compactMap { state.table[$0]?.signals?.contention } }
+            if !record.waiters.isEmpty { awaited = interest.held }
             let check = view.nextCheck(for: interest.waiting, at: now)
             let ends = interest.observers.isEmpty ? [] : interest.observers.map(\.end) + record.holders.map(view.expiry)
             api.timers.cancel(interest.timer)
@@ -132,36 +123,36 @@ final class ClaimMonitor: Sendable {
                 api.timers.schedule(at: $0) { self.review(name) }
             }
             let stillHeld = Set(record.holders.filter { $0.state == .held }.map(\.owner))
-            return (check == now, !stillHeld.isSuperset(of: interest.held))
+            return (check == now, interest.held.contains { !stillHeld.contains($0.owner) })
         }
         for observer in changed { observer.signal?.raise() }
-        for signal in awaited { signal.raise() }
+        for holder in awaited { holder.reportWaiter() }
         if mustRead { reread(name) }
         guard mustWrite else { return }
         writer.hurry(name)
-        waiters?.confirmWaiters { $0 == name }
+        queue.confirmWaiters { $0 == name }
     }
 
     /// Only a read reports a loss. If it fails, the next renewal does.
     private func reread(_ name: LockName) {
-        let isFirst = update(name) { interest, _ in
+        let isFirst = update(name) { interest in
             if !interest.isEmpty { interest.reads += 1 }
             return interest.reads == 1
         }
         guard isFirst else { return }
         api.platform.tasks.start { [self] in
-            let held = update(name) { interest, state in interest.held.compactMap { state.table[$0]?.claim } }
+            let held = update(name) { interest in interest.held.map(\.owner) }
             let record = try? await cache.read(name).live(at: api.clock.now).record
-            for claim in held { if let reason = record?.loss(of: claim.owner) { lose(claim, reason) } }
-            if update(name, { interest, _ in exchange(&interest.reads, with: 0) }) > 1 { reread(name) }
+            for owner in held { if let reason = record?.loss(of: owner) { lose(owner, reason) } }
+            if update(name, { interest in exchange(&interest.reads, with: 0) }) > 1 { reread(name) }
             if record != nil { review(name) }
         }
     }
 
-    private func update<Value: Sendable>(_ name: LockName, _ body: (inout Interest, inout State) -> Value) -> Value {
+    private func update<Value: Sendable>(_ name: LockName, _ body: (inout Interest) -> Value) -> Value {
         state.withLock { state in
             var interest = state.interests.removeValue(forKey: name) ?? Interest()
-            let value = body(&interest, &state)
+            let value = body(&interest)
             if interest.isEmpty { api.timers.cancel(interest.timer) } else { state.interests[name] = interest }
             return value
         }
@@ -174,9 +165,9 @@ extension ClaimMonitor: WatchReceiver {
     /// A Lease that has lost its label meanwhile sends no event.
     func watchBegan() {
         let expected = names.filter { cache[$0]?.object?.wakes(cache.client) == true }
-        for name in expected { update(name) { interest, _ in interest.awaitsEvent = true } }
+        for name in expected { update(name) { interest in interest.awaitsEvent = true } }
         api.timers.schedule(at: api.clock.now.advanced(by: Self.watchDelay)) { [self] in
-            for name in expected where update(name, { interest, _ in exchange(&interest.awaitsEvent, with: false) }) {
+            for name in expected where update(name, { interest in exchange(&interest.awaitsEvent, with: false) }) {
                 reread(name)
             }
         }
@@ -186,7 +177,7 @@ extension ClaimMonitor: WatchReceiver {
         switch event {
         case .changed(let object):
             let name = object.annotation.name
-            update(name) { interest, _ in interest.awaitsEvent = false }
+            update(name) { interest in interest.awaitsEvent = false }
             if cache.take(event: object) { review(name) } else { reread(name) }
         case .gone(let object):
             if cache[object.annotation.name]?.object?.version ?? 0 < object.version { reread(object.annotation.name) }
@@ -201,7 +192,7 @@ extension ClaimMonitor: WatchReceiver {
                 if let name = names.first { watch.start(for: name, self) }
             }
         }
-        if let waiters, waiters.hasWaiters, isFinal { return waiters.failWaiters(error) { _ in true } }
+        if isFinal, queue.hasWaiters { return queue.failWaiters(error) { _ in true } }
         guard !state.withLock({ exchange(&$0.hasWarned, with: true) }) else { return }
         api.platform.logger.warning("the watch fails, so changes are noticed late: \(error)")
     }

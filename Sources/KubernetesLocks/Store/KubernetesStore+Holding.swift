@@ -1,5 +1,5 @@
 public import DistributedLocks
-import NetworkSupport
+package import NetworkSupport
 
 extension KubernetesStore {
     /// Extends leases, with one write for each name; see `LockStore.renew`.
@@ -25,7 +25,7 @@ extension KubernetesStore {
             guard let loss else {
                 return .confirmed(.until(LeaseTerm(ttl: request.ttl).deadline(confirmedBySending: sent)))
             }
-            monitor.lose(request.claim, loss)
+            monitor.lose(request.claim.owner, loss)
             return .refused(loss)
         } catch {
             return .unknown(error as? LockError ?? RequestFailure.cancelled.lockError(store: label))
@@ -34,22 +34,21 @@ extension KubernetesStore {
 
     /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
     public func detach(_ claim: LockClaim) {
-        monitor.change(claim) { if $0.detach(claim.owner) { $0[claim.owner] = nil } }
+        queue.detach(claim.owner, on: self)
     }
 
     /// Attaches a detached claim; see `LockStore.attach`.
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
-        guard let signals = monitor.change(request.claim, { $0.attach(request, at: (), ()) }) else {
-            throw LockError.closed(store: label)
-        }
-        switch await renew(request) {
-        case .confirmed(let validity): return signals.grant(request.claim, token, validity)
-        case .refused: return nil
-        case .unknown(let error):
-            detach(request.claim)
-            throw Task.isCancelled ? CancellationError() : error
-        }
+        try await queue.attach(request, token: token, on: self) { await renew(request) }
     }
+
+    package func holdBegan(_ record: ClaimRecord) {
+        monitor.beginHold(record)
+        // An attached claim is reviewed after its renewal.
+        if !record.isAttached { monitor.review(record.name) }
+    }
+
+    package func holdEnded(_ record: ClaimRecord) { monitor.endHold(record) }
 
     /// Downgrades the writer, or upgrades the only reader; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {

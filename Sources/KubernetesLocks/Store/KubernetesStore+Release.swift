@@ -7,20 +7,22 @@ extension KubernetesStore {
 
     /// A deferred release; see `LockStore.release`. For a client that comes later, it ends up to 2 s late.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        let kept = delay > .zero ? delay : nil
-        return try await waiters.releasing(claim, keptFor: kept) {
-            let entry = monitor.change(claim) { $0.remove(claim.owner) }
-            guard waiters.endWait(of: claim.owner, with: .withdrawn) || entry == nil || entry?.signals != nil else {
-                return .notFound
-            }
-            // Not earlier: the caller may be the body that this cancels.
-            defer { entry?.endAttachments(.ended) }
-            await awaitCredentials()
-            return try await result(of: remove(claim, keptFor: kept), claim.name).value
-        }
+        try await queue.release(claim, after: delay, on: self)
     }
 
-    func remove(_ claim: LockClaim, keptFor time: Duration?, until deadline: LeaseClock.Instant? = nil)
+    package func sendRelease(of claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval {
+        await awaitCredentials()
+        return try await result(of: remove(claim, keptFor: kept), claim.name).value
+    }
+
+    package func sendLastRelease(of claim: LockClaim, keptFor kept: Duration?, until deadline: LeaseClock.Instant) async
+        -> Bool
+    {
+        guard api.health.isConnected else { return false }
+        return (try? await remove(claim, keptFor: kept, until: deadline).outcome().get()) != nil
+    }
+
+    private func remove(_ claim: LockClaim, keptFor time: Duration?, until deadline: LeaseClock.Instant? = nil)
         -> SubmittedChange<ClaimRemoval>
     {
         let end = time.map(clock.now.advanced(by:))

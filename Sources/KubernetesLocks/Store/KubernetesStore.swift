@@ -22,7 +22,7 @@ public final class KubernetesStore: LockStore {
     let cache: LeaseCache
     let writer: LeaseWriter
     let monitor: ClaimMonitor
-    let waiters: QueueClient
+    let queue: QueueClient
     let namespace: NamespaceCheck
     /// When an observer was last denied its registration.
     let observerDenial = Mutex<LeaseClock.Instant?>(nil)
@@ -75,11 +75,9 @@ public final class KubernetesStore: LockStore {
         cache = LeaseCache(api)
         namespace = NamespaceCheck(api)
         writer = LeaseWriter(cache, wallClock: wallClock)
-        monitor = ClaimMonitor(writer)
-        let heartbeats = LeaseHeartbeats(writer: writer, monitor: monitor)
-        waiters = QueueClient(api.cluster.configuration, server: heartbeats, on: api.platform, timers: api.timers)
+        queue = QueueClient(api.cluster.configuration, on: api.platform, timers: api.timers)
+        monitor = ClaimMonitor(writer, queue: queue)
         shutdown = StoreShutdown(on: api.platform)
-        monitor.waiters = waiters
     }
 
     deinit {
@@ -93,10 +91,8 @@ public final class KubernetesStore: LockStore {
 
     private func releaseAll() async {
         writer.beginClosing()
-        let deadline = await waiters.close(closeHolders: monitor.close) { [self] claim, kept, deadline in
-            guard api.health.isConnected else { return false }
-            return (try? await remove(claim, keptFor: kept, until: deadline).outcome().get()) != nil
-        }
+        monitor.close()
+        let deadline = await queue.close(on: self)
         await writer.sweeper.finish(until: deadline)
     }
 

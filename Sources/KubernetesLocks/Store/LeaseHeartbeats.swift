@@ -33,7 +33,7 @@ struct LeaseHeartbeats: HeartbeatSending {
             case nil:
                 // The repeated request gets the error.
                 monitor.endWait(claimant.claim)
-                monitor.waiters?.endWait(of: claimant.claim.owner, with: .again)
+                monitor.queue.askAgain(claimant.claim.owner)
                 continue
             }
             heartbeat.answered(HeartbeatAnswer(blocker: blocker, places: [place]), for: [claimant], sent: sent)

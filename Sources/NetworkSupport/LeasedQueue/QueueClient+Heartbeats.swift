@@ -42,7 +42,8 @@ package struct Heartbeat: Sendable {
                 $0.heartbeatAnswered(answer, owners: claimants.map(\.claim.owner), sent: sent, at: client.clock.now)
             }
             return (granted ?? []).map { waiter, token in
-                (state.table.remove(waiter.claim.owner)?.wait, ServerGrant(token: token, confirmed: waiter.confirmed))
+                let slot = state.endWait(of: state.records[waiter.claim.owner])
+                return (slot, ServerGrant(token: token, confirmed: waiter.confirmed))
             }
         }
         for (slot, grant) in granted { slot?.open(.granted(grant)) }
@@ -64,20 +65,20 @@ extension QueueClient {
 
     /// Sends the heartbeats for the waiters of a lock that are due, one request after the other.
     func sendHeartbeats(for name: LockName) {
-        let number = state.withLock { state -> UInt64? in
+        let started = state.withLock { state -> (UInt64, any HeartbeatSending)? in
             guard let queue = state.queues[name], !queue.sendsHeartbeats else { return nil }
             state.queues[name]?.sendsHeartbeats = true
-            return queue.number
+            return (queue.number, queue.sender)
         }
-        guard let number else { return }
+        guard let (number, sender) = started else { return }
         tasks.start {
             do {
                 while let batch = self.nextBatch(for: name, number) {
-                    try await self.server.send(Heartbeat(name: name, client: self, queue: number, owners: batch))
+                    try await sender.send(Heartbeat(name: name, client: self, queue: number, owners: batch))
                 }
             } catch {
                 self.logger.debug("Cannot confirm waiters", metadata: ["lock.name": "\(name)", "error": "\(error)"])
-                self.heartbeatFailed(for: name, number, error)
+                self.heartbeatFailed(for: name, number, sender.outcome(ofRefusal: error))
             }
         }
     }
@@ -93,8 +94,8 @@ extension QueueClient {
     }
 
     /// A heartbeat is repeated soon. If the server goes on to refuse them, it passes the waiters over: their waits end.
-    private func heartbeatFailed(for name: LockName, _ number: UInt64, _ error: any Error) {
-        let (now, outcome) = (clock.now, server.outcome(ofRefusal: error))
+    private func heartbeatFailed(for name: LockName, _ number: UInt64, _ outcome: WaitOutcome<ServerGrant>?) {
+        let now = clock.now
         let refused = state.withLock { state -> [WaitSlot<ServerGrant>] in
             guard state.queues[name]?.number == number else { return [] }
             let unconfirmed = outcome == nil ? nil : state.queues[name]?.waiters.unconfirmed(at: now)

@@ -10,10 +10,15 @@ package struct Claimant: Sendable {
     /// A number that only the server and this client know, by which a message about a grant is believed.
     package let nonce: UInt64
     /// The process that asks.
-    package let holder: Holder
+    package let requester: Requester
+
+    package var holder: Holder { requester.holder }
 
     package init(_ request: borrowing LockRequest, nonce: UInt64) {
-        (claim, ttl, holder, self.nonce) = (request.claim, request.ttl, request.holder, nonce)
+        claim = request.claim
+        ttl = request.ttl
+        requester = request.requester
+        self.nonce = nonce
     }
 
     /// The same claim, with a place in the queue.

@@ -9,7 +9,7 @@ package struct AcquireEffort: Sendable {
 
     /// The time of the call.
     let start: LeaseClock.Instant
-    private let waitLimit: WaitLimit
+    package let waitLimit: WaitLimit
     private let requestTimeout: Duration
     private var isInGrace = false
     /// The instant until which the client sends for the request, its withdrawal included; `nil` for no limit.

@@ -80,7 +80,7 @@ final class PostgresClient: Sendable {
     ///   - lease: The lease that depends on a timely answer.
     ///   - limit: The deadline; by default the request timeout.
     ///   - inspect: See ``Call/Inspector``.
-    /// - Returns: The reply.
+    /// - Returns: The answer.
     /// - Throws: `RequestFailure`, `LockError`, ``PostgresError`` or ``MalformedAnswer``.
     @discardableResult
     func send(
@@ -88,7 +88,7 @@ final class PostgresClient: Sendable {
         lease: Duration? = nil,
         until limit: LeaseClock.Instant? = nil,
         inspect: Call.Inspector? = nil
-    ) async throws -> Call.Reply {
+    ) async throws -> Answer {
         let deadline = limit ?? defaultDeadline
         let silenceLimit = lease.map { configuration.silenceLimit(for: [$0]) } ?? configuration.requestTimeout * 2
         use.withLock { $0.note(request.operation, at: clock.now) }
@@ -115,7 +115,7 @@ final class PostgresClient: Sendable {
     /// Like `send`, with errors for users. `read` returns `nil` for an answer that does not fit the request.
     func ask<Value>(_ request: Request, read: (Answer) -> Value?) async throws -> Value {
         do {
-            guard let value = read(try await send(request).answer) else { throw MalformedAnswer() }
+            guard let value = read(try await send(request)) else { throw MalformedAnswer() }
             return value
         } catch {
             throw translate(error)
@@ -152,7 +152,6 @@ extension PostgresClient: HeartbeatSending {
                     return note(claimant.claim.owner, ahead: ahead, behind: seen?.holders)
                 }
                 if let first = waiting.first { onEvent(.confirmed(first)) }
-                return nil
             }
             session.send(call)
             return call

@@ -14,19 +14,20 @@ final class MailPoller: Sendable {
     private static let holderInterval = Duration.milliseconds(500)
 
     private let client: PostgresClient
-    private let waiters: QueueClient
-    private let holders: PostgresHolders
+    private let queue: QueueClient
     private let tasks: BackgroundTasks
     private let state = Mutex(State())
 
-    init(_ client: PostgresClient, waiters: QueueClient, holders: PostgresHolders, tasks: BackgroundTasks) {
-        (self.client, self.waiters, self.holders, self.tasks) = (client, waiters, holders, tasks)
+    init(_ client: PostgresClient, queue: QueueClient, tasks: BackgroundTasks) {
+        self.client = client
+        self.queue = queue
+        self.tasks = tasks
     }
 
     /// Polls for as long as the store has holders, watches, or waiters whose turn can come soon.
     func schedule(for waiter: QueuePosition? = nil, watchingUntil end: LeaseClock.Instant? = nil) {
         guard client.session?.procedure.caller.polls == true else { return }
-        let (now, hasHolders) = (client.clock.now, !holders.isEmpty)
+        let (now, hasHolders) = (client.clock.now, queue.hasHolders)
         state.withLock { state in
             if let end { state.watchEnd = max(end, state.watchEnd ?? end) }
             let slow = hasHolders || now < state.watchEnd ?? now ? Self.holderInterval : nil
@@ -54,7 +55,7 @@ final class MailPoller: Sendable {
             if let session = client.session {
                 // No message says that a waiter has moved up. A heartbeat does.
                 if let (waiter, interval) = mostUrgent, interval > QueuePosition.shortestPoll {
-                    waiters.becameFirst(waiter.claim.owner)
+                    queue.becameFirst(waiter.claim.owner)
                 }
                 _ = try? await client.call(Request(.mail), on: session).reply()
             }

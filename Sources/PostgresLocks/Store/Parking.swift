@@ -18,15 +18,16 @@ final class Parking: Sendable {
     private static let slack = Duration.seconds(10)
 
     private let client: PostgresClient
-    private let waiters: QueueClient
-    private let holders: PostgresHolders
+    private let queue: QueueClient
     private let platform: ClientPlatform
     private let state = Mutex(State())
     /// Whether the server hides its statistics, or the connection occupies no server process of its own.
     private let isRefused = Atomic(false)
 
-    init(_ client: PostgresClient, waiters: QueueClient, holders: PostgresHolders, on platform: ClientPlatform) {
-        (self.client, self.waiters, self.holders, self.platform) = (client, waiters, holders, platform)
+    init(_ client: PostgresClient, queue: QueueClient, on platform: ClientPlatform) {
+        self.client = client
+        self.queue = queue
+        self.platform = platform
     }
 
     /// Called when the server has confirmed a waiter.
@@ -51,7 +52,7 @@ final class Parking: Sendable {
 
     /// All waiters; none if the store has other work, or so many that it deserves its connection.
     private var parkable: [QueuePosition] {
-        guard !client.use.withLock({ $0.isBusy(at: client.clock.now) }), holders.isEmpty, !waiters.isClosed else {
+        guard !client.use.withLock({ $0.isBusy(at: client.clock.now) }), !queue.hasHolders, !queue.isClosed else {
             return []
         }
         return client.positions.withLock { $0.count <= CallQueue.batchSize ? Array($0.values) : [] }
@@ -73,7 +74,7 @@ final class Parking: Sendable {
         let patience = Duration.seconds(state.withLock { $0.timer == nil } ? 3 : 0)
         guard !isPooled || parkable.allSatisfy({ $0.ahead > 1 && $0.moved.duration(to: client.clock.now) >= patience })
         else { return false }
-        let answer = try? await client.call(Request(.connections), on: session).reply().answer
+        let answer = try? await client.call(Request(.connections), on: session).reply()
         if case .refused = answer { isRefused.store(true, ordering: .relaxed) }
         guard case .connections(let used, let limit) = answer else { return false }
         return isPooled || parkable.allSatisfy { $0.givesWay(used: Int(used), of: Int(limit)) }
@@ -85,7 +86,7 @@ final class Parking: Sendable {
         guard let earlierCalls, let absence = positions.map({ $0.absence(at: now) }).min() else { return nil }
         var parked = 0
         for call in positions.map({ client.call(Request(.park, $0.claim, for: absence + Self.slack), on: session) }) {
-            if case .ok = try? await call.reply().answer { parked += 1 }
+            if case .ok = try? await call.reply() { parked += 1 }
         }
         // A heartbeat in between would have tied its waiters to this connection again.
         let isUndisturbed: @Sendable (Session) -> Bool = {
@@ -95,7 +96,7 @@ final class Parking: Sendable {
             // Waiters that have arrived together must not return together.
             return absence - platform.random.jitter(upTo: absence / 4)
         }
-        waiters.confirmWaiters { _ in true }
+        queue.confirmWaiters { _ in true }
         return nil
     }
 }

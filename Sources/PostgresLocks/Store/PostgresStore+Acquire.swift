@@ -1,5 +1,5 @@
 public import DistributedLocks
-import NetworkSupport
+package import NetworkSupport
 import Synchronization
 
 extension PostgresStore: Interruptible {
@@ -7,70 +7,62 @@ extension PostgresStore: Interruptible {
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
         defer { client.positions.withLock { $0[request.claim.owner] = nil } }
-        return try await waiters.acquire(request, by: PostgresAcquire(request, on: self))
+        return try await queue.acquire(request, on: self)
     }
 }
 
-/// One call of ``PostgresStore/acquire(_:)``.
-private final class PostgresAcquire: QueueRequest {
-    private let store: PostgresStore
-    private let waitLimit: WaitLimit
-    private let claimant: Claimant
+extension PostgresStore: QueueStore {
+    package var heartbeats: any HeartbeatSending { client }
 
-    init(_ request: LockRequest, on store: PostgresStore) {
-        (self.store, waitLimit) = (store, request.waitLimit)
-        claimant = Claimant(request, nonce: store.random.next())
-    }
+    package func isConnected(for record: ClaimRecord) -> Bool { client.session != nil }
 
-    var isConnected: Bool { store.client.session != nil }
     /// A server is not silent just because the client has parked.
-    var lastAnswer: LeaseClock.Instant? {
-        store.client.connector.isParked ? store.clock.now : store.client.session?.lastAnswer
+    package func lastAnswer(for record: ClaimRecord) -> LeaseClock.Instant? {
+        client.connector.isParked ? clock.now : client.session?.lastAnswer
     }
 
-    func connect(_ wait: ConnectionWait) async throws { _ = try await store.client.connector.connection(wait) }
+    package func connect(for record: ClaimRecord, _ wait: ConnectionWait) async throws {
+        _ = try await client.connector.connection(wait)
+    }
 
-    func ask(_ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws -> QueueAnswer {
-        let sent = store.clock.now
-        let request = Request(acquire: claimant.queued(at: attempt.queuedAt), mayWait: waitLimit != .none, sent: sent)
-        let reply = try await store.client.send(request, until: deadline) { [self] in
-            guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return nil }
-            let claim = claimant.claim
-            store.client.positions.withLock { $0[claim.owner] = QueuePosition(claim, deadline: waitLimit.deadline) }
-            store.client.note(claim.owner, ahead: ahead, behind: holders)
-            return store.waiters.admit(claimant.queued(at: place), behind: blocker, ahead: ahead, sent: sent)
+    package func ask(_ record: ClaimRecord, _ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws
+        -> QueueAnswer
+    {
+        let sent = clock.now
+        let claimant = record.claimant.queued(at: attempt.queuedAt)
+        let request = Request(acquire: claimant, mayWait: record.mayWait, sent: sent)
+        let answer = try await client.send(request, until: deadline) { [self] in
+            guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return }
+            let position = QueuePosition(record.claim, deadline: record.effort.waitLimit.deadline)
+            client.positions.withLock { $0[record.owner] = position }
+            client.note(record.owner, ahead: ahead, behind: holders)
+            queue.admit(record, at: place, behind: blocker, ahead: ahead, sent: sent, on: self)
         }
-        switch reply.answer {
+        switch answer {
         case .granted(let token): return .granted(ServerGrant(token: token, confirmed: sent))
         case .busy(let contention): return .busy(contention)
         case .limit(let limit): return .otherLimit(limit)
-        default:
-            guard let queued = reply.admitted else { throw MalformedAnswer() }
-            if let position = store.client.positions.withLock({ $0[claimant.claim.owner] }) {
-                store.waits(at: position)
-            }
-            return .queued(queued)
+        case .queued:
+            if let position = client.positions.withLock({ $0[record.owner] }) { waits(at: position) }
+            return .queued
+        default: throw MalformedAnswer()
         }
     }
 
-    func withdraw(until deadline: LeaseClock.Instant) async throws -> Contention? {
-        let answer = try await store.client.send(Request(.release, claimant.claim), until: deadline).answer
-        store.repeater.released(claimant.claim)
+    package func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention? {
+        let answer = try await client.send(Request(.release, record.claim), until: deadline)
+        repeater.released(record.claim)
         return if case .withdrawn(let contention) = answer { contention } else { nil }
     }
 
-    func hold(_ grant: ServerGrant) throws(LockError) -> HolderSignals { try store.hold(claimant.claim) }
-
-    func failed(isUntouched: Bool) { store.holders.acquireFailed(claimant.claim, isUntouched: isUntouched) }
-
-    func classify(_ error: any Error) -> QueueRefusal {
+    package func classify(_ error: any Error, of record: ClaimRecord) -> QueueRefusal {
         guard let error = error as? PostgresError else {
-            return QueueRefusal(error, hasBeenConnected: store.client.connector.gate.hasBeenConnected)
+            return QueueRefusal(error, hasBeenConnected: client.connector.gate.hasBeenConnected)
         }
         // Other errors can also come after the commit.
         let isCertain = error.isAboutData || error.code.hasPrefix("42") || error.code == "55P03"
         return QueueRefusal(error.isTransient ? .afterPause(warns: true) : .never, isCertain: isCertain)
     }
 
-    func translate(_ error: any Error) -> any Error { store.client.translate(error) }
+    package func translate(_ error: any Error, of record: ClaimRecord) -> any Error { client.translate(error) }
 }

@@ -1,5 +1,5 @@
 public import DistributedLocks
-import NetworkSupport
+package import NetworkSupport
 
 extension PostgresStore {
     /// Extends leases, 64 in one commit; see `LockStore.renew`.
@@ -15,7 +15,7 @@ extension PostgresStore {
     private func renew(_ request: RenewalRequest) async -> Renewal {
         let sent = clock.now
         do {
-            if let loss = try await holders.confirm(request.claim, extendingBy: request.ttl) { return .refused(loss) }
+            if let loss = try await checks.confirm(request.claim, extendingBy: request.ttl) { return .refused(loss) }
             return .confirmed(.until(LeaseTerm(ttl: request.ttl).deadline(confirmedBySending: sent)))
         } catch {
             return .unknown(LockError(error, store: label))
@@ -23,21 +23,13 @@ extension PostgresStore {
     }
 
     /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
-    public func detach(_ claim: LockClaim) { holders.detach(claim.owner) }
+    public func detach(_ claim: LockClaim) { queue.detach(claim.owner, on: self) }
 
     /// Attaches a detached claim; see `LockStore.attach`.
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
-        // First: a loss may be reported at once.
-        let signals = try holders.attach(request)
-        switch await renew(request) {
-        case .confirmed(let validity):
-            poller.schedule()
-            return signals.grant(request.claim, token, validity)
-        case .refused: return nil
-        case .unknown(let error):
-            detach(request.claim)
-            throw Task.isCancelled ? CancellationError() : error
-        }
+        let grant = try await queue.attach(request, token: token, on: self) { await renew(request) }
+        if grant != nil { poller.schedule() }
+        return grant
     }
 
     /// Downgrades the writer, or upgrades the only reader; see `LockStore.changeMode(of:to:)`.
@@ -66,13 +58,14 @@ extension PostgresStore {
         }
     }
 
-    func hold(_ claim: LockClaim) throws(LockError) -> HolderSignals {
-        let signals = try holders.add(claim)
-        // A repeated request may be granted while its first copy still waits.
-        waiters.endWait(of: claim.owner, with: .again)
+    package func holdBegan(_ record: ClaimRecord) {
+        guard !record.isAttached else { return }
+        checks.noteGrant()
         // The grant may have come just before the store parked.
         client.connector.start()
         poller.schedule()
-        return signals
     }
+
+    /// Messages report the losses, so there is no watch to end.
+    package func holdEnded(_ record: ClaimRecord) {}
 }

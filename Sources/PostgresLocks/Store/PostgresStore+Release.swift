@@ -9,16 +9,10 @@ extension PostgresStore {
 
     /// A deferred release: the server releases the claim after `delay`; see `LockStore.release`.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        let kept = delay > .zero ? delay : nil
-        return try await waiters.releasing(claim, keptFor: kept) { try await release(claim, keptFor: kept) }
+        try await queue.release(claim, after: delay, on: self)
     }
 
-    private func release(_ claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval {
-        let entry = holders.remove(claim.owner)
-        let mayBeStored = entry == nil || entry?.hold != nil
-        guard waiters.endWait(of: claim.owner, with: .withdrawn) || mayBeStored else { return .notFound }
-        // Not earlier: the caller may be the body that this cancels.
-        defer { entry?.endAttachments(.ended) }
+    package func sendRelease(of claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval {
         let start = clock.now
         let removal = try await client.ask(Request(.release, claim, for: kept)) { answer -> ClaimRemoval? in
             switch answer {
@@ -30,6 +24,13 @@ extension PostgresStore {
         }
         if removal == .removed { repeater.released(claim, keptUntil: kept.map(start.advanced(by:))) }
         return removal
+    }
+
+    package func sendLastRelease(of claim: LockClaim, keptFor kept: Duration?, until deadline: LeaseClock.Instant) async
+        -> Bool
+    {
+        guard client.connector.isParked || client.session != nil else { return false }
+        return (try? await client.send(Request(.release, claim, for: kept), until: deadline)) != nil
     }
 
     /// Forces the release of a lock; see `LockStore.forceRelease`. It does not end their guarded transactions.

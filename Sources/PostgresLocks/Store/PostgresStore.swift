@@ -23,13 +23,12 @@ public final class PostgresStore: LockStore {
     private let shutdown: StoreShutdown
 
     let client: PostgresClient
-    let waiters: QueueClient
-    let holders: PostgresHolders
+    let queue: QueueClient
+    let checks: LossChecks
     let repeater: ReleaseRepeater
     let poller: MailPoller
     private let parking: Parking
     let observers = ChangeObservers<LockName>()
-    let random: RandomSource
 
     /// Makes a store; connects when it is first used.
     ///
@@ -55,19 +54,18 @@ public final class PostgresStore: LockStore {
     init(_ configuration: PostgresConfiguration, on platform: ClientPlatform) throws(LockError) {
         let (tasks, receiver) = (platform.tasks, Receiver())
         let client = try PostgresClient(configuration, on: platform) {
-            receiver.reference.withLock { $0.store }?.holders.isEmpty == false
+            receiver.reference.withLock { $0.store }?.queue.hasHolders == true
         } onEvent: { event in
             receiver.reference.withLock { $0.store }?.handle(event)
         }
         label = configuration.label
         clock = platform.clock
-        random = platform.random
         self.client = client
         (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
-        waiters = QueueClient(configuration, server: client, on: platform, timers: client.timers)
-        holders = PostgresHolders(client, on: platform)
-        poller = MailPoller(client, waiters: waiters, holders: holders, tasks: tasks)
-        parking = Parking(client, waiters: waiters, holders: holders, on: platform)
+        queue = QueueClient(configuration, on: platform, timers: client.timers)
+        checks = LossChecks(client, queue: queue, on: platform)
+        poller = MailPoller(client, queue: queue, tasks: tasks)
+        parking = Parking(client, queue: queue, on: platform)
         repeater = ReleaseRepeater(on: platform, send: client.repeatRelease)
         receiver.reference.withLock { $0.store = self }
     }
@@ -103,10 +101,7 @@ public final class PostgresStore: LockStore {
     }
 
     private func releaseAll() async {
-        let deadline = await waiters.close(closeHolders: holders.close) { [client] claim, kept, deadline in
-            guard client.connector.isParked || client.session != nil else { return false }
-            return (try? await client.send(Request(.release, claim, for: kept), until: deadline)) != nil
-        }
+        let deadline = await queue.close(on: self)
         if client.session != nil { await repeater.finish(until: deadline) }
     }
 
@@ -126,16 +121,16 @@ public final class PostgresStore: LockStore {
     private func handle(_ event: PostgresClient.Event) {
         switch event {
         case .message(.granted(let owner, let token, let nonce)):
-            waiters.granted(owner, token) { $0.claimant.nonce(sent: $0.confirmed) == nonce ? .believed : .doubted }
-        case .message(.first(let owner)): waiters.becameFirst(owner)
-        case .message(.revoked(let owner)): holders.wasRevoked(owner)
-        case .message(.ended(let owner)): holders.hasEnded(owner)
+            queue.granted(owner, token) { $0.claimant.nonce(sent: $0.confirmed) == nonce ? .believed : .doubted }
+        case .message(.first(let owner)): queue.becameFirst(owner)
+        case .message(.revoked(let owner)): checks.wasRevoked(owner)
+        case .message(.ended(let owner)): checks.hasEnded(owner)
         case .message(.changed(let name)): observers.raise(name)
-        case .denied(let error): waiters.failWaiters(error) { _ in true }
+        case .denied(let error): queue.failWaiters(error) { _ in true }
         case .confirmed(let position): waits(at: position)
         case .reconnected:
-            waiters.confirmWaiters { _ in true }
-            holders.checkAll()
+            queue.confirmWaiters { _ in true }
+            checks.checkAll()
             // A release does not wait for the disk, so a crash can undo it.
             repeater.serverChanged { _ in true }
             observers.raiseAll()

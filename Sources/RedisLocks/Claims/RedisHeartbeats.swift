@@ -20,10 +20,11 @@ struct RedisHeartbeats: HeartbeatSending {
         heartbeat.compose { claimants, isWatching in
             let request = PendingRequest(
                 attempt.route.preface(isWatching: isWatching),
-                call: HeartbeatRequest(keys: keys, claimants: claimants, texts: texts, salt: attempt.target.salt) {
+                call: HeartbeatRequest(keys: keys, claimants: claimants, texts: texts) {
                     heartbeat.answered($0, for: claimants, sent: $1)
                 },
                 isKnown: attempt.route.isKnown,
+                salt: attempt.target.salt,
                 deadline: calls.standardDeadline,
                 sent: calls.clock.now,
                 silenceLimit: calls.configuration.silenceLimit(for: claimants.map(\.ttl))

@@ -16,12 +16,12 @@ extension ClusterRouter {
             guard platform.clock.now < deadline else { throw RequestFailure.notSent("the primaries keep changing") }
             return
         }
-        if case LockError.unreachable = error, isPrompt, let node = route.last {
+        if case LockError.unreachable = error, isPrompt, let node = route.last?.node {
             guard await findsPrimary(of: route.slot, otherThan: node, until: deadline) else { throw error }
             return
         }
         guard let refusal = error as? RESPError,
-            let redirection = Redirection(refusal, from: route.last?.host, announcements(of: route.last))
+            let redirection = Redirection(refusal, from: route.last?.node?.host, announcements(of: route.last?.node))
         else { throw error }
         switch redirection {
         case .moved(let primary):

@@ -151,7 +151,7 @@ final class ClusterRouter: SlotRouter {
                     unneeded.append(target.client)
                     state.targets[node] = nil
                 } else if gainers.contains(node) {
-                    state.targets[node]?.salt = platform.random.next()
+                    state.targets[node] = RouteTarget(client: target.client, node: node, salt: platform.random.next())
                 }
             }
             return (losers.isEmpty && gainers.isEmpty ? nil : old, new, unneeded)

@@ -1,6 +1,5 @@
 import DistributedLocks
 import NetworkSupport
-import Synchronization
 
 /// Commands and a script call that are sent together, and the reply to the last of them.
 ///
@@ -9,20 +8,14 @@ import Synchronization
 final class PendingRequest: Sendable {
     typealias Ending = @Sendable (Result<RESPValue, RequestFailure>) -> Void
 
-    private struct State {
-        var task: UnsafeContinuation<Void, Never>?
-        /// Set before the reply is inspected. No task sees the reply until ``result`` is set.
-        var isDone = false
-        var result: Result<RESPValue, RequestFailure>?
-        var inspected: Inspected?
-    }
-
     let commands: [RedisCommand]
     let call: (any ScriptRequest)?
     /// Whether the server is believed to know the script.
     let isKnown: Bool
     /// `nil` if the request has to be sent alone.
     let batch: ScriptBatch.Key?
+    /// See ``ScriptCall/salt``.
+    let salt: UInt64
     /// A reply that comes later counts as lost.
     let deadline: LeaseClock.Instant
     /// The time just before it was sent.
@@ -32,13 +25,14 @@ final class PendingRequest: Sendable {
     private let silenceLimit: Duration?
     /// Gets the result of a request that no task waits for, on any thread. It must not block.
     private let onEnd: Ending?
-    private let state = Mutex(State())
+    private let slot = ReplySlot<Result<RESPValue, RequestFailure>>()
 
     init(
         _ commands: [RedisCommand] = [],
         call: (any ScriptRequest)? = nil,
         isKnown: Bool = true,
         batch: ScriptBatch.Key? = nil,
+        salt: UInt64 = 0,
         deadline: LeaseClock.Instant,
         sent: LeaseClock.Instant,
         silenceLimit: Duration? = nil,
@@ -48,6 +42,7 @@ final class PendingRequest: Sendable {
         self.call = call
         self.isKnown = isKnown
         self.batch = batch
+        self.salt = salt
         self.deadline = deadline
         self.sent = sent
         self.silenceLimit = silenceLimit
@@ -69,52 +64,34 @@ final class PendingRequest: Sendable {
     }
 
     /// Whether the request has ended, with or without a reply.
-    var isDone: Bool { state.withLock { $0.isDone } }
-
-    /// What ``ScriptRequest/inspect(_:sent:)`` has returned.
-    var inspected: Inspected? { state.withLock { $0.inspected } }
+    var isDone: Bool { slot.isDone }
 
     /// Waits for the reply. Only one task may wait.
     ///
     /// - Throws: ``RequestFailure``; ``RequestFailure/cancelled`` as soon as the task is cancelled.
+    @inline(always)
     func reply() async throws(RequestFailure) -> RESPValue {
-        await withTaskCancellationHandler {
-            await withUnsafeContinuation { (task: UnsafeContinuation<Void, Never>) in
-                let hasResult = state.withLock { state in
-                    if state.result == nil { state.task = task }
-                    return state.result != nil
-                }
-                if hasResult { task.resume() }
-            }
+        let result = await withTaskCancellationHandler {
+            await withUnsafeContinuation { slot.resumeWhenDelivered($0) }
         } onCancel: {
             fail(.cancelled)
         }
-        return try state.withLock { $0.result ?? .failure(.cancelled) }.get()
+        return try result.get()
     }
 
-    /// Delivers the reply.
+    /// Delivers the reply. No task sees it before the call has inspected it.
     func succeed(_ value: RESPValue) {
-        if markDone() { finish(.success(value), inspected: call?.inspect(value, sent: sent)) }
+        guard slot.markDone() else { return }
+        call?.inspect(value, sent: sent)
+        finish(.success(value))
     }
 
     /// Ends the request without a reply.
     func fail(_ failure: RequestFailure) {
-        if markDone() { finish(.failure(failure), inspected: nil) }
+        if slot.markDone() { finish(.failure(failure)) }
     }
 
-    /// Whether the caller is the first to end the request.
-    private func markDone() -> Bool {
-        state.withLock { state in
-            defer { state.isDone = true }
-            return !state.isDone
-        }
-    }
-
-    private func finish(_ result: Result<RESPValue, RequestFailure>, inspected: Inspected?) {
-        if let onEnd { return onEnd(result) }
-        state.withLock { state in
-            (state.result, state.inspected) = (result, inspected)
-            return state.task.take()
-        }?.resume()
+    private func finish(_ result: Result<RESPValue, RequestFailure>) {
+        if let onEnd { onEnd(result) } else { slot.deliver(result) }
     }
 }

@@ -53,7 +53,6 @@ final class RedisConnection: Sendable {
         self.reader = NIOLoopBound(reader, eventLoop: eventLoop)
         self.timers = timers
         silenceTime = reader.silenceHandler?.time
-        reader.onQuiet = { [weak self] in self?.becameQuiet() }
     }
 
     /// Sends a request, which ends sooner or later, whatever happens.
@@ -111,7 +110,7 @@ final class RedisConnection: Sendable {
     func received(_ bytes: ByteBuffer) {
         registerWrittenRequest()
         let reader = reader.value
-        reader.received(bytes)
+        reader.received(bytes, onQuiet: becameQuiet)
         arrival.withLock { $0 = reader.lastArrival }
     }
 
@@ -158,7 +157,8 @@ final class RedisConnection: Sendable {
     private func watch(_ deadline: LeaseClock.Instant, _ outbox: inout Outbox) {
         if let next = outbox.nextCheck, next <= deadline { return }
         outbox.nextCheck = deadline
-        timers.schedule(at: deadline) { [weak self] in self?.checkReplies() }
+        // A weak reference would make every other reference to the connection slower.
+        timers.schedule(at: deadline, checkReplies)
     }
 
     private func flush() {

@@ -33,8 +33,6 @@ final class ReplyReader {
     var onPush: ([RESPValue]) -> Void = { _ in }
     /// Called when a request is answered for the first time since ``isGreeted`` was set.
     var onServed: () -> Void = {}
-    /// Called when the last open request is answered, before its task goes on.
-    var onQuiet: () -> Void = {}
     /// Hears of a silent server long before its connection is given up; to be set before the connection is made.
     var silenceHandler: SilenceHandler?
     /// The connection, while it is open.
@@ -49,14 +47,14 @@ final class ReplyReader {
         lastArrival = clock.now
     }
 
-    /// Bytes have arrived.
-    func received(_ bytes: ByteBuffer) {
+    /// Bytes have arrived. `onQuiet` is called when the last open request is answered, before its task goes on.
+    func received(_ bytes: ByteBuffer, onQuiet: () -> Void = {}) {
         guard failure == nil else { return }
         lastArrival = clock.now
         decoder.append(bytes)
         do {
             while let value = try decoder.next() {
-                guard take(value) else { return close(Self.explain(unexpected: value)) }
+                guard take(value, onQuiet) else { return close(Self.explain(unexpected: value)) }
             }
         } catch {
             let reason = "the server sent something that is not Redis protocol: \(error)"
@@ -70,7 +68,7 @@ final class ReplyReader {
             for request in requests { request.fail(.notSent(failure?.reason ?? "the connection has ended")) }
             return
         }
-        let wanted = requests.filter { !$0.isDone }
+        let wanted = requests.contains { $0.isDone } ? requests.filter { !$0.isDone } : requests
         let room = max(0, maximumOwed - owedRequests)
         let batches = ScriptBatch.batches(of: wanted.prefix(room))
         if !batches.isEmpty {
@@ -136,7 +134,7 @@ final class ReplyReader {
         for request in owed.end().flatMap(\.requests) { request.fail(.unanswered(reason)) }
     }
 
-    private func take(_ value: RESPValue) -> Bool {
+    private func take(_ value: RESPValue, _ onQuiet: () -> Void) -> Bool {
         switch owed.received(value) {
         case .reply(let batch, let value):
             owedRequests -= batch.requests.count

@@ -1,3 +1,4 @@
+import DistributedLocks
 import NIOCore
 import NetworkSupport
 
@@ -12,7 +13,7 @@ struct ScriptBatch {
         /// The hash slot of their keys.
         let slot: Int
         /// The lock, if the script serves only one.
-        var lock: KeyBytes?
+        var lock: LockName?
     }
 
     /// About as many as a server reads at once if they come one by one: its first answer is not later for a batch.
@@ -56,7 +57,7 @@ struct ScriptBatch {
         let first = requests[0]
         for command in first.commands { command.write(into: &buffer) }
         guard let script = requests.count > 1 ? first.batch?.script : first.call?.script else { return }
-        var call = ScriptCall(requests: requests.count)
+        var call = ScriptCall(requests: requests.count, salt: first.salt)
         for request in requests { request.call?.write(to: &call) }
         call.write(into: &buffer, script, isKnown: requests.allSatisfy { $0.isKnown })
     }

@@ -15,31 +15,24 @@ protocol ScriptRequest: Sendable {
     func read(_ reply: RESPValue) -> Answer?
 
     /// Sees the reply on the event loop, before the waiting task and before any later message. It must not block.
-    ///
-    /// - Returns: The answer, or `nil` to leave that to ``read(_:)``.
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected?
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant)
 }
 
 extension ScriptRequest {
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? { nil }
-}
-
-/// The answer that a request has made of its reply on the event loop. A class, since even an `(any Sendable)?` that is
-/// `nil` is slow to copy.
-final class Inspected: Sendable {
-    let answer: any Sendable
-
-    init<Request: ScriptRequest>(_ answer: Request.Answer, of request: Request) { self.answer = answer }
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) {}
 }
 
 /// The keys and arguments of one call of a script.
 struct ScriptCall {
     /// Whether it serves several requests, and so is a call of the script of their ``ScriptBatch/Key``.
     let isBatch: Bool
+    /// Mixed into the nonces of waiters; each node of a cluster has its own.
+    let salt: UInt64
     var keys: RedisCommand
     var arguments: RedisCommand
 
-    init(requests: Int) {
+    init(requests: Int, salt: UInt64) {
+        self.salt = salt
         isBatch = requests > 1
         keys = RedisCommand(partWithCapacity: 128 + 96 * requests)
         arguments = RedisCommand(partWithCapacity: 128 + 96 * requests)

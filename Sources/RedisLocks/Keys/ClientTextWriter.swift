@@ -12,14 +12,9 @@ final class ClientTextWriter: Sendable {
     }
 
     private struct Written {
-        let host: String?
-        let processID: Int32?
-        let label: String?
+        let identity: Requester.Identity
+        let hasDashLabel: Bool
         let text: String
-
-        func fits(_ holder: Holder) -> Bool {
-            processID == holder.processID && host == holder.host && label == holder.label
-        }
     }
 
     /// The channel that the client listens to.
@@ -37,21 +32,25 @@ final class ClientTextWriter: Sendable {
         self.client = prefix.isEmpty ? "\(client)" : "\(client)+\(prefix.utf8.count)"
     }
 
-    /// The text for a holder.
-    func text(for holder: Holder) -> Text {
-        let asked = UInt64(max(0, holder.waitingSince?.microseconds ?? 0))
-        return Text(asked: asked, hasDashLabel: holder.label == "-", rest: textWithoutTime(for: holder))
+    /// The text for a request.
+    func text(for requester: Requester) -> Text {
+        let asked = UInt64(max(0, requester.waitingSince?.microseconds ?? 0))
+        let written = last.withLock { last in
+            if let last, last.identity === requester.identity || last.identity.holder == requester.identity.holder {
+                return last
+            }
+            let written = write(requester.identity)
+            last = written
+            return written
+        }
+        return Text(asked: asked, hasDashLabel: written.hasDashLabel, rest: written.text)
     }
 
-    private func textWithoutTime(for holder: Holder) -> String {
-        last.withLock { last in
-            if let last, last.fits(holder) { return last.text }
-            let host =
-                holder.host.map { String(String.UnicodeScalarView($0.unicodeScalars.map { $0 == " " ? "_" : $0 })) }
-            let text = "\(client) \(holder.processID.map { "\($0)" } ?? "-") \(host ?? "-") \(holder.label ?? "-")"
-            last = Written(host: holder.host, processID: holder.processID, label: holder.label, text: text)
-            return text
-        }
+    private func write(_ identity: Requester.Identity) -> Written {
+        let holder = identity.holder
+        let host = holder.host.map { String(String.UnicodeScalarView($0.unicodeScalars.map { $0 == " " ? "_" : $0 })) }
+        let text = "\(client) \(holder.processID.map { "\($0)" } ?? "-") \(host ?? "-") \(holder.label ?? "-")"
+        return Written(identity: identity, hasDashLabel: holder.label == "-", text: text)
     }
 }
 

@@ -5,7 +5,7 @@ enum HashSlot {
     static let all = 0..<16_384
 
     /// The slot of a key: CRC-16/XMODEM of its hash tag, or of all of it.
-    static func of(_ key: [UInt8]) -> Int {
+    static func of(_ key: some RandomAccessCollection<UInt8>) -> Int {
         var crc: UInt16 = 0
         for byte in tag(of: key) ?? key[...] {
             // Eight steps of the division by x^16 + x^12 + x^5 + 1 at once.

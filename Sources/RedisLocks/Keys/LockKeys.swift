@@ -1,6 +1,8 @@
 import DistributedLocks
 
 /// The keys of one lock. All of them are in the hash slot of the lock itself.
+///
+/// It shares the name and the prefix. They are joined only where a request is encoded.
 struct LockKeys: Hashable, Sendable {
     /// What stands beside a lock.
     enum Companion: String, CaseIterable {
@@ -14,12 +16,8 @@ struct LockKeys: Hashable, Sendable {
         case note
     }
 
-    /// The lock: the prefix and the name, nothing else. Foreign clients know only this key.
-    let lock: KeyBytes
-    /// The hash slot of the keys in a cluster; 0 elsewhere.
-    let slot: Int
-    /// Whether the lock has a hash tag. If not, it is the hash tag of the keys beside it.
-    fileprivate let isTagged: Bool
+    let name: LockName
+    private let prefix: String
     fileprivate let isClustered: Bool
 
     /// After the base of a lock that has no hash tag, and so becomes one: `{orders/42}:dlock:fence`.
@@ -38,25 +36,49 @@ struct LockKeys: Hashable, Sendable {
     /// - Throws: `LockError.invalid` for a name that looks like a key of ours beside a lock, or whose keys would be on
     ///   two nodes.
     init(_ name: LockName, prefix: String, isClustered: Bool = false) throws(LockError) {
-        var (prefix, text) = (prefix, name.text)
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(prefix.utf8.count + text.utf8.count)
-        if !prefix.isEmpty { prefix.withUTF8 { bytes += $0 } }
-        if name.isText { text.withUTF8 { bytes += $0 } } else { bytes += name.bytes }
-        lock = KeyBytes(bytes: bytes)
-        isTagged = Self.hasHashTag(bytes)
-        self.isClustered = isClustered
-        slot = isClustered ? HashSlot.of(bytes) : 0
-        if isClustered, bytes.contains(Self.close), !isTagged {
+        self.init(checked: name, prefix: prefix, isClustered: isClustered)
+        if isClustered, withLockBytes({ $0.contains(Self.close) && !Self.hasHashTag($0) }) {
             throw .invalid("in a cluster a name with } needs a hash tag, such as {orders}; leave the } out, or add one")
         }
-        if Self.lock(besides: lock) != nil {
+        if withLockBytes(Self.mayBeCompanion), Self.lock(besides: lock) != nil {
             throw .invalid("a name that ends with \"\(Self.plainMarker)fence\" or the like is reserved")
+        }
+    }
+
+    /// The same for a name that has passed those checks before.
+    init(checked name: LockName, prefix: String, isClustered: Bool) {
+        self.name = name
+        self.prefix = prefix
+        self.isClustered = isClustered
+    }
+
+    /// The lock: the prefix and the name, nothing else. Foreign clients know only this key.
+    var lock: KeyBytes { KeyBytes(bytes: withLockBytes(Array.init)) }
+
+    /// The hash slot of the keys in a cluster; 0 elsewhere.
+    var slot: Int { isClustered ? shard : 0 }
+
+    /// The hash slot of the keys on any server.
+    var shard: Int { withLockBytes(HashSlot.of) }
+
+    /// Lends the bytes of ``lock``, as a rule without an allocation.
+    func withLockBytes<Value>(_ body: (UnsafeRawBufferPointer) -> Value) -> Value {
+        guard name.isText else { return (Array(prefix.utf8) + name.bytes).withUnsafeBytes(body) }
+        var text = name.text
+        guard !prefix.isEmpty else { return text.withUTF8 { body(.init($0)) } }
+        var prefix = prefix
+        let start = prefix.utf8.count
+        let length = start + text.utf8.count
+        return withUnsafeTemporaryAllocation(byteCount: length, alignment: 1) { bytes in
+            prefix.withUTF8 { bytes.copy(.init($0), to: 0) }
+            text.withUTF8 { bytes.copy(.init($0), to: start) }
+            return body(UnsafeRawBufferPointer(rebasing: bytes[..<length]))
         }
     }
 
     /// A key beside the lock.
     func companion(_ companion: Companion) -> KeyBytes {
+        let isTagged = withLockBytes(Self.hasHashTag)
         let (start, marker) = isTagged ? ([], Self.taggedMarker) : ([Self.open], "}" + Self.plainMarker)
         return KeyBytes(bytes: start + lock.bytes + (marker + companion.rawValue).utf8)
     }
@@ -66,7 +88,7 @@ struct LockKeys: Hashable, Sendable {
 
     /// The same, and what the key is for.
     static func companion(_ key: KeyBytes) -> (lock: KeyBytes, kind: Companion)? {
-        guard mayBeCompanion(key.bytes) else { return nil }
+        guard key.bytes.withUnsafeBytes(mayBeCompanion) else { return nil }
         for companion in Companion.allCases {
             if let base = removing(taggedMarker + companion.rawValue, from: key.bytes) {
                 return hasHashTag(base) ? (KeyBytes(bytes: Array(base)), companion) : nil
@@ -79,13 +101,13 @@ struct LockKeys: Hashable, Sendable {
     }
 
     /// Whether the last colon may be that of a marker; spares almost all names the closer check.
-    private static func mayBeCompanion(_ key: [UInt8]) -> Bool {
+    private static func mayBeCompanion(_ key: UnsafeRawBufferPointer) -> Bool {
         guard let colon = key.suffix(8).lastIndex(of: UInt8(ascii: ":")), colon > 0 else { return false }
         return key[colon - 1] == UInt8(ascii: "k") || key[colon - 1] == UInt8(ascii: "g")
     }
 
     /// Whether only a part of the key decides on its slot.
-    private static func hasHashTag(_ bytes: some RandomAccessCollection<UInt8>) -> Bool {
+    fileprivate static func hasHashTag(_ bytes: some RandomAccessCollection<UInt8>) -> Bool {
         HashSlot.tag(of: bytes) != nil
     }
 
@@ -105,36 +127,36 @@ struct LockKeys: Hashable, Sendable {
 
 extension RedisCommand {
     /// Adds the lock and the keys beside it, in the order in which the scripts expect them.
-    mutating func append(_ keys: LockKeys) {
-        append(keys.lock)
-        append(.fence, of: keys)
-        append(.queue, of: keys)
-        append(.clients, of: keys)
+    mutating func append(_ keys: LockKeys, withClients: Bool = true) {
+        keys.withLockBytes { lock in
+            let isTagged = LockKeys.hasHashTag(lock)
+            append(lock)
+            append("fence", beside: lock, isTagged: isTagged)
+            append("queue", beside: lock, isTagged: isTagged)
+            if withClients { append("clients", beside: lock, isTagged: isTagged) }
+        }
     }
 
     /// The same for a script that may hand a lock over, with a key that never exists in a cluster. While a slot moves,
     /// a script stops at the first key that it has emptied itself; with that key, the node refuses it before it starts.
     mutating func append(forHandOver keys: LockKeys) {
         append(keys)
-        if keys.isClustered { append("absent", beside: keys) }
+        guard keys.isClustered else { return }
+        keys.withLockBytes { append("absent", beside: $0, isTagged: LockKeys.hasHashTag($0)) }
     }
 
     /// Adds a word: a key beside a lock.
     mutating func append(_ companion: LockKeys.Companion, of keys: LockKeys) {
-        switch companion {
-        case .fence: append("fence", beside: keys)
-        case .queue: append("queue", beside: keys)
-        case .clients: append("clients", beside: keys)
-        case .note: append("note", beside: keys)
-        }
+        append(keys.companion(companion))
     }
 
-    private mutating func append(_ ending: StaticString, beside keys: LockKeys) {
-        let (start, marker): (Int, StaticString) = keys.isTagged ? (0, ":dlock-tag:") : (1, "}:dlock:")
-        let end = start + keys.lock.bytes.count
+    /// A lock without a hash tag is the hash tag of the keys beside it.
+    private mutating func append(_ ending: StaticString, beside lock: UnsafeRawBufferPointer, isTagged: Bool) {
+        let (start, marker): (Int, StaticString) = isTagged ? (0, ":dlock-tag:") : (1, "}:dlock:")
+        let end = start + lock.count
         append(length: end + marker.utf8CodeUnitCount + ending.utf8CodeUnitCount) { word in
             word[0] = LockKeys.open
-            keys.lock.bytes.withUnsafeBytes { word.copy($0, to: start) }
+            word.copy(lock, to: start)
             marker.withUTF8Buffer { word.copy(.init($0), to: end) }
             ending.withUTF8Buffer { word.copy(.init($0), to: end + marker.utf8CodeUnitCount) }
         }

@@ -95,7 +95,8 @@ struct RedisCommand: Sendable {
         storage.withUnsafeBytes { _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[..<byteCount])) }
     }
 
-    private mutating func append(_ bytes: UnsafeRawBufferPointer) {
+    /// Adds a word: `bytes` as they are.
+    mutating func append(_ bytes: UnsafeRawBufferPointer) {
         append(length: bytes.count) { $0.copyMemory(from: bytes) }
     }
 

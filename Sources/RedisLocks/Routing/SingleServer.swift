@@ -2,16 +2,21 @@ import DistributedLocks
 import NetworkSupport
 
 /// The router where one server has all keys.
-struct SingleServer: SlotRouter {
-    let client: RedisClient
+final class SingleServer: SlotRouter {
+    private let server: RouteTarget
+    private var client: RedisClient { server.client }
+
+    init(client: RedisClient) {
+        server = RouteTarget(client: client)
+    }
 
     var hasBeenConnected: Bool { client.hasBeenConnected }
 
-    func target(for slot: Int) -> RouteTarget? { RouteTarget(client: client) }
+    func target(for slot: Int) -> RouteTarget? { server }
 
     func connectedTarget(for slot: Int, _ wait: ConnectionWait) async throws -> RouteTarget {
         _ = try await client.connection(wait)
-        return RouteTarget(client: client)
+        return server
     }
 
     func reroute(_ route: inout Route, after error: any Error, until deadline: LeaseClock.Instant) throws {

@@ -2,7 +2,7 @@ import DistributedLocks
 import NetworkSupport
 
 /// Knows which server has the keys of a hash slot. Outside of a cluster all keys count as slot 0, on one server.
-protocol SlotRouter: Sendable {
+protocol SlotRouter: AnyObject, Sendable {
     /// Whether there has ever been a connection to a server with keys.
     var hasBeenConnected: Bool { get }
 
@@ -27,20 +27,26 @@ protocol SlotRouter: Sendable {
 }
 
 /// The server that a request goes to.
-struct RouteTarget: Sendable {
+final class RouteTarget: Sendable {
     let client: RedisClient
     /// The address, if the server is one of several.
-    var node: HostAddress?
+    let node: HostAddress?
     /// Mixed into the nonces of the waiters that are sent there. A cluster copies each message to all nodes, some
     /// copies late; a copy from another node then does not have the right nonce.
-    var salt: UInt64 = 0
+    let salt: UInt64
+
+    init(client: RedisClient, node: HostAddress? = nil, salt: UInt64 = 0) {
+        self.client = client
+        self.node = node
+        self.salt = salt
+    }
 }
 
 /// The way of one request to its server.
 struct Route: Sendable {
     let slot: Int
-    /// The node of the last attempt.
-    var last: HostAddress?
+    /// The server of the last attempt.
+    var last: RouteTarget?
     /// The node that is taking the slot over, for the next attempt only.
     var detour: RouteTarget?
     /// How many attempts have failed.

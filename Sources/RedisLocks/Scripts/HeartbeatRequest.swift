@@ -6,20 +6,17 @@ struct HeartbeatRequest: ScriptRequest {
     let keys: LockKeys
     let claimants: [Claimant]
     let texts: ClientTextWriter
-    /// See ``RouteTarget/salt``.
-    let salt: UInt64
     /// Sees the answer, and when the request was sent, before any message that came after it.
     let onAnswer: @Sendable (HeartbeatAnswer, LeaseClock.Instant) -> Void
     var script: Script { .heartbeat }
 
     func write(to call: inout ScriptCall) {
         call.keys.append(forHandOver: keys)
-        for claimant in claimants { call.arguments.append(claimant, texts, salt: salt) }
+        for claimant in claimants { call.arguments.append(claimant, texts, salt: call.salt) }
     }
 
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) {
         if let answer = read(HandOverReply(reply).answer) { onAnswer(answer, sent) }
-        return nil
     }
 
     func read(_ reply: RESPValue) -> HeartbeatAnswer? {

@@ -9,7 +9,7 @@ extension RedisCommand {
         append(claimant.ttl.milliseconds)
         append(claimant.queuedAt)
         append(String(claimant.nonce ^ salt, radix: 16))
-        append(texts.text(for: claimant.holder))
+        append(texts.text(for: claimant.requester))
     }
 
     /// Adds a word: an owner, and what follows it.

@@ -8,6 +8,12 @@ struct ServerLease: Sendable {
     let ttl: Duration
 }
 
+extension ServerLease {
+    init(_ record: ClaimRecord, _ calls: ScriptCalls) {
+        self.init(owner: record.owner, keys: calls.keys(of: record), ttl: record.claimant.ttl)
+    }
+}
+
 /// Extends one or more leases of one slot, each to its length; or only checks whether they are held.
 struct RenewRequest: RoutedRequest {
     let leases: [ServerLease]
@@ -37,9 +43,8 @@ struct RenewRequest: RoutedRequest {
         }
     }
 
-    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
+    func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) {
         onReply?()
-        return nil
     }
 
     func read(_ reply: RESPValue) -> [RenewAnswer]? {

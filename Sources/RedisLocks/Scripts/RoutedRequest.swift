@@ -5,6 +5,8 @@ import NetworkSupport
 protocol RoutedRequest: ScriptRequest {
     /// The keys of the lock, or of the first of several in one hash slot.
     var keys: LockKeys { get }
+    /// Their hash slot.
+    var slot: Int { get }
     var options: RequestOptions { get }
     /// How long the server may be silent; see `ServerConfiguration.silenceLimit(for:)`.
     var silenceLimit: Duration? { get }
@@ -13,20 +15,25 @@ protocol RoutedRequest: ScriptRequest {
     /// A read right behind the script, whose keys the server tracks. Its reply is ignored.
     var trackedRead: RedisCommand? { get }
 
-    /// The request for one attempt at a server.
-    func addressed(to target: RouteTarget) -> Self
-
     /// Whether an answer means that waiters are in the way. All of them may have been dead, so the script then runs
     /// once more after an unfinished hand-over.
     func isObstructed(_ answer: Answer) -> Bool
 }
 
 extension RoutedRequest {
+    var slot: Int { keys.slot }
     var silenceLimit: Duration? { nil }
     var batch: ScriptBatch.Key? { nil }
     var trackedRead: RedisCommand? { nil }
-    func addressed(to target: RouteTarget) -> Self { self }
     func isObstructed(_ answer: Answer) -> Bool { false }
+}
+
+/// A request that no task waits for, and that hands no lock over; see ``ScriptCalls/start(_:)``.
+///
+/// One of its two methods is called once, on any thread. They must not block.
+protocol PromptRequest: RoutedRequest {
+    func answered(_ answer: Answer)
+    func failed(_ error: any Error)
 }
 
 /// How a request is sent.

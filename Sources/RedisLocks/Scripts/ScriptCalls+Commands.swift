@@ -28,7 +28,8 @@ extension ScriptCalls {
         let value: RESPValue
         do {
             value = try await request.reply()
-        } catch RequestFailure.notSent {
+        } catch {
+            guard error.wasNotCarriedOut else { throw error }
             throw RequestFailure.unanswered("the connection ended before replicas could confirm")
         }
         if case .error(let error) = value { throw error }

@@ -2,6 +2,9 @@ import DistributedLocks
 import NetworkSupport
 
 /// Sends requests for scripts to their servers. It throws ``RequestFailure``, ``RESPError`` and `LockError`.
+///
+/// An attempt has three synchronous steps: choose a connection, send, and decide on a retry. As a rule a request
+/// suspends only for its reply.
 final class ScriptCalls: Sendable {
     /// An answer, and what it answers.
     struct Reply<Answer: Sendable>: Sendable {
@@ -9,6 +12,10 @@ final class ScriptCalls: Sendable {
         /// The time just before the request was sent.
         let sent: LeaseClock.Instant
         let connection: RedisConnection
+
+        fileprivate func with<Other>(_ value: Other) -> Reply<Other> {
+            Reply<Other>(value: value, sent: sent, connection: connection)
+        }
     }
 
     let configuration: RedisConfiguration
@@ -16,6 +23,7 @@ final class ScriptCalls: Sendable {
     let clock: LeaseClock
     let router: any SlotRouter
     let restrictions: ServerRestrictions
+    private let isClustered: Bool
 
     init(
         configuration: RedisConfiguration,
@@ -27,18 +35,33 @@ final class ScriptCalls: Sendable {
         self.clock = clock
         self.router = router
         self.restrictions = restrictions
+        isClustered = configuration.topology == .cluster
     }
 
     /// The request timeout from now.
     var standardDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.requestTimeout) }
 
     func keys(of name: LockName) throws(LockError) -> LockKeys {
-        try LockKeys(name, prefix: configuration.keyPrefix, isClustered: configuration.topology == .cluster)
+        try LockKeys(name, prefix: configuration.keyPrefix, isClustered: isClustered)
     }
 
-    /// The slot of ``keys(of:)``.
+    /// The store checks a name before its claim gets a record.
+    func keys(of record: ClaimRecord) -> LockKeys {
+        LockKeys(checked: record.name, prefix: configuration.keyPrefix, isClustered: isClustered)
+    }
+
+    /// The slot of the keys of a name.
     func slot(of name: LockName) -> Int {
-        configuration.topology == .cluster ? HashSlot.of(configuration.keyPrefix.utf8 + name.bytes) : 0
+        isClustered ? LockKeys(checked: name, prefix: configuration.keyPrefix, isClustered: true).slot : 0
+    }
+
+    func slot(of record: ClaimRecord) -> Int { isClustered ? keys(of: record).slot : 0 }
+
+    /// The name whose lock has this key; `nil` if there is none.
+    func name(of key: KeyBytes) -> LockName? {
+        let prefix = configuration.keyPrefix.utf8
+        guard key.bytes.starts(with: prefix) else { return nil }
+        return try? LockName(bytes: key.bytes.dropFirst(prefix.count))
     }
 
     /// Runs a request until it has an answer, or the deadline has passed; by default that is the request timeout.
@@ -49,36 +72,41 @@ final class ScriptCalls: Sendable {
         let options = request.options
         while true {
             let deadline = limit ?? standardDeadline
-            let (value, pending, connection) = try await route(to: request.keys.slot, options, until: deadline) {
-                let pending = PendingRequest(
-                    $0.route.preface(isWatching: options.contains(.watching)),
-                    call: request.addressed(to: $0.target),
-                    isKnown: $0.route.isKnown,
-                    batch: $0.route.mayBatch ? request.batch : nil,
-                    deadline: deadline,
-                    sent: clock.now,
-                    silenceLimit: request.silenceLimit
-                )
-                $0.target.client.send(pending, on: $0.connection)
-                if let read = request.trackedRead {
-                    let commands = $0.route.preface(isWatching: true) + [read]
-                    $0.target.client.send(
-                        PendingRequest(commands, deadline: deadline, sent: pending.sent),
-                        on: $0.connection
-                    )
-                }
+            let reply = try await route(to: request.slot, options, until: deadline) { attempt in
+                let pending = send(request, attempt, until: deadline)
                 let value = try await pending.reply()
-                try $0.check(value, to: request.script)
-                return (value, pending, $0.connection)
+                try attempt.check(value, to: request.script)
+                return Reply(value: value, sent: pending.sent, connection: attempt.connection)
             }
-            let rest = options.contains(.handsOver) && value.elements != nil ? HandOverReply(value) : nil
-            let inspected = pending.inspected.flatMap { $0.answer as? Request.Answer }
-            guard let answer = inspected ?? request.read(rest?.answer ?? value) else {
-                throw malformedReply(to: request.script.name)
+            guard options.contains(.handsOver), case .array = reply.value else {
+                return reply.with(try read(reply.value, to: request))
             }
-            if let rest { await finishHandOver(of: request.keys, after: rest) }
-            if rest?.isUnfinished == true, request.isObstructed(answer) { continue }
-            return Reply(value: answer, sent: pending.sent, connection: connection)
+            let handOver = HandOverReply(reply.value)
+            let answer = try read(handOver.answer, to: request)
+            await finishHandOver(of: request.keys, after: handOver)
+            if !handOver.isUnfinished || !request.isObstructed(answer) { return reply.with(answer) }
+        }
+    }
+
+    /// Runs a request without a task. Where ``run(_:until:)`` would wait for anything but a reply, it ends with the
+    /// error.
+    func start(_ request: some PromptRequest) {
+        start(request, on: Route(slot: request.slot), until: standardDeadline)
+    }
+
+    private func start(_ request: some PromptRequest, on route: Route, until deadline: LeaseClock.Instant) {
+        guard let attempt = presentAttempt(on: route) else { return request.failed(Self.noConnection) }
+        send(request, attempt, until: deadline) { [self] result in
+            do {
+                let reply = try result.get()
+                try attempt.check(reply, to: request.script)
+                request.answered(try read(reply, to: request))
+            } catch {
+                guard let next = retry(attempt, after: error, request.options, until: deadline) else {
+                    return request.failed(error)
+                }
+                start(request, on: next, until: deadline)
+            }
         }
     }
 
@@ -93,39 +121,124 @@ final class ScriptCalls: Sendable {
     ) async throws -> Value {
         var route = Route(slot: slot)
         while true {
+            let present = presentAttempt(on: route)
+            let attempt = if let present { present } else { try await connect(route, options, until: deadline) }
             do {
-                let known = route.detour ?? router.target(for: slot)
-                let current = known?.client.current
-                if current == nil, options.contains(.immediate) {
-                    known?.client.start()
-                    throw RequestFailure.notSent("there is no connection")
-                }
-                let wait = ConnectionWait.usual(until: deadline)
-                let target = if let known { known } else { try await router.connectedTarget(for: slot, wait) }
-                route.last = target.node
-                let connection = if let current { current } else { try await target.client.connection(wait) }
-                do {
-                    return try await send(RouteAttempt(route: route, target: target, connection: connection))
-                } catch let failure as RequestFailure where options.allowRetry(after: failure) && clock.now < deadline {
-                    target.client.retire(connection)
-                }
-            } catch let error as RESPError where error.code == "NOSCRIPT" && route.isKnown {
-                route.isKnown = false
-            } catch let error as RESPError where error.isCrossSlot {
-                restrictions.noteShards()
-                // It may have been part of a batch.
-                guard options.contains(.batchable), !route.isAlone else { throw error }
-                route.isAlone = true
+                return try await send(attempt)
+            } catch {
+                route = try await nextRoute(after: attempt, error, options, until: deadline)
+            }
+        }
+    }
+
+    private static let noConnection = RequestFailure.notSent("there is no connection")
+
+    /// The next attempt, if there is a connection for it.
+    private func presentAttempt(on route: Route) -> RouteAttempt? {
+        guard let target = route.detour ?? router.target(for: route.slot) else { return nil }
+        guard let connection = target.client.current else { return nil }
+        return RouteAttempt(route: route, target: target, connection: connection)
+    }
+
+    /// The next attempt, as soon as there is a connection for it.
+    private func connect(_ route: Route, _ options: RequestOptions, until deadline: LeaseClock.Instant) async throws
+        -> RouteAttempt
+    {
+        let wait = ConnectionWait.usual(until: deadline)
+        var route = route
+        while true {
+            let known = route.detour ?? router.target(for: route.slot)
+            if options.contains(.immediate) {
+                known?.client.start()
+                throw Self.noConnection
+            }
+            do {
+                let target = if let known { known } else { try await router.connectedTarget(for: route.slot, wait) }
+                route.last = target
+                return RouteAttempt(route: route, target: target, connection: try await target.client.connection(wait))
             } catch {
                 try await router.reroute(&route, after: error, until: deadline)
             }
         }
     }
 
+    @discardableResult
+    private func send(
+        _ request: some RoutedRequest,
+        _ attempt: RouteAttempt,
+        until deadline: LeaseClock.Instant,
+        onEnd: PendingRequest.Ending? = nil
+    ) -> PendingRequest {
+        let pending = PendingRequest(
+            attempt.route.preface(isWatching: request.options.contains(.watching)),
+            call: request,
+            isKnown: attempt.route.isKnown,
+            batch: attempt.route.mayBatch ? request.batch : nil,
+            salt: attempt.target.salt,
+            deadline: deadline,
+            sent: clock.now,
+            silenceLimit: request.silenceLimit,
+            onEnd: onEnd
+        )
+        let client = attempt.target.client
+        client.send(pending, on: attempt.connection)
+        if let read = request.trackedRead {
+            let commands = attempt.route.preface(isWatching: true) + [read]
+            client.send(PendingRequest(commands, deadline: deadline, sent: pending.sent), on: attempt.connection)
+        }
+        return pending
+    }
+
+    private func read<Request: RoutedRequest>(_ reply: RESPValue, to request: Request) throws -> Request.Answer {
+        guard let answer = request.read(reply) else { throw malformedReply(to: request.script.name) }
+        return answer
+    }
+
+    /// The route for an immediate retry; `nil` if the error allows none.
+    private func retry(
+        _ attempt: RouteAttempt,
+        after error: any Error,
+        _ options: RequestOptions,
+        until deadline: LeaseClock.Instant
+    ) -> Route? {
+        var route = attempt.route
+        route.last = attempt.target
+        switch error {
+        case let failure as RequestFailure where options.allowRetry(after: failure) && clock.now < deadline:
+            attempt.target.client.retire(attempt.connection)
+        case let error as RESPError where error.code == "NOSCRIPT" && route.isKnown:
+            route.isKnown = false
+        case let error as RESPError where error.isCrossSlot:
+            restrictions.noteShards()
+            // It may have been part of a batch.
+            guard options.contains(.batchable), !route.isAlone else { return nil }
+            route.isAlone = true
+        default:
+            return nil
+        }
+        return route
+    }
+
+    /// The route for a retry, perhaps after a pause. Throws the error if it is final.
+    private func nextRoute(
+        after attempt: RouteAttempt,
+        _ error: any Error,
+        _ options: RequestOptions,
+        until deadline: LeaseClock.Instant
+    ) async throws -> Route {
+        if let route = retry(attempt, after: error, options, until: deadline) { return route }
+        var route = attempt.route
+        route.last = attempt.target
+        try await router.reroute(&route, after: error, until: deadline)
+        return route
+    }
+
     /// Uncontended requests with the same key can share a call.
-    func batchKey(of keys: LockKeys, _ mode: LockMode) -> ScriptBatch.Key {
-        guard mode == .exclusive else { return ScriptBatch.Key(script: .share, slot: keys.slot, lock: keys.lock) }
-        return ScriptBatch.Key(script: .free, slot: restrictions.group(of: keys))
+    func batchKey(of record: ClaimRecord) -> ScriptBatch.Key {
+        guard case .exclusive = record.mode else {
+            return ScriptBatch.Key(script: .share, slot: slot(of: record), lock: record.name)
+        }
+        return ScriptBatch.Key(script: .free, slot: restrictions.hasShards ? keys(of: record).shard : slot(of: record))
     }
 
     func malformedReply(to request: String) -> LockError {
@@ -142,13 +255,13 @@ struct RouteAttempt {
 
     /// Throws the error in a reply. A server that has become a replica is left: another address, or the
     /// same name a moment later, may lead to the server that can be written to.
-    func check(_ reply: RESPValue, to script: Script) throws(RESPError) {
+    func check(_ reply: RESPValue, to script: @autoclosure () -> Script) throws(RESPError) {
         guard case .error(let text) = reply else { return }
         let error = text.insideScript
         if error.isReadOnly { target.client.abandon(connection) }
         // Redis names only the line of a command that it does not know, or does not allow.
         guard error.code == "ERR", let line = text.scriptLine else { throw error }
-        let commands = script.commands(inLine: line).joined(separator: " or ")
+        let commands = script().commands(inLine: line).joined(separator: " or ")
         guard !commands.isEmpty else { throw error }
         throw RESPError(code: error.code, message: "\(error.message) (the command \(commands))", isInsideScript: true)
     }

@@ -14,9 +14,11 @@ final class ServerRestrictions: Sendable {
         self.logger = logger
     }
 
+    var hasShards: Bool { isSharded.load(ordering: .relaxed) }
+
     /// Locks with the same number can share a script call.
     func group(of keys: LockKeys) -> Int {
-        isSharded.load(ordering: .relaxed) ? HashSlot.of(keys.lock.bytes) : keys.slot
+        hasShards ? keys.shard : keys.slot
     }
 
     /// The server has refused keys of several hash slots: there are shards behind its address.

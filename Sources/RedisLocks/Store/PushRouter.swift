@@ -5,17 +5,17 @@ import Synchronization
 /// Passes the server's messages on to the claims and to the readers of a status.
 final class PushRouter: Sendable {
     private struct Receiver {
-        weak var claims: RedisClaims?
+        weak var watch: HolderWatch?
         weak var repeater: ReleaseRepeater?
     }
 
     let observers = ChangeObservers<KeyBytes>()
     private let receiver = Mutex(Receiver())
 
-    /// The claims, which need the client and so are made after it.
-    var claims: RedisClaims? {
-        get { receiver.withLock { $0.claims } }
-        set { receiver.withLock { $0.claims = newValue } }
+    /// It needs the client, and so is made after it.
+    var watch: HolderWatch? {
+        get { receiver.withLock { $0.watch } }
+        set { receiver.withLock { $0.watch = newValue } }
     }
 
     /// Made after the client, too.
@@ -29,35 +29,51 @@ final class PushRouter: Sendable {
         RouterEvents(
             onPush: { self.received(ServerMessage($0), $1) },
             onConnect: { profile in
-                self.claims?.tracks.store(profile.tracksKeys, ordering: .relaxed)
-                self.claims?.reportsAfterReply.store(profile.reportsAfterReply, ordering: .relaxed)
+                self.watch?.tracks.store(profile.tracksKeys, ordering: .relaxed)
+                self.watch?.reportsAfterReply.store(profile.reportsAfterReply, ordering: .relaxed)
             },
             onChange: { slots in
                 self.received(.emptied, slots)
-                if let calls = self.claims?.calls { self.repeater?.serverChanged { slots(calls.slot(of: $0)) } }
+                if let calls = self.watch?.calls { self.repeater?.serverChanged { slots(calls.slot(of: $0)) } }
             },
             onDenied: { error, slots in
-                guard let claims = self.claims else { return }
-                claims.waiters.failWaiters(error) { slots(claims.calls.slot(of: $0)) }
+                guard let watch = self.watch else { return }
+                watch.queue.failWaiters(error) { slots(watch.calls.slot(of: $0)) }
             }
         )
     }
 
     private func received(_ message: ServerMessage?, _ slots: RouterEvents.Slots) {
-        guard let claims, let message else { return }
+        guard let watch, let message else { return }
         switch message {
-        case .granted(let owner, let token, let nonce): claims.granted(owner, token, nonce: nonce, by: slots)
-        case .first(let owner): claims.waiters.becameFirst(owner)
-        case .revoked(let owner): claims.wasRevoked(owner)
+        case .granted(let owner, let token, let nonce):
+            watch.queue.granted(owner, token) { watch.calls.belief(inGrantTo: $0, nonce: nonce, from: slots) }
+        case .first(let owner): watch.queue.becameFirst(owner)
+        case .revoked(let owner): watch.wasRevoked(owner)
         case .changed(let keys):
-            claims.heldKeysChanged(keys)
-            for key in keys {
-                claims.awaitedKeyChanged(key)
-                observers.raise(key)
-            }
+            let names = keys.compactMap(watch.calls.name)
+            watch.locksChanged(names)
+            for name in names { watch.queue.lockChanged(name) }
+            for key in keys { observers.raise(key) }
         case .emptied:
-            claims.everythingChanged(in: slots)
+            watch.everythingChanged(in: slots)
+            watch.queue.confirmWaiters { slots(watch.calls.slot(of: $0)) }
             observers.raiseAll()
         }
+    }
+}
+
+extension ScriptCalls {
+    /// The server of some slots says that a waiter has been granted the lock.
+    ///
+    /// It is believed if it has the waiter's slot, and knows the nonce that the waiter has there. A waiter that has
+    /// come from another node of a cluster still has the nonce of that node, and has to ask.
+    fileprivate func belief(inGrantTo waiter: Waiter, nonce: UInt64, from slots: RouterEvents.Slots)
+        -> QueueClient.Belief
+    {
+        let slot = slot(of: waiter.claim.name)
+        guard let target = router.target(for: slot) else { return .ignored }
+        if slots(slot), waiter.claimant.nonce ^ target.salt == nonce { return .believed }
+        return target.node == nil ? .ignored : .doubted
     }
 }

@@ -7,7 +7,7 @@ extension RedisStore {
         let translated: LockError
         switch error {
         case RequestFailure.cancelled: return CancellationError()
-        case is RequestFailure where waiters.isClosed: return LockError.closed(store: label)
+        case is RequestFailure where queue.isClosed: return LockError.closed(store: label)
         case let failure as RequestFailure: translated = failure.lockError(store: label)
         case let error as RESPError: translated = error.lockError(store: label, doing: "a script")
         case let error as TooFewReplicas:

@@ -1,17 +1,17 @@
 public import DistributedLocks
-import NetworkSupport
+package import NetworkSupport
 
 extension RedisStore {
     /// Extends leases, a hundred of one hash slot in one request; see `LockStore.renew`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
         var answers = [Renewal?](repeating: nil, count: requests.count)
-        let watched = replication == nil ? claims.watched(among: requests.map(\.claim.owner)) : []
+        let watched = replication == nil ? watch.watched(among: requests.map(\.claim)) : []
         let requests = Array(requests.enumerated())
         await withTaskGroup(of: [(Int, Renewal)].self) { group in
             for isWatched in [true, false] {
                 let slots = requests.filter { watched.contains($1.claim.owner) == isWatched }
                     .groups { self.group(of: $1.claim.name) }
-                for batch in slots.flatMap({ $0.batches(of: RedisClaims.batch) }) {
+                for batch in slots.flatMap({ $0.batches(of: HolderWatch.batch) }) {
                     group.addTask {
                         Array(zip(batch.map(\.offset), await self.renew(batch.map(\.element), isWatched: isWatched)))
                     }
@@ -37,12 +37,11 @@ extension RedisStore {
             }
             let reply = try await renewed(leases, isWatched: isWatched)
             return zip(requests, reply.value).map { request, answer in
-                if answer == .heldAndAwaited { claims.mayBeAwaited(request.claim.owner) }
+                if answer == .heldAndAwaited { watch.mayBeAwaited(request.claim.owner) }
                 if answer.isHeld {
                     return .confirmed(.until(LeaseTerm(ttl: request.ttl).deadline(confirmedBySending: reply.sent)))
                 }
-                claims.removeHolder(request.claim.owner)
-                return .refused(.removed)
+                return .refused(watch.lose(request.claim.owner) ?? .removed)
             }
         } catch let error as RESPError
             where error.isCrossSlot && Set(requests.map { group(of: $0.claim.name) }).count > 1
@@ -68,38 +67,44 @@ extension RedisStore {
         )
         if isWatched {
             request.isWatching = true
-            request.onReply = { [claims] in claims.wereRenewed(leases.map(\.owner)) }
+            request.onReply = { [watch] in watch.wereRenewed(leases) }
         }
         return try await confirmed({ $0.contains(where: \.isHeld) }) { try await $0.run(request) }
     }
 
     /// Attaches a detached claim; see `LockStore.attach`.
     public func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
-        let (claim, keys) = (request.claim, try keys(of: request.claim.name))
-        // First: a loss may be reported at once.
-        let signals = try claims.attach(request, keys)
-        switch await renew([request]).first {
-        case .confirmed(let validity): return signals.grant(claim, token, validity)
-        case .refused, nil: return nil
-        case .unknown(let error):
-            detach(claim)
-            throw Task.isCancelled ? CancellationError() : error
-        }
+        _ = try keys(of: request.claim.name)
+        return try await queue.attach(request, token: token, on: self) { await renew([request])[0] }
     }
+
+    /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
+    public func detach(_ claim: LockClaim) {
+        queue.detach(claim.owner, on: self)
+    }
+
+    package func holdBegan(_ record: ClaimRecord) {
+        watch.begin(record)
+        // Not every server reports changes.
+        observers.raise(calls.keys(of: record).lock)
+    }
+
+    package func holdEnded(_ record: ClaimRecord) { watch.end(record) }
 
     /// Upgrades or downgrades a held claim; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         let keys = try keys(of: claim.name)
-        guard let ttl = claims.beginModeChange(claim.owner) else { return .notHeld }
-        let lease = ServerLease(owner: claim.owner, keys: keys, ttl: ttl)
+        guard let record = queue.holder(claim.owner) else { return .notHeld }
+        record.beginModeChange()
+        let lease = ServerLease(owner: claim.owner, keys: keys, ttl: record.claimant.ttl)
         return try await translatingErrors(in: slot(of: claim.name)) {
             let isChange = { (change: ModeChange) in if case .changed = change { true } else { false } }
             let change = try await confirmed(isChange) { try await $0.run(SetModeRequest(mode: mode, lease: lease)) }
                 .value
             switch change {
-            case .changed: claims.setMode(mode, of: claim.owner)
+            case .changed: watch.setMode(mode, of: record)
             case .refused: break
-            case .notHeld: claims.removeHolder(claim.owner)
+            case .notHeld: watch.lose(claim.owner)
             }
             return change
         }

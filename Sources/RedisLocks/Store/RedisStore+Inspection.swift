@@ -17,7 +17,7 @@ extension RedisStore {
             let early = [keys.lock, keys.companion(.clients)].map { (key: $0, signal: ChangeSignal()) }
             for (key, signal) in early { observers.add(signal, for: key) }
             defer { for (key, signal) in early { observers.remove(signal, for: key) } }
-            let isWatched = claims.tracks.load(ordering: .relaxed)
+            let isWatched = watch.tracks.load(ordering: .relaxed)
             let status = try await status(of: name, keys, isWatching: isWatched)
             // Each renewal of one of several holders changes the lock. Their hash changes when one comes or goes.
             let isShared = isWatched && status.holders.first.map { $0.mode != .exclusive } == true
@@ -31,7 +31,7 @@ extension RedisStore {
             if !isWatched {
                 // With the first connection it becomes known whether the server reports changes: then the reader reads
                 // again.
-                let pause = claims.tracks.load(ordering: .relaxed) ? .zero : Self.readInterval
+                let pause = watch.tracks.load(ordering: .relaxed) ? .zero : Self.readInterval
                 timers.schedule(at: clock.now.advanced(by: pause)) { [weak signal] in signal?.raise() }
             }
             return status

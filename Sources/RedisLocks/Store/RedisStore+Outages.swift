@@ -6,7 +6,7 @@ extension RedisStore: Reconnecting {
 
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
         let keys = try keys(of: name)
-        guard !isConnected(for: keys) else { return }
+        guard !isConnected(to: keys.slot) else { return }
         let effort = AcquireEffort(waitLimit, now: clock.now, requestTimeout: configuration.requestTimeout)
         do {
             _ = try await calls.router.connectedTarget(for: keys.slot, effort.connectionWait(at: clock.now))

@@ -4,9 +4,7 @@ import NetworkSupport
 extension RedisStore {
     /// Releases a claim, or withdraws it; see `LockStore.release`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
-        try await waiters.releasing(claim, keptFor: nil) {
-            try await release(claim, keptFor: nil) == .nothing ? .notFound : .removed
-        }
+        try await release(claim, after: .zero)
     }
 
     /// A deferred release: the server releases the claim after `delay`; see `LockStore.release`.
@@ -14,19 +12,12 @@ extension RedisStore {
     /// The key stays with that time to live, and this client neither renews nor watches it. The first waiter in the
     /// queue gets the lock when the key expires. A repeated request may shorten the time, and never extends it.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
-        guard delay > .zero else { return try await release(claim) }
-        return try await waiters.releasing(claim, keptFor: delay) {
-            // A waiter only leaves the queue: no key is kept.
-            try await release(claim, keptFor: delay) == .held ? .removed : .notFound
-        }
+        _ = try keys(of: claim.name)
+        return try await queue.release(claim, after: delay, on: self)
     }
 
-    private func release(_ claim: LockClaim, keptFor kept: Duration?) async throws -> ReleaseAnswer {
+    package func sendRelease(of claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval {
         let keys = try keys(of: claim.name)
-        let (mayBeStored, entry) = claims.remove(claim.owner)
-        guard mayBeStored else { return .nothing }
-        // Not earlier: the caller may be the body that this cancels.
-        defer { entry?.endAttachments(.ended) }
         let start = clock.now
         // Not every server reports changes.
         defer { observers.raise(keys.lock) }
@@ -40,13 +31,23 @@ extension RedisStore {
                     try await $0.run(ReleaseRequest(owner: claim.owner, keys: keys, keptFor: rest))
                 }
             }
-            return found
+            return switch found {
+            case .held: .removed
+            // A waiter only leaves the queue: no key is kept.
+            case .queued: kept == nil ? .removed : .notFound
+            case .nothing: .notFound
+            }
         }
     }
 
-    /// Detaches a claim, which then expires after its time to live; see `LockStore.detach`.
-    public func detach(_ claim: LockClaim) {
-        claims.detach(claim.owner)
+    package func sendLastRelease(of claim: LockClaim, keptFor kept: Duration?, until deadline: LeaseClock.Instant) async
+        -> Bool
+    {
+        guard let keys = try? keys(of: claim.name), isConnected(to: keys.slot) else { return false }
+        let keptUntil = kept.map(clock.now.advanced(by:))
+        defer { repeater?.released(claim, keptUntil: keptUntil) }
+        let request = ReleaseRequest(owner: claim.owner, keys: keys, keptFor: kept)
+        return (try? await calls.run(request, until: deadline)) != nil
     }
 
     /// Forces the release of a lock, even that of another library; see `LockStore.forceRelease`.
@@ -82,67 +83,7 @@ extension ScriptCalls {
 
 extension RedisStore: PromptReleasing {
     package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
-        guard let keys = claims.removeUncontended(claim.owner) else { return report(.declined) }
-        FreeRequest(claim, keys, of: self, isKnown: true, report).send()
-    }
-}
-
-/// Gives a lock back that no other claim waits for. It is sent at once, without a task. All that needs routing or a
-/// retry is declined, and left to ``RedisStore/release(_:)``.
-private final class FreeRequest: ScriptRequest {
-    typealias Report = @Sendable (PromptRelease) -> Void
-
-    private let claim: LockClaim
-    private let keys: LockKeys
-    private let store: RedisStore
-    private let report: Report
-    /// Whether the server is believed to know the script.
-    private let isKnown: Bool
-    var script: Script { claim.mode == .exclusive ? .free : .share }
-
-    init(_ claim: LockClaim, _ keys: LockKeys, of store: RedisStore, isKnown: Bool, _ report: @escaping Report) {
-        (self.claim, self.keys, self.store, self.isKnown, self.report) = (claim, keys, store, isKnown, report)
-    }
-
-    func send() {
-        guard let connection = store.calls.router.target(for: keys.slot)?.client.current else {
-            return report(.declined)
-        }
-        let (now, batch) = (store.clock.now, store.calls.batchKey(of: keys, claim.mode))
-        let deadline = now.advanced(by: store.configuration.requestTimeout)
-        connection.send(
-            PendingRequest(call: self, isKnown: isKnown, batch: batch, deadline: deadline, sent: now) { self.ended($0) }
-        )
-    }
-
-    private func ended(_ result: Result<RESPValue, RequestFailure>) {
-        switch result {
-        case .success(let reply) where read(reply) == true:
-            store.repeater?.released(claim)
-            // Not every server reports changes.
-            store.observers.raise(keys.lock)
-            report(.answered(.removed))
-        case .success(.error(let error)) where error.code == "NOSCRIPT" && isKnown:
-            FreeRequest(claim, keys, of: store, isKnown: false, report).send()
-        case .success(.error(let error)) where error.isCrossSlot:
-            store.calls.restrictions.noteShards()
-            report(.declined)
-        case .success, .failure(.notSent): report(.declined)
-        case .failure(let failure): report(.failed(failure.lockError(store: store.label)))
-        }
-    }
-
-    func write(to call: inout ScriptCall) {
-        guard claim.mode == .exclusive else {
-            if call.keys.count == 0 { call.keys.append(keys) }
-            return call.arguments.append(claim.owner)
-        }
-        call.keys.append(keys.lock)
-        call.arguments.append(claim.owner, followedBy: " dlock")
-    }
-
-    /// In a batch, the token of the other requests also means "done".
-    func read(_ reply: RESPValue) -> Bool? {
-        if case .integer(let number) = reply { number == 1 || FencingToken(reply) != nil } else { nil }
+        guard let record = queue.beginPromptRelease(of: claim.owner, on: self, reportingTo: report) else { return }
+        calls.start(FreeRequest(record: record, store: self))
     }
 }

@@ -29,14 +29,13 @@ public final class RedisStore: LockStore {
     private let routers: RouterFactory
     let calls: ScriptCalls
     let replication: Replication?
-    let waiters: QueueClient
-    let claims: RedisClaims
+    let queue: QueueClient
+    let watch: HolderWatch
     let repeater: ReleaseRepeater?
     let observers: ChangeObservers<KeyBytes>
     let tasks: BackgroundTasks
     let timers: Timers
     let logger: Logger
-    let random: RandomSource
     let texts: ClientTextWriter
     let thoroughScan = ThoroughScan()
 
@@ -88,23 +87,21 @@ public final class RedisStore: LockStore {
         label = configuration.label
         clock = platform.clock
         logger = platform.logger
-        random = platform.random
         (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
-        texts = ClientTextWriter(client: OwnerID(from: random), prefix: configuration.keyPrefix)
+        texts = ClientTextWriter(client: OwnerID(from: platform.random), prefix: configuration.keyPrefix)
         tasks = platform.tasks
         timers = Timers(clock: clock, executor: platform.executor)
         let router = PushRouter()
         routers = RouterFactory(configuration, platform, sentinelDialer: sentinelDialer)
         calls = routers.calls(for: .scripts(channel: texts.channel), events: router.events)
         replication = Replication(configuration, routers)
-        let heartbeats = RedisHeartbeats(calls: calls, texts: texts)
-        waiters = QueueClient(configuration, server: heartbeats, on: platform, timers: timers)
-        claims = RedisClaims(calls: calls, waiters: waiters, timers: timers, tasks: tasks)
+        queue = QueueClient(configuration, on: platform, timers: timers)
+        watch = HolderWatch(calls: calls, queue: queue, timers: timers, tasks: tasks)
         let mayFailOver = configuration.topology != .server || configuration.namesGroup
         repeater =
             mayFailOver ? ReleaseRepeater(on: platform, send: calls.repeatRelease) : nil
         observers = router.observers
-        router.claims = claims
+        router.watch = watch
         router.repeater = repeater
     }
 
@@ -118,13 +115,7 @@ public final class RedisStore: LockStore {
     }
 
     private func releaseAll() async {
-        let deadline = await waiters.close(closeHolders: claims.close) { [self] claim, kept, deadline in
-            guard let keys = try? keys(of: claim.name), isConnected(for: keys) else { return false }
-            let keptUntil = kept.map(clock.now.advanced(by:))
-            defer { repeater?.released(claim, keptUntil: keptUntil) }
-            let request = ReleaseRequest(owner: claim.owner, keys: keys, keptFor: kept)
-            return (try? await calls.run(request, until: deadline)) != nil
-        }
+        let deadline = await queue.close(on: self)
         let extended = await awaitFailover { routers.sentinelConnections }
         await repeater?.finish(until: extended ?? deadline)
     }
@@ -149,8 +140,8 @@ extension RedisStore {
 
     func slot(of name: LockName) -> Int { calls.slot(of: name) }
 
-    /// Whether there is a connection to the server of a lock at this moment.
-    func isConnected(for keys: LockKeys) -> Bool { calls.router.target(for: keys.slot)?.client.isConnected == true }
+    /// Whether there is a connection to the server of a slot at this moment.
+    func isConnected(to slot: Int) -> Bool { calls.router.target(for: slot)?.client.isConnected == true }
 
     /// Sends a request that changes a claim. Where replicas have to know of the change, it goes out on the connection
     /// that can wait for them, and `isChange` says whether an answer stands for a change.

@@ -37,7 +37,7 @@ import Testing
                 )
                 try await waitUntil("a heartbeat") { scene.proxy.replies.contains { $0.text.contains("places") } }
                 #expect(try await scene.service.status(of: PostgresScene.name).waiters.count == 1)
-                #expect(scene.store.waiters.hasWaiters && holder.state.isValid)
+                #expect(scene.store.queue.hasWaiters && holder.state.isValid)
             }
             await holder.release()
             try await scene.finish(waiter.value(after: holder))

@@ -66,7 +66,7 @@ import Testing
                     )
                     return rows == ["holds|t|t", "waits|f|"]
                 }
-                store.holders.checkAll()
+                store.checks.checkAll()
                 try await waitUntil("the loss") { holder.loss == .removed }
                 #expect(log.entries.count { "\($0.message)".contains("--exclude-schema=dlock") } == 1)
                 #expect(try await services[0].forceRelease("a").count == 1)

@@ -120,7 +120,9 @@ extension StoreConformance {
             var request = scene.request(claim)
             var label = String(repeating: "ü 7%:", count: scene.capabilities.maximumLabelLength / 6 + 1)
             while label.utf8.count > scene.capabilities.maximumLabelLength { label.removeLast() }
-            request.holder.label = label
+            var labelled = request.holder
+            labelled.label = label
+            request.requester = Requester(labelled)
             let attempt = PendingAcquire(request, on: scene.client(0))
             scene.remember(attempt)
             try await scene.granted(attempt, "a claim with a long label is granted")

@@ -64,7 +64,7 @@ extension ScaleTests {
                 try await closing(all: makeClients(1, at: server.port)) { clients in
                     let (store, ttl) = (try #require(clients[0].store as? RedisStore), Duration.seconds(900))
                     let leases = try await acquire(Load(count: 50, ttl: ttl, time: .zero), clients[0])
-                    try await waitUntil("the tracking") { store.claims.watched(among: leases.map(\.owner)).count == 50 }
+                    try await waitUntil("the tracking") { store.watch.watched(among: store.allClaims).count == 50 }
                     let requests = leases.map {
                         RenewalRequest(claim: LockClaim(name: $0.name, mode: .exclusive, owner: $0.owner), ttl: ttl)
                     }

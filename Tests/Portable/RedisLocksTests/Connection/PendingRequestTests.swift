@@ -13,9 +13,8 @@ import Testing
         func write(to call: inout ScriptCall) {}
         func read(_ reply: RESPValue) -> Int? { nil }
 
-        func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) -> Inspected? {
+        func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) {
             action()
-            return nil
         }
     }
 

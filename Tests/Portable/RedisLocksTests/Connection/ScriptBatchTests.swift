@@ -35,7 +35,7 @@ import Testing
         return PendingRequest(
             call: Request(number: lock),
             isKnown: isKnown,
-            batch: script.map { ScriptBatch.Key(script: $0, slot: slot, lock: name.map { KeyBytes($0) }) },
+            batch: script.map { ScriptBatch.Key(script: $0, slot: slot, lock: name.flatMap { try? LockName($0) }) },
             deadline: now,
             sent: now,
             onEnd: { [results] result in results.withLock { $0[lock] = result } }

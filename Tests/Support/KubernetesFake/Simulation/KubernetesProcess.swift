@@ -33,6 +33,9 @@ final class KubernetesProcess: StoreProcess {
     override var pendingCount: Int { super.pendingCount + store.api.platform.tasks.count }
 
     override var possessions: [String: Int] {
-        ["names": store.monitor.names.count, "queues": store.waiters.hasWaiters ? 1 : 0, "requests": pendingCount]
+        [
+            "claims": store.queue.allClaims.count, "names": store.monitor.names.count,
+            "queues": store.queue.hasWaiters ? 1 : 0, "requests": pendingCount,
+        ]
     }
 }

@@ -80,6 +80,8 @@ extension RedisConditions {
         clockError = Self.one(of: [0, 5_000, 9_900], &random)
         storm = ttl * Int.random(in: 2...8, using: &random)
         troubles = Trouble.some(&random)
+        // A false confirmation shows only if a replica that lags is promoted.
+        if needsReplicas { troubles = [Trouble.lags.rawValue, Trouble.failovers.rawValue] }
         self.servers = servers
         self.configuration = configuration
         leaseTime = ttl

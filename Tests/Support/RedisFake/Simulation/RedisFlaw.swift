@@ -56,20 +56,19 @@ enum RedisFlaw: String, CaseIterable {
     var firstSeed: UInt64 {
         switch self {
         case .lateDeadline: 2
-        case .keepsForEver: 3
         case .mixedAnswers: 4
-        case .slowClock, .droppedReply: 5
+        case .slowClock, .keepsForEver, .droppedReply: 5
         case .carriesOn: 7
         case .unconditionalAcquire: 21
+        case .falseConfirmation: 22
         case .deadHandOver: 47
         case .ignoredWithdrawal, .unfairQueue: 71
         case .ignoredRelease: 41
-        case .unconditionalRenewal: 245
+        case .unconditionalRenewal: 290
         case .deaf: 63
         case .noHandOver: 89
         case .forgottenGrant: 78
         case .forgetfulToken: 213
-        case .falseConfirmation: 971
         case .revivingRenewal: 72
         default: 0
         }

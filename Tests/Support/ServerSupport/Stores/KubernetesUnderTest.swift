@@ -135,5 +135,5 @@ struct KubernetesUnderTest: ServerUnderTest {
         }
     }
 
-    static func isIdle(_ store: KubernetesStore) -> Bool { !store.waiters.hasWaiters && store.monitor.names.isEmpty }
+    static func isIdle(_ store: KubernetesStore) -> Bool { !store.queue.hasWaiters && store.monitor.names.isEmpty }
 }

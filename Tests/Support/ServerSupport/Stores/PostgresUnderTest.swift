@@ -101,5 +101,5 @@ struct PostgresUnderTest: ServerUnderTest {
 
     func remains() async throws -> [String] { try await schema.sql("SELECT owner, held FROM dlock.claims") }
 
-    static func isIdle(_ store: PostgresStore) -> Bool { !store.waiters.hasWaiters && store.holders.isEmpty }
+    static func isIdle(_ store: PostgresStore) -> Bool { !store.queue.hasWaiters && !store.queue.hasHolders }
 }

@@ -47,7 +47,7 @@ extension ClientTextWriter {
     /// The text for a holder, as the server gets it.
     func encodedText(for holder: Holder) -> String {
         var (command, bytes) = (RedisCommand(partWithCapacity: 0), ByteBuffer())
-        command.append(text(for: holder))
+        command.append(text(for: Requester(holder)))
         command.write(into: &bytes)
         let word = bytes.readableBytesView.dropFirst("*1\r\n".utf8.count).drop { $0 != UInt8(ascii: "\n") }
         return String(decoding: word.dropFirst().dropLast(2), as: UTF8.self)

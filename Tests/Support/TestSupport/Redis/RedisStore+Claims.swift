@@ -5,14 +5,24 @@ import Testing
 @testable import NetworkSupport
 @testable import RedisLocks
 
-extension RedisStore {
-    /// The claims that the store remembers, in all states.
-    var allClaims: [LockClaim] { waiters + claims.state.withLock { $0.table.all.map(\.claim) } }
+extension QueueClient {
+    /// The claims in the table, except failed releases: a timer removes those after some seconds.
+    var allClaims: [LockClaim] {
+        let records = state.withLock { $0.records.inOrder }
+        return records.filter { record in record.state.withLock { $0.expiry == nil } }.map(\.claim)
+    }
+}
 
-    var waiters: [LockClaim] { claims.waiters.state.withLock { $0.table.all.map(\.claim) } }
+extension RedisStore {
+    /// The claims that the store remembers.
+    var allClaims: [LockClaim] { queue.allClaims }
+
+    var waiters: [LockClaim] {
+        queue.state.withLock { $0.queues.values.flatMap(\.waiters.inOrder).map(\.claim) }
+    }
 
     /// For how many locks the store has a queue of waiters.
-    var queueCount: Int { claims.waiters.state.withLock { $0.queues.count } }
+    var queueCount: Int { queue.state.withLock { $0.queues.count } }
 
     /// The client of the only server.
     var client: RedisClient { get throws { try #require(calls.router.target(for: 0)).client } }

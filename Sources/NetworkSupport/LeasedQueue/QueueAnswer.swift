@@ -1,50 +1,6 @@
 package import DistributedLocks
 
-/// The requests of one acquire, as a store sends them; see ``QueueClient/acquire(_:by:)``.
-///
-/// A request names its owner, so a second copy changes nothing. Errors are those of the store's driver.
-package protocol QueueRequest: AnyObject, Sendable {
-    /// Whether there is a connection to the server of the lock at this moment.
-    var isConnected: Bool { get }
-    /// When that connection has last delivered an answer; `nil` without one.
-    var lastAnswer: LeaseClock.Instant? { get }
-    /// Whether a grant counts only after ``confirm(_:since:)``.
-    var needsConfirmation: Bool { get }
-
-    /// Waits for a connection to the server of the lock.
-    func connect(_ wait: ConnectionWait) async throws
-
-    /// Takes the lock, or joins its queue.
-    func ask(_ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws -> QueueAnswer
-
-    /// Makes sure that a grant will last. Returns it with a new lease; `nil` if the server no longer has the claim.
-    func confirm(_ grant: ServerGrant, since start: LeaseClock.Instant) async throws -> ServerGrant?
-
-    /// Gives the claim back. Returns what was in its way, if it still waited.
-    func withdraw(until deadline: LeaseClock.Instant) async throws -> Contention?
-
-    /// Enters the holder.
-    func hold(_ grant: ServerGrant) throws(LockError) -> HolderSignals
-
-    /// The acquire has thrown an error. With `isUntouched` none of its requests was carried out.
-    func failed(isUntouched: Bool)
-
-    /// What an error means for a retry.
-    func classify(_ error: any Error) -> QueueRefusal
-
-    /// The error for users.
-    func translate(_ error: any Error) -> any Error
-}
-
-extension QueueRequest {
-    /// The server's own answer is enough.
-    package var needsConfirmation: Bool { false }
-
-    /// The grant as it is.
-    package func confirm(_ grant: ServerGrant, since start: LeaseClock.Instant) -> ServerGrant? { grant }
-}
-
-/// What the earlier attempts of a ``QueueRequest`` have found.
+/// What the earlier attempts of an acquire have found.
 package struct QueueAttempt: Sendable {
     /// Negative for the first attempt. It is one word, so that a request with it needs no allocation.
     private var place: Int64 = -1
@@ -58,10 +14,11 @@ package struct QueueAttempt: Sendable {
     mutating func advance(queuedAt time: Int64? = nil) { place = max(time ?? place, 0) }
 }
 
-/// The answer of a server to a ``QueueRequest``.
+/// The answer of a server to an acquire.
 package enum QueueAnswer: Sendable {
     case granted(ServerGrant)
-    case queued(QueuedClaim)
+    /// The store has called ``QueueClient/admit(_:at:behind:ahead:sent:on:)``.
+    case queued
     /// Another claim holds the lock, or waits for it, and the request was not to wait.
     indirect case busy(Contention)
     /// The server has changed nothing, and the request has to be sent again in another form.
@@ -72,19 +29,7 @@ package enum QueueAnswer: Sendable {
     case otherLimit(Int)
 }
 
-/// A claim that a ``QueueClient`` has admitted.
-package final class QueuedClaim: Sendable {
-    let slot: WaitSlot<ServerGrant>
-    let contention: Contention
-    /// See ``Claimant/queuedAt``.
-    let queuedAt: Int64
-
-    init(slot: WaitSlot<ServerGrant>, contention: Contention, queuedAt: Int64) {
-        (self.slot, self.contention, self.queuedAt) = (slot, contention, queuedAt)
-    }
-}
-
-/// What the error of a ``QueueRequest`` means for a retry.
+/// What the error of an acquire means for a retry.
 package struct QueueRefusal: Sendable {
     /// When the request is sent again.
     package enum Retry: Sendable {

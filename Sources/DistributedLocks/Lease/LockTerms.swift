@@ -1,0 +1,17 @@
+/// What does not change from one lease of a lock to the next. All locks of a service without options share one object.
+final class LockTerms: Sendable {
+    let options: LockOptions
+    let ttl: Duration
+    /// The holder, with the label of the options.
+    let identity: Requester.Identity
+    let pace: RenewalPace
+
+    init(_ options: LockOptions, _ configuration: LockConfiguration, lifetime: StoreCapabilities.Lifetime) {
+        var holder = configuration.holder
+        if let label = options.label { holder.label = label }
+        self.options = options
+        ttl = options.ttl ?? configuration.ttl
+        identity = Requester.Identity(holder)
+        pace = RenewalPace(ttl: lifetime.renewed(ttl))
+    }
+}

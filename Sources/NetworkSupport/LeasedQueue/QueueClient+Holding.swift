@@ -1,0 +1,97 @@
+package import DistributedLocks
+import Synchronization
+
+extension QueueClient {
+    /// Whether any claim is held.
+    package var hasHolders: Bool { state.withLock { $0.records.holderCount > 0 } }
+
+    /// The held claims, in the order of their grants.
+    package var holders: [ClaimRecord] { state.withLock { $0.records }.inOrder.filter(\.isHeld) }
+
+    /// The claim of an owner, if it is held.
+    package func holder(_ owner: OwnerID) -> ClaimRecord? { state.withLock { $0.holder(owner) } }
+
+    /// Makes a holder of a claim that the server has granted.
+    func hold(_ record: ClaimRecord, _ grant: ServerGrant, on store: any QueueStore) throws(LockError) -> Grant {
+        let hold = ClaimRecord.Hold(isExclusive: record.mode == .exclusive, isUncontended: grant.isUncontended)
+        record.state.withLock { $0.hold = hold }
+        let replaced = try whileOpen { enter(record, as: .held, &$0) }
+        // A repeated request may be granted while its first copy still waits.
+        replaced?.announce(.again, to: store)
+        store.holdBegan(record)
+        let deadline = LeaseTerm(ttl: record.claimant.ttl).deadline(confirmedBySending: grant.confirmed)
+        return Grant(claim: record.claim, token: grant.token, validity: .until(deadline), signals: record)
+    }
+
+    /// The server no longer has a held claim: ends it, and reports that to its leases.
+    ///
+    /// - Parameters:
+    ///   - owner: The owner of the claim.
+    ///   - reason: By default ``ClaimRecord/lossReason``.
+    /// - Returns: The record, which the caller stops watching; `nil` if the claim was not held.
+    package func lose(_ owner: OwnerID, _ reason: LossReason? = nil) -> ClaimRecord? {
+        let record = state.withLock { state -> ClaimRecord? in
+            guard let record = state.holder(owner) else { return nil }
+            state.records.move(record, to: .ended)
+            return record
+        }
+        if let record { record.lossSignal.raise(reason ?? record.lossReason) }
+        return record
+    }
+
+    /// Attaches a detached claim; see `LockStore.attach`. The leases of one claim share its record.
+    package func attach(
+        _ request: RenewalRequest,
+        token: FencingToken,
+        on store: any QueueStore,
+        renew: () async -> Renewal
+    ) async throws -> Grant? {
+        // Before the renewal: a loss may be reported at once.
+        let record = try addAttachment(request, on: store)
+        switch await renew() {
+        case .confirmed(let validity):
+            return Grant(claim: request.claim, token: token, validity: validity, signals: record)
+        case .refused:
+            return nil
+        case .unknown(let error):
+            detach(request.claim.owner, on: store)
+            throw Task.isCancelled ? CancellationError() : error
+        }
+    }
+
+    private func addAttachment(_ request: RenewalRequest, on store: any QueueStore) throws(LockError) -> ClaimRecord {
+        let new = makeRecord(of: request.claim, ttl: request.ttl)
+        new.isExclusive = request.claim.mode == .exclusive
+        let (record, replaced) = try whileOpen { state in
+            let record = state.holder(new.owner) ?? new
+            record.state.withLock { state in
+                state.hold.attachments += 1
+                state.hold.isUncontended = false
+                if request.isBorrowed { state.hold.isBorrowed = true }
+            }
+            return (record, record === new ? enter(new, as: .held, &state) : nil)
+        }
+        replaced?.announce(.again, to: store)
+        if record === new { store.holdBegan(new) }
+        return record
+    }
+
+    /// Counts one lease less, and forgets the claim with the last one; see `LockStore.detach`.
+    package func detach(_ owner: OwnerID, on store: any QueueStore) {
+        let ended = state.withLock { state -> ClaimRecord? in
+            guard let record = state.holder(owner) else { return nil }
+            record.state.withLock { $0.hold.attachments = max(0, $0.hold.attachments - 1) }
+            guard !record.isAttached else { return nil }
+            state.records.move(record, to: .ended)
+            return record
+        }
+        if let ended { store.holdEnded(ended) }
+    }
+}
+
+extension QueueClient.State {
+    func holder(_ owner: OwnerID) -> ClaimRecord? {
+        guard let record = records[owner], record.isHeld else { return nil }
+        return record
+    }
+}
