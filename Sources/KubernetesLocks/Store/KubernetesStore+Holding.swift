@@ -53,9 +53,11 @@ extension KubernetesStore {
     /// Downgrades the writer, or upgrades the only reader; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         // A downgrade also undoes an upgrade that is still in flight.
-        try await change(claim.name, mode == .shared ? .downgrade : .holding) { annotation, write, _ in
+        let answer = try await change(claim.name, mode == .shared ? .downgrade : .holding) { annotation, write, _ in
             try annotation.record.setMode(mode, of: claim.owner, write)
         }.value
+        if answer == .notHeld { monitor.lose(claim.owner, .removed) }
+        return answer
     }
 
     /// Replaces the note beside the name of a held claim, for at most ten years; see `LockStore.writeNote`.

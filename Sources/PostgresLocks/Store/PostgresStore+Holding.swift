@@ -36,7 +36,7 @@ extension PostgresStore {
     ///
     /// Other readers join only when the writer's guarded transactions have ended.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
-        try await client.ask(Request(change: claim, to: mode)) { answer -> ModeChange? in
+        let change = try await client.ask(Request(change: claim, to: mode)) { answer -> ModeChange? in
             switch answer {
             case .changed(let token): .changed(token)
             case .refused: .refused
@@ -44,6 +44,8 @@ extension PostgresStore {
             default: nil
             }
         }
+        if change == .notHeld { _ = queue.lose(claim.owner, .removed) }
+        return change
     }
 
     /// Replaces the note beside the name of a held claim, for at most ten years; see `LockStore.writeNote`.

@@ -16,6 +16,10 @@ import Testing
         await KubernetesSimulation.expectPromises(in: 1_567..<1_568)
     }
 
+    @Test func `A holder whose change of mode finds it lost is forgotten, also while reads are throttled`() async {
+        await KubernetesSimulation.expectPromises(in: 19_970..<19_971)
+    }
+
     @Test(arguments: SimulationProperty.allCases)
     func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
         try await KubernetesSimulation.expect(property)
