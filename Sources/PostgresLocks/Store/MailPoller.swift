@@ -27,7 +27,8 @@ final class MailPoller: Sendable {
     /// Polls for as long as the store has holders, watches, or waiters whose turn can come soon.
     func schedule(for waiter: QueuePosition? = nil, watchingUntil end: LeaseClock.Instant? = nil) {
         guard client.session?.procedure.caller.polls == true else { return }
-        let (now, hasHolders) = (client.clock.now, queue.hasHolders)
+        let now = client.clock.now
+        let hasHolders = queue.hasHolders
         state.withLock { state in
             if let end { state.watchEnd = max(end, state.watchEnd ?? end) }
             let slow = hasHolders || now < state.watchEnd ?? now ? Self.holderInterval : nil
