@@ -11,6 +11,7 @@ struct LeaseView: Sendable {
     }
 
     private static let arrivalGap = Duration.milliseconds(30)
+    private static let slowAnswer = Duration.milliseconds(500)
 
     let name: LockName
     /// `nil` if there is no Lease.
@@ -72,6 +73,11 @@ struct LeaseView: Sendable {
         annotation.record.holders.contains { $0.state == .offered && $0.client == client }
     }
 
+    /// Whether an offer or a roll call awaits an answer of this client.
+    func awaitsAnswer(of client: UInt64) -> Bool {
+        hasOffer(for: client) || annotation.record.waiters.contains { $0.isCalled && $0.client == client }
+    }
+
     /// Whether a write without a read is worth trying.
     func isProbablyLatest(for client: UInt64, at now: LeaseClock.Instant) -> Bool {
         guard let object, server.sent.duration(to: now) < .seconds(60) else { return false }
@@ -127,9 +133,15 @@ struct LeaseView: Sendable {
         }
         let settled = record.entries.filter { $0.state == .waiting || $0.state == .held }.map(\.owner)
         if record.canPromote || !waiting.isSubset(of: settled) { return now }
-        if let first = record.waiters.first, waiting.contains(first.owner) { return record.holders.map(expiry).min() }
-        // If a later waiter had to make an offer, the first one is probably dead.
+        if record.waiters.contains(where: { waiting.contains($0.owner) && $0.isCalled }) { return now }
+        if let first = record.waiters.first(where: { !$0.isCalled }), waiting.contains(first.owner) {
+            return record.holders.map(expiry).min()
+        }
+        // The first waiter may be dead if a later one had to make an offer, or has found an old one.
         let own = Set(record.waiters.filter { waiting.contains($0.owner) }.map(\.stamp))
-        return record.holders.filter { $0.state == .offered && own.contains($0.stamp) }.map(expiry).min()
+        let doubtful = record.holders.filter { holder in
+            holder.state == .offered && (own.contains(holder.stamp) || age(of: holder, at: received) > Self.slowAnswer)
+        }
+        return doubtful.map(expiry).min()
     }
 }

@@ -7,11 +7,13 @@ struct LeaseDraft {
     private let write: LockRecord.Write
     /// An upper bound of the server's clock.
     private let time: UnixTime
+    private let rollCall: RollCall?
 
     init(on view: LeaseView, client: UInt64, _ moment: WriterMachine.Moment) {
         before = view.live(at: moment.now)
         next = before
         time = view.server.latest(at: moment.now)
+        rollCall = RollCall(on: view, by: client, moment)
         write = LockRecord.Write(
             client: client,
             stamp: RecordEntry.Stamp(write: before.lastWrite.write &+ 1, time: time),
@@ -42,6 +44,7 @@ struct LeaseDraft {
     func replacing(_ object: LeaseObject) -> JSON {
         var annotation = next
         annotation.lastWrite = write.stamp
+        rollCall?.apply(to: &annotation, write.stamp, at: time)
         return object.replaced(by: annotation, at: time)
     }
 }

@@ -198,7 +198,7 @@ struct WriterMachine: Sendable {
         let quiet = QuietPeriod(latency: moment.latency.high, isWithdrawal: isWithdrawal)
         // Closing must leave no claim. It cannot wait for a slow write anyway.
         if moment.isClosing, !quiet.isSlow { return false }
-        let canWait = !draft.changesHolders && !view.hasOffer(for: client) && batch.allSatisfy(Self.canYield)
+        let canWait = !draft.changesHolders && !view.awaitsAnswer(of: client) && batch.allSatisfy(Self.canYield)
         return pace.yields(if: canWait && quiet.isOn(in: view, at: moment.now), atMost: quiet.longest, at: moment.now)
     }
 

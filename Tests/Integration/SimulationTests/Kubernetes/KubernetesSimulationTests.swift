@@ -20,6 +20,10 @@ import Testing
         await KubernetesSimulation.expectPromises(in: 19_970..<19_971)
     }
 
+    @Test func `Dead waiters cost at most 15 s, although slow writes have given them long lifetimes`() async {
+        await KubernetesSimulation.expectPromises(in: 9_930..<9_931)
+    }
+
     @Test(arguments: SimulationProperty.allCases)
     func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
         try await KubernetesSimulation.expect(property)
