@@ -100,8 +100,10 @@ final class LossWatch: Sendable {
         complaint.withLock { complaint in
             complaint = Task { [clock, leases] in
                 guard (try? await clock.sleep(for: .seconds(2))) != nil else { return }
-                let names = leases.leases.map { "\"\($0.name)\"" }.joined(separator: ", ")
-                let stay = leases.leases.count == 1 ? "stays" : "stay"
+                let held = leases.leases.filter(\.state.isValid)
+                guard !held.isEmpty else { return Console.error("the command has not ended yet, and its lock is lost") }
+                let names = held.map { "\"\($0.name)\"" }.joined(separator: ", ")
+                let stay = held.count == 1 ? "stays" : "stay"
                 Console.error("the command cannot be ended; \(names) \(stay) locked until it has ended by itself")
             }
         }

@@ -1,27 +1,48 @@
 import Logging
+import Synchronization
 
 /// The log messages about leases. Metadata is made only when the log level is enabled.
-struct LeaseLog: Sendable {
+final class LeaseLog: Sendable {
     let logger: Logger
+    private let outage = Mutex(RenewalOutage())
+
+    init(logger: Logger) { self.logger = logger }
 
     func changed(_ record: LeaseRecord, to state: LeaseState, at now: LeaseClock.Instant) {
         switch state {
         case .held:
-            logger.info("Renewal of the lease works again", metadata: metadata(record))
+            stoppedFailing(record, isRenewed: true)
         case .unconfirmed(let until):
-            logger.warning(
-                "Renewal of the lease is failing",
-                metadata: metadata(record, LockMetadata.remaining, now.duration(to: until).shortText)
-                    .adding(record.renewalFailure)
-            )
+            beganFailing(record, until: until, at: now)
         case .released:
             logger.debug("The lease was released", metadata: metadata(record))
+            stoppedFailing(record, isRenewed: false)
         case .lost(let reason):
             logger.warning(
                 "The lease is lost",
                 metadata: metadata(record, LockMetadata.reason, reason).adding(record.renewalFailure)
             )
+            stoppedFailing(record, isRenewed: false)
         }
+    }
+
+    private func beganFailing(_ record: LeaseRecord, until expiry: LeaseClock.Instant, at now: LeaseClock.Instant) {
+        let error = record.renewalFailure
+        let owner = record.owner
+        let isNewCause = outage.withLock { $0.add(owner, error, until: expiry, at: now) }
+        logger.log(
+            level: isNewCause ? .warning : .debug,
+            "Renewal of the lease is failing",
+            metadata: metadata(record, LockMetadata.remaining, now.duration(to: expiry).shortText).adding(error)
+        )
+    }
+
+    private func stoppedFailing(_ record: LeaseRecord, isRenewed: Bool) {
+        let owner = record.owner
+        guard let count = outage.withLock({ $0.remove(owner, isRenewed: isRenewed) }), count > 0 else { return }
+        var metadata = isRenewed ? metadata(record) : [:]
+        metadata["lock.count"] = "\(count)"
+        logger.info("Renewal of the lease works again", metadata: metadata)
     }
 
     func abandoned(_ record: LeaseRecord) {

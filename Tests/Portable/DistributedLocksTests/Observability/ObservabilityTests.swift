@@ -118,6 +118,24 @@ import Tracing
         #expect(spans[3].status?.message == LossReason.removed.description)
     }
 
+    @Test func `An outage is logged once for each cause, and its end with the number of leases`() async throws {
+        var leases: [Lease] = []
+        for number in 0..<3 { leases.append(try await scene.lock("orders/\(number)").acquire()) }
+        store.answerRenewals(.unknown(store.unreachable))
+        await scene.advance(to: 20)
+        #expect(leases.allSatisfy { $0.state != .held })
+        #expect(scene.warnings == ["Renewal of the lease is failing"])
+
+        store.answerRenewals(.confirmed(.until(store.clock.now.advanced(by: .seconds(30)))))
+        await scene.advance(to: 27)
+        #expect(scene.logs.entries.filter { $0.level == .info }.map { $0.metadata["lock.count"] } == ["3"])
+
+        store.answerRenewals(.unknown(store.unreachable))
+        await scene.advance(to: 45)
+        #expect(scene.warnings.count == 2, "the next outage")
+        for lease in leases { await lease.release() }
+    }
+
     @Test func `A loss and its cause are logged once, with the lock's name, mode, owner and token`() async throws {
         store.answerRenewals(.unknown(store.unreachable))
         let lease = try await scene.lock("orders/42").acquire()
