@@ -82,14 +82,17 @@ struct ConnectionRace: Sendable {
     /// The outcome of the round, once every address has failed; `nil` before.
     var outcome: (failure: ConnectionFailure, isHopeless: Bool)? {
         guard resolving.isEmpty, !hasNext, attempts.isEmpty else { return nil }
+        // A full server will have room again. That matters more than a read-only standby beside it.
+        let passingFailures = failures.filter { $0.kind == .passing }
+        let passing = passingFailures.last(where: \.isFull) ?? passingFailures.last
         if var denied = failures.last(where: { $0.kind == .denied }) {
             // A server may not know a new user or password yet. Another one that cannot be reached now may know it.
-            guard let passing = failures.last(where: { $0.kind == .passing }) else { return (denied, true) }
+            guard let passing else { return (denied, true) }
             denied.kind = .passing
             denied.reason += "; and \(passing.address ?? "another address"): \(passing.reason)"
             return (denied, false)
         }
-        if let passing = failures.last(where: { $0.kind == .passing }) { return (passing, false) }
+        if let passing { return (passing, false) }
         return (failures.last ?? ConnectionFailure(.passing, "no address"), !failures.isEmpty)
     }
 

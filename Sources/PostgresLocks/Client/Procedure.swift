@@ -6,9 +6,10 @@ import Synchronization
 /// Calls `dlock.run` on one connection. Only a claim installs a missing schema; other requests find an empty store.
 final class Procedure: Sendable {
     struct Installed {
+        /// At least this one.
         let version: Int
         /// The mark of `dlock.tables()`, which changes when the tables are replaced.
-        var tables: Int64
+        let tables: Int64
     }
 
     let caller: Caller
@@ -24,7 +25,12 @@ final class Procedure: Sendable {
     /// The schema as this connection has last seen it; `nil` while there is none.
     var installed: Installed? { state.withLock { $0 } }
 
-    func note(tables: Int64) { state.withLock { $0?.tables = tables } }
+    /// Only version 3 and later report the mark. So an older schema has been upgraded since the handshake.
+    func note(tables: Int64) {
+        state.withLock { installed in
+            installed = installed.map { Installed(version: max($0.version, 3), tables: tables) }
+        }
+    }
 
     func prepare(_ server: ServerState) async throws {
         let installed = try await server.checkSchema(sendingAlso: caller.preparation)

@@ -32,7 +32,14 @@ enum ConnectionString {
     }
 
     private static func query(_ options: [String]) -> String {
-        let options = options.filter { $0 != "password=" }
+        // As in libpq, the last value of one of its options counts. But a repeat must not weaken a check.
+        var seen: Set<String> = []
+        let lastValues = options.reversed().filter { option in
+            let name = String(option.unicodeScalars.prefix { $0 != "=" })
+            let mayRepeat = LibpqSettings.names.contains(name) && !name.hasPrefix("ssl") && name != "channel_binding"
+            return !mayRepeat || seen.insert(name).inserted
+        }
+        let options = lastValues.reversed().filter { $0 != "password=" }
         return options.isEmpty ? "" : "?" + options.joined(separator: "&")
     }
 

@@ -21,17 +21,18 @@ struct LibpqSettings {
         ("requiressl", "PGREQUIRESSL", ["0"]), ("sslcertmode", "PGSSLCERTMODE", ["allow"]),
         ("gssencmode", "PGGSSENCMODE", ["disable", "prefer"]),
         ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", ["TLSv1", "TLSv1.1", "TLSv1.2"]),
-        ("target_session_attrs", "PGTARGETSESSIONATTRS", ["any", "read-write", "primary", "prefer-standby"]),
     ]
 
-    /// Tuning of libpq, and what ORMs and providers add for themselves.
+    /// Tuning of libpq, and what ORMs and providers add for themselves. Locks always need the primary, so a choice of
+    /// another server is meant for the command.
     private static let ignored = [
         "client_encoding", "fallback_application_name", "keepalives", "keepalives_count", "keepalives_idle",
         "keepalives_interval", "load_balance_hosts", "sslcompression", "sslnegotiation", "sslsni", "tcp_user_timeout",
         "connection_limit", "pool", "pool_timeout", "schema", "search_path", "supa", "charset", "serverVersion",
         "socket_timeout", "statement_cache_size", "prepared_statement_cache_size", "encoding", "prepared_statements",
         "ApplicationName", "connectTimeout", "currentSchema", "prepareThreshold", "reWriteBatchedInserts",
-        "socketTimeout", "stringtype", "tcpKeepAlive",
+        "socketTimeout", "stringtype", "tcpKeepAlive", "loginTimeout", "targetServerType", "target_session_attrs",
+        "krbsrvname", "ssl_max_protocol_version",
     ]
 
     static let names =
@@ -71,9 +72,11 @@ struct LibpqSettings {
         case "strict": if values["sslmode"] != "disable" { values["sslmode"] = "verify-full" }
         default: throw .invalid("sslaccept takes strict or accept_invalid_certs")
         }
-        if let ssl = values["ssl"] {
-            guard ssl == "true" || ssl == "require" else { throw .invalid("ssl takes only true; use sslmode") }
-            setDefault("sslmode", "require")
+        switch values["ssl"] {
+        // As in JDBC, false leaves the choice to sslmode.
+        case nil, "false": break
+        case "true", "require": setDefault("sslmode", "require")
+        default: throw .invalid("ssl takes only true or false; use sslmode")
         }
         if values["pgbouncer"] == "true" { setDefault("pooler", "transaction") }
         // These mean what they mean for the other stores.

@@ -71,19 +71,20 @@ final class Parking: Sendable {
         guard client.configuration.pooler != .transaction, !isRefused.load(ordering: .relaxed) else { return false }
         // The size of a pool is unknown, and in session mode a few waiters can fill it.
         let isPooled = session.procedure.server.isPooled
-        let patience = Duration.seconds(state.withLock { $0.timer == nil } ? 3 : 0)
-        guard !isPooled || parkable.allSatisfy({ $0.ahead > 1 && $0.moved.duration(to: client.clock.now) >= patience })
-        else { return false }
+        let hasParked = state.withLock { $0.timer != nil }
+        let now = client.clock.now
+        guard !isPooled || parkable.allSatisfy({ $0.leavesPool(hasParked: hasParked, at: now) }) else { return false }
         let answer = try? await client.call(Request(.connections), on: session).reply()
         if case .refused = answer { isRefused.store(true, ordering: .relaxed) }
         guard case .connections(let used, let limit) = answer else { return false }
-        return isPooled || parkable.allSatisfy { $0.givesWay(used: Int(used), of: Int(limit)) }
+        return isPooled || parkable.allSatisfy { $0.givesWay(used: Int(used), of: Int(limit), at: now) }
     }
 
     /// Returns how long the store stays away; `nil` if it has kept its connection.
     private func park(_ session: Session) async -> Duration? {
         let (earlierCalls, positions, now) = (session.completedCalls, parkable, client.clock.now)
-        guard let earlierCalls, let absence = positions.map({ $0.absence(at: now) }).min() else { return nil }
+        let absences = positions.map { $0.absence(isPooled: session.procedure.server.isPooled, at: now) }
+        guard let earlierCalls, let absence = absences.min() else { return nil }
         var parked = 0
         for call in positions.map({ client.call(Request(.park, $0.claim, for: absence + Self.slack), on: session) }) {
             if case .ok = try? await call.reply() { parked += 1 }

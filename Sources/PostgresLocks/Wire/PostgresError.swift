@@ -38,12 +38,15 @@ extension PostgresError {
         func poolerSays(_ words: String...) -> Bool {
             ["08P01", "XX000"].contains(code) && words.contains { message.contains($0) }
         }
-        if code == "53300" || poolerSays("no more connections", "Max client connections") {
+        if code == "53300" || poolerSays("no more connections", "Max client connections", "client connections exceeded")
+        {
             var failure = ConnectionFailure(.passing, reason("raise the connection limit, or use a pooler"))
             failure.isFull = true
             return failure
         }
-        if code == "28P01"
+        // Supavisor puts the name between these words.
+        let isUnknownTenant = poolerSays("tenant/user") && poolerSays("not found")
+        if code == "28P01" || isUnknownTenant
             || poolerSays(
                 "authentication failed",
                 "no such user",

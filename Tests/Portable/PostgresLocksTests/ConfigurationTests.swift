@@ -24,6 +24,9 @@ import Testing
             "postgres.abc@db:6543/postgres?pooler=transaction"
         ),
         ("postgres://a:1,[::1],b:3/x?target_session_attrs=read-write", "a:1,[::1]:5432,b:3/x"),
+        ("postgres://a:1/x?target_session_attrs=standby&krbsrvname=pg&ssl_max_protocol_version=TLSv1.3", "a:1/x"),
+        ("jdbc:postgresql://a:1/x?targetServerType=primary&loginTimeout=5&ssl=false", "a:1/x"),
+        ("postgres://a/x?port=1&port=2", "a:2/x"),
         ("postgres:///x?host=/run/pg&port=7", "%2Frun%2Fpg:7/x"),
         ("postgres://u@a/x?host=b,c&port=9&user=v%40w&dbname=y%20z&password=p", "v%40w@b:9,c:9/y%20z"),
         ("postgres://db?ssl=true&connect_timeout=10", "db:5432?sslmode=require&connect-timeout=10s"),
@@ -63,11 +66,11 @@ import Testing
     @Test(arguments: [
         ("db?hostaddr=10.0.0.1", "hostaddr"), ("db?sslmode=verify-ca", "sslrootcert"),
         ("db?sslrootcrt=x", "sslrootcert?"),
-        ("db?sslrootcert=system&sslmode=require", "verify-full"), ("db?target_session_attrs=standby", "read-write"),
+        ("db?sslrootcert=system&sslmode=require", "verify-full"),
         ("a,b,c?port=1,2", "one for each"), ("db:x", "port"), ("db/%zz", "hexadecimal"),
         ("db?connect_timeout=x", "seconds"),
-        ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=false", "sslmode"), ("[]", "IPv6"),
-        ("db?targetServerType=any", "targetServerType"),
+        ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=maybe", "sslmode"), ("[]", "IPv6"),
+        ("db?sslfactory=any", "sslfactory"),
     ])
     func `A mistake is named, and the password is not`(_ rest: String, _ words: String) async {
         #expect(

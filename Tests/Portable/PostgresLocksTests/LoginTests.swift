@@ -41,6 +41,7 @@ import Testing
     @Test(arguments: [
         ("password authentication failed for user 'app'", true), ("Tenant or user not found", true),
         ("failed to authenticate with backend using SCRAM", true), ("Couldn't connect to compute node", false),
+        ("(ENOTFOUND) tenant/user postgres.abc not found", true),
     ])
     func `A proxy's internal error is a denial only if it says so`(_ message: String, isDenial: Bool) {
         let failure = PostgresError(code: "XX000", message: message).loginFailure(needsSASLprep: false)
@@ -76,5 +77,11 @@ import Testing
         connection.received(ByteBuffer(string: answer))
         #expect(connection.usesTLS == isAccepted && (failure == nil) == isAccepted)
         #expect(failure?.reason.contains("forged") != true)
+    }
+
+    @Test(arguments: ["max_user_client_connections", "max_db_client_connections"])
+    func `A pooler's limit for a user or a database counts as a full server`(_ setting: String) {
+        let error = PostgresError(code: "08P01", message: "client connections exceeded (\(setting))")
+        #expect(error.loginFailure(needsSASLprep: false).isFull)
     }
 }

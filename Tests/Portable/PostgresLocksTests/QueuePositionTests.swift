@@ -29,11 +29,19 @@ import Testing
 
     @Test(arguments: [(50, nil), (51, 30), (80, 2), (90, 2), (91, 0)] as [(Int, Int?)])
     func `The fuller the server, the nearer to the front waiters give way`(used: Int, first: Int?) throws {
-        #expect(try (0...256).first { try position(ahead: $0).givesWay(used: used, of: 100) } == first)
+        #expect(try (0...256).first { try position(ahead: $0).givesWay(used: used, of: 100, at: time(0)) } == first)
     }
 
     @Test func `Even the first waiter gives way if it has the last of a few connections`() throws {
-        #expect(try position(ahead: 0).givesWay(used: 4, of: 4))
+        #expect(try position(ahead: 0).givesWay(used: 4, of: 4, at: time(0)))
+    }
+
+    @Test func `The front of a moving queue stays while any connection is free`() throws {
+        var waiter = try position(ahead: 3)
+        waiter.note(ahead: 1, at: time(2))
+        #expect(!waiter.givesWay(used: 99, of: 100, at: time(2)))
+        #expect(waiter.givesWay(used: 100, of: 100, at: time(2)))
+        #expect(waiter.givesWay(used: 99, of: 100, at: time(7)))
     }
 
     @Test func `A parked waiter returns before its turn and before its timeout`() throws {
@@ -51,5 +59,22 @@ import Testing
             return use.isBusy(at: time($1))
         }
         #expect(busy == [false, true, false, true, true, false])
+    }
+
+    @Test func `In a slow queue a parked waiter returns when it expects to be first`() throws {
+        var waiter = try position(ahead: 12)
+        waiter.note(ahead: 12, at: time(60))
+        waiter.note(ahead: 9, at: time(63))
+        #expect(waiter.absence(at: time(63)) == .seconds(5))
+        waiter.note(ahead: 4, at: time(68))
+        #expect(waiter.absence(at: time(68)) == .seconds(4))
+    }
+
+    @Test func `Behind a session pooler the first two waiters leave only after a long standstill`() throws {
+        let leaves = try [(1, 9), (1, 10), (2, 2), (2, 3)].map { ahead, seconds in
+            try position(ahead: ahead).leavesPool(hasParked: false, at: time(seconds))
+        }
+        #expect(leaves == [false, true, false, true])
+        #expect(try position(ahead: 0).absence(isPooled: true, at: time(600)) == .seconds(1))
     }
 }

@@ -266,6 +266,15 @@ import Testing
         return said
     }
 
+    @Test func `A round reports a full server, not the standby beside it`() {
+        var script = Script("a", "b")
+        _ = script.start()
+        _ = script.resolve("a", "10.0.0.1")
+        _ = script.resolve("b", "10.0.0.2")
+        _ = script.fail(1, .passing, "full", isFull: true)
+        #expect(script.fail(2, .passing, "read-only") == ["round failed: a:1 (10.0.0.1): full"])
+    }
+
     @Test func `A denial is hopeless if no other address may accept us later`() {
         #expect(Self.deniedRound(.denied) == ["hopeless: b:1 (10.0.0.2): gone"])
         #expect(Self.deniedRound(.unusable) == ["hopeless: a:1 (10.0.0.1): wrong password"])

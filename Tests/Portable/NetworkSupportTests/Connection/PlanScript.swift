@@ -77,10 +77,17 @@ struct PlanScript {
 
     mutating func resumeGreeting(_ attempt: Int) { plan.greetingResumed(attempt, at: instant) }
 
-    mutating func fail(_ attempt: Int, _ kind: ConnectionFailure.Kind = .passing, _ reason: String = "gone")
+    mutating func fail(
+        _ attempt: Int,
+        _ kind: ConnectionFailure.Kind = .passing,
+        _ reason: String = "gone",
+        isFull: Bool = false
+    )
         -> [String]
     {
-        words(plan.failed(attempt, ConnectionFailure(kind, reason), at: instant))
+        var failure = ConnectionFailure(kind, reason)
+        failure.isFull = isFull
+        return words(plan.failed(attempt, failure, at: instant))
     }
 
     mutating func again(_ attempt: Int) -> [String] { words(plan.again(attempt, at: instant)) }
