@@ -109,7 +109,11 @@ import Testing
     /// What a waiter gets that has seen a holder, was removed as dead, and returns after the holder's release.
     private func returningWaiter(to schema: TestSchema, tables: String) async throws -> String {
         let waiter = #"{"owner":"\#(OwnerID(from: .system))","ms":30000,"place":1,"tables":\#(tables),"lease":500000}"#
-        let answer = try await schema.sql(#"CALL dlock.run('[{"op":"heartbeat","name":"a","waiters":[\#(waiter)]}]')"#)
+        let heartbeat = #"CALL dlock.run('[{"op":"heartbeat","name":"a","waiters":[\#(waiter)]}]')"#
+        try await schema.sql(heartbeat)
+        // Its return has begun a pause.
+        try await schema.waitFor([], from: "SELECT 1 FROM dlock.claims WHERE ttl = 0 AND expires > dlock.now()")
+        let answer = try await schema.sql(heartbeat)
         return answer[0].contains("=") ? "granted" : "queued"
     }
 

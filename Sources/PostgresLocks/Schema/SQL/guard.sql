@@ -59,5 +59,6 @@ SELECT dlock.readable(c.name) AS name,
   LEFT JOIN advisory p ON p.objsubid = 1 AND p.mode = 'ExclusiveLock' AND (p.high << 32 | p.low) = c.presence
   LEFT JOIN guards g ON held AND g.low = pg_catalog.uuid_hash(owner)::bigint & 4294967295
  WHERE g.pids IS NOT NULL
-    OR expires > dlock.now() AND (held OR presence IS NULL OR p.pid IS NOT NULL OR pg_catalog.pg_is_in_recovery())
+    OR expires > dlock.now() AND ttl > 0
+       AND (held OR presence IS NULL OR p.pid IS NOT NULL OR pg_catalog.pg_is_in_recovery())
  ORDER BY c.name, held DESC, rank;

@@ -201,6 +201,98 @@ BEGIN
     RETURN q;
 END $$;
 
+-- Whether a waiter has missed a heartbeat.
+CREATE OR REPLACE FUNCTION dlock.is_late(now bigint, expires bigint, ttl bigint) RETURNS boolean LANGUAGE sql IMMUTABLE
+RETURN now > expires - 2::bigint * dlock.beat(ttl) + least(dlock.beat(ttl) / 2::bigint, 500000);
+
+-- Whether the caller has reconnected in the last 3 s. Its row expires a day after that.
+CREATE OR REPLACE FUNCTION dlock.is_back(r dlock.request) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    PERFORM FROM dlock.clients WHERE client = r.client AND r.now - (expires - 86400000000) BETWEEN 0 AND 3000000;
+    RETURN FOUND;
+END $$;
+
+-- The first live waiter has to ask again at the end of a pause. Returns that message.
+CREATE OR REPLACE FUNCTION dlock.wake_first_alive(r dlock.request, front bigint) RETURNS text[]
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    w pg_catalog.record;
+BEGIN
+    FOR w IN SELECT owner, expires, client, presence FROM dlock.claims
+              WHERE name = r.name AND NOT held AND rank >= front ORDER BY rank LIMIT 256 LOOP
+        IF dlock.alive(r, w.expires, w.client, w.presence) THEN
+            RETURN dlock.tell(r, w.client, w.presence, concat('first ', w.owner));
+        END IF;
+    END LOOP;
+    RETURN NULL;
+END $$;
+
+-- Whether a pause lasts, or has just ended. If no request has come since its end, there was another outage.
+CREATE OR REPLACE FUNCTION dlock.is_pause_recent(now bigint, expires bigint) RETURNS boolean LANGUAGE sql IMMUTABLE
+RETURN now < expires + 1000000::bigint;
+
+-- After an outage, waiters that have not returned yet look dead, or have been removed. So the queue pauses for them.
+-- A pause is a row at its front, without a lease. No connection has its presence, so all other code takes it for a
+-- dead waiter.
+CREATE OR REPLACE FUNCTION dlock.begin_pause(r dlock.request, q dlock.queue) RETURNS dlock.queue
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    no_connection constant bigint := -1684827956000000000;
+    w pg_catalog.record;
+BEGIN
+    SELECT owner, ttl, expires INTO w FROM dlock.claims
+     WHERE name = r.name AND NOT held AND rank >= q.front ORDER BY rank LIMIT 1;
+    IF NOT FOUND THEN RETURN q; END IF;
+    IF w.ttl = 0 THEN
+        IF dlock.is_pause_recent(r.now, w.expires) THEN RETURN q; END IF;
+        DELETE FROM dlock.claims WHERE owner = w.owner;
+    END IF;
+    q.front := least(q.front - 1, 0);
+    q.dirty := true;
+    INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred, presence)
+    VALUES (gen_random_uuid(), r.name, false, q.front, 0, 0, r.now + 3000000, r.now, false, false, no_connection);
+    q.mail := q.mail || dlock.wake_first_alive(r, q.front);
+    RETURN q;
+END $$;
+
+-- Whether the first waiter, which looks dead, may have been in an outage: that of the caller, that of a late waiter
+-- behind it, or a restart of the server since its last heartbeat.
+CREATE OR REPLACE FUNCTION dlock.follows_outage(r dlock.request, place bigint, lease bigint, expiry bigint)
+RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    server_start constant bigint := date_part('epoch', pg_postmaster_start_time()) * 1e6;
+    last_heartbeat constant bigint := expiry - 3 * dlock.beat(lease);
+    w pg_catalog.record;
+BEGIN
+    IF last_heartbeat < server_start AND r.now < expiry OR dlock.is_back(r) THEN RETURN true; END IF;
+    SELECT ttl, expires, client, presence INTO w FROM dlock.claims
+     WHERE name = r.name AND NOT held AND rank > place ORDER BY rank LIMIT 1;
+    IF NOT FOUND THEN RETURN false; END IF;
+    RETURN dlock.is_late(r.now, w.expires, w.ttl) AND dlock.alive(r, w.expires, w.client, w.presence);
+END $$;
+
+-- Whether the waiter of a heartbeat returns from an outage, while earlier ones may be missing.
+CREATE OR REPLACE FUNCTION dlock.returns_early(r dlock.request, q dlock.queue) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own pg_catalog.record;
+    w pg_catalog.record;
+BEGIN
+    SELECT held, rank, ttl, expires, presence INTO own FROM dlock.claims WHERE owner = r.owner;
+    -- If the server has forgotten this waiter, it may have forgotten earlier ones too.
+    IF NOT FOUND THEN RETURN true; END IF;
+    IF own.held OR (own.presence <> r.presence OR dlock.is_late(r.now, own.expires, own.ttl)) IS NOT TRUE THEN
+        RETURN false;
+    END IF;
+    SELECT ttl, expires, client, presence INTO w FROM dlock.claims
+     WHERE name = r.name AND NOT held AND rank >= q.front AND rank < own.rank ORDER BY rank DESC LIMIT 1;
+    IF NOT FOUND THEN RETURN false; END IF;
+    -- A parked waiter may be late.
+    RETURN w.presence IS NOT NULL AND dlock.is_late(r.now, w.expires, w.ttl)
+        OR NOT dlock.alive(r, w.expires, w.client, w.presence);
+END $$;
+
 -- Removes dead waiters at the front, and hands the name to those that can run, at most 256 in one request.
 -- With `moved`, a waiter has left, so another one may be the first.
 CREATE OR REPLACE FUNCTION dlock.serve(r dlock.request, q dlock.queue, moved boolean) RETURNS dlock.queue
@@ -209,6 +301,7 @@ DECLARE
     w pg_catalog.record;
     grants int := 0;
     ends bigint;
+    has_paused boolean;
 BEGIN
     WHILE q.waiting LOOP
         SELECT ctid, owner, rank, mode, ttl, expires, client, presence, nonce INTO w FROM dlock.claims
@@ -217,6 +310,20 @@ BEGIN
         EXIT WHEN NOT FOUND;
         q.front := w.rank;
         IF NOT dlock.alive(r, w.expires, w.client, w.presence) THEN
+            IF w.ttl = 0 AND w.expires - r.now BETWEEN 1 AND 3000000 THEN
+                -- The next check is at the end of the pause.
+                q.first_end := least(q.first_end, w.expires);
+                q.last_end := coalesce(q.last_end, w.expires);
+                IF moved THEN q.mail := q.mail || dlock.wake_first_alive(r, q.front); END IF;
+                EXIT;
+            ELSIF w.ttl = 0 THEN
+                has_paused := dlock.is_pause_recent(r.now, w.expires);
+                -- The front moves on.
+                q.dirty := true;
+            ELSIF has_paused IS NOT TRUE AND dlock.follows_outage(r, w.rank, w.ttl, w.expires) THEN
+                q := dlock.begin_pause(r, q);
+                CONTINUE;
+            END IF;
             DELETE FROM dlock.claims WHERE owner = w.owner;
             moved := true;
         ELSIF dlock.admits(q, w.mode) AND grants < 256 THEN

@@ -120,6 +120,7 @@ DECLARE
     w dlock.request;
     owners pg_catalog.uuid[];
     places bigint[];
+    must_pause boolean := false;
     answer pg_catalog.text;
 BEGIN
     r.waiters := NULL;
@@ -129,13 +130,20 @@ BEGIN
         IF w.lease > 0 AND (dlock.is_replaced(w.tables, mark) OR w.token > last_token) THEN
             q := dlock.replace_holder(w, q);
         END IF;
+        must_pause := must_pause OR dlock.returns_early(w, q);
         q := dlock.confirm(w, q);
         owners := owners || w.owner;
         r.place := greatest(r.place, w.place);
     END LOOP;
+    IF must_pause THEN q := dlock.begin_pause(r, q); END IF;
     q := dlock.serve(r, q, false);
 
     places := dlock.places(r, q, r.place);
+    IF places[1] <= 0 THEN
+        -- In a pause only live waiters count, so that the first of them checks at its end.
+        places := ARRAY(SELECT rank FROM dlock.claims WHERE name = r.name AND NOT held AND rank = ANY (places)
+                           AND dlock.alive(r, expires, client, presence) ORDER BY rank);
+    END IF;
     answer := concat('places ', dlock.next_check(r, q, q.mode) - r.now);
     FOREACH w.owner IN ARRAY owners LOOP
         SELECT answer || CASE WHEN held AND expires > r.now THEN concat(' =', rank)
