@@ -14,12 +14,20 @@ const unsigned char *const dlock_free_lua = (const unsigned char[]){
 #embed "../RedisLocks/Scripts/Lua/free.lua" suffix(, 0)
 };
 
+const unsigned char *const dlock_grace_lua = (const unsigned char[]){
+#embed "../RedisLocks/Scripts/Lua/grace.lua" suffix(, 0)
+};
+
 const unsigned char *const dlock_heartbeat_lua = (const unsigned char[]){
 #embed "../RedisLocks/Scripts/Lua/heartbeat.lua" suffix(, 0)
 };
 
 const unsigned char *const dlock_holders_lua = (const unsigned char[]){
 #embed "../RedisLocks/Scripts/Lua/holders.lua" suffix(, 0)
+};
+
+const unsigned char *const dlock_mark_lua = (const unsigned char[]){
+#embed "../RedisLocks/Scripts/Lua/mark.lua" suffix(, 0)
 };
 
 const unsigned char *const dlock_note_lua = (const unsigned char[]){

@@ -5,8 +5,10 @@
 extern const unsigned char *const _Nonnull dlock_acquire_lua;
 extern const unsigned char *const _Nonnull dlock_force_lua;
 extern const unsigned char *const _Nonnull dlock_free_lua;
+extern const unsigned char *const _Nonnull dlock_grace_lua;
 extern const unsigned char *const _Nonnull dlock_heartbeat_lua;
 extern const unsigned char *const _Nonnull dlock_holders_lua;
+extern const unsigned char *const _Nonnull dlock_mark_lua;
 extern const unsigned char *const _Nonnull dlock_note_lua;
 extern const unsigned char *const _Nonnull dlock_queue_lua;
 extern const unsigned char *const _Nonnull dlock_release_lua;

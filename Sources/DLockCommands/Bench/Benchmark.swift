@@ -74,7 +74,9 @@ struct Benchmark: Sendable {
     /// Holds all resources of the pool but one. The leases need no renewal during a short measurement.
     private func occupy(_ name: String, _ service: LockService) async throws -> LeaseGroup? {
         guard resources > 1 else { return nil }
-        let options = LockOptions(ttl: .seconds(600))
+        var ttl = Duration.seconds(600)
+        if case .expiring(let range) = service.capabilities.lifetime { ttl = min(ttl, range.upperBound) }
+        let options = LockOptions(ttl: ttl)
         let pool = try PoolLocks(service, LockName(name), resources: (0..<resources).map(String.init), options: options)
         return try await pool.acquire(count: resources - 1, .unlimited)
     }

@@ -51,6 +51,8 @@ public struct StoreCapabilities: Hashable, Sendable {
     public var signalsChanges: Bool
     /// The longest label of a holder, in bytes: at least 256, and at most ``Holder/maximumLabelLength``.
     public var maximumLabelLength: Int
+    /// The setting behind the upper bound of ``lifetime``. It limits `holdAtLeast`, too.
+    package var leaseLimit: LeaseLimit?
 
     /// Describes a store.
     public init(

@@ -11,6 +11,8 @@ package struct Blocker: Hashable, Sendable {
     package let holders: [Holder]
     /// The time between heartbeats, if the store sets it.
     package var heartbeatInterval: Duration?
+    /// Whether the server grants no lock for the ``remaining`` time.
+    package var isPaused = false
 
     package init(handsOver: Bool, remaining: Duration?, holders: [Holder]) {
         (self.handsOver, self.remaining, self.holders) = (handsOver, remaining, holders)

@@ -5,6 +5,9 @@ extension QueueClient {
     /// Whether any claim is held.
     package var hasHolders: Bool { state.withLock { $0.records.holderCount > 0 } }
 
+    /// The names of the claims that a server may have.
+    package var storedNames: [LockName] { state.withLock { $0.records.inOrder }.filter(\.mayBeStored).map(\.name) }
+
     /// The held claims, in the order of their grants.
     package var holders: [ClaimRecord] { state.withLock { $0.records }.inOrder.filter(\.isHeld) }
 

@@ -134,7 +134,7 @@ extension URLOption {
 
 extension Duration {
     /// In the largest unit that goes into it: `1ms`, `5s`, `1h`, `1d`.
-    fileprivate var unitText: String {
+    package var unitText: String {
         let units = [("d", Duration.seconds(86_400)), ("h", .seconds(3_600)), ("m", .seconds(60))]
         for (unit, length) in units where self >= length {
             let count = components.seconds / length.components.seconds

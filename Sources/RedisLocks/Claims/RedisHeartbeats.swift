@@ -22,7 +22,9 @@ struct RedisHeartbeats: HeartbeatSending {
                 attempt.route.preface(isWatching: isWatching),
                 call: HeartbeatRequest(keys: keys, claimants: claimants, texts: texts) {
                     heartbeat.answered($0, for: claimants, sent: $1)
+                    calls.restartGuard?.inspect($0.blocker, of: keys, calls)
                 },
+                trailer: calls.trailer(of: .heartbeat, in: keys.slot),
                 isKnown: attempt.route.isKnown,
                 salt: attempt.target.salt,
                 deadline: calls.standardDeadline,

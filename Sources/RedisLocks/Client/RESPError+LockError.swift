@@ -96,6 +96,12 @@ extension RESPError {
             .storeFailed(store: store, reason: "it refuses writes since it cannot save its data (\(message))")
         case "NOREPLICAS":
             .storeFailed(store: store, reason: "it refuses writes since it has too few replicas")
+        case "NOUPTIME":
+            .unsupported(
+                store: store,
+                feature:
+                    "restart-grace, since scripts cannot read its uptime; give the user +info, or remove the option"
+            )
         case "MOVED", "ASK":
             .unsupported(
                 store: store,

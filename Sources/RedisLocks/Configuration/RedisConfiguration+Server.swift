@@ -40,6 +40,7 @@ extension RedisConfiguration: ServerConfiguration {
                 "how many replicas must confirm each grant and each renewal"
             ),
             .duration("replica-timeout", \.replicaTimeout, "the timeout for that confirmation; less than timeout"),
+            restartGraceOption,
             .text(
                 "client-name",
                 \.clientName,

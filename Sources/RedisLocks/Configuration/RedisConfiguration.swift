@@ -32,6 +32,12 @@ public struct RedisConfiguration: Hashable, Sendable {
     public var requiredReplicas = 0
     /// The timeout for that acknowledgement; less than ``requestTimeout``.
     public var replicaTimeout: Duration = .seconds(1)
+    /// For how long a server that may have lost locks grants none, so that their holders have stopped; `nil` if it
+    /// grants them at once.
+    ///
+    /// It is also the longest lease. All clients of these locks need the same value. The first use waits this long,
+    /// too.
+    public var restartGrace: Duration?
     /// The memory limits.
     public var limits = RedisLimits()
 
@@ -62,6 +68,7 @@ public struct RedisConfiguration: Hashable, Sendable {
         try validateSocket()
         try validateOptions()
         try validateTopology()
+        try validateRestartMarks()
         try limits.validate()
         guard requiredReplicas == 0 || replicaTimeout < requestTimeout else {
             throw .invalid(
@@ -84,6 +91,17 @@ public struct RedisConfiguration: Hashable, Sendable {
             )
         }
         try Self.aboutSentinels { () throws(LockError) in try forSentinels?.validateOptions() }
+    }
+
+    /// The marks choose their slots by a hash tag behind the prefix.
+    private func validateRestartMarks() throws(LockError) {
+        guard restartGrace != nil, topology == .cluster else { return }
+        let rest = keyPrefix.utf8.drop { $0 != UInt8(ascii: "{") }
+        let close = UInt8(ascii: "}")
+        let hasTag = rest.contains(close) && rest.dropFirst().first != close
+        guard rest.isEmpty || hasTag else {
+            throw .invalid("with restart-grace in a cluster, a { in the prefix must begin a hash tag, such as {app}:")
+        }
     }
 
     private func validateSocket() throws(LockError) {

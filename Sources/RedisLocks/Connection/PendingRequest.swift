@@ -10,6 +10,7 @@ final class PendingRequest: Sendable {
 
     let commands: [RedisCommand]
     let call: (any ScriptRequest)?
+    let trailer: ScriptTrailer?
     /// Whether the server is believed to know the script.
     let isKnown: Bool
     /// `nil` if the request has to be sent alone.
@@ -30,6 +31,7 @@ final class PendingRequest: Sendable {
     init(
         _ commands: [RedisCommand] = [],
         call: (any ScriptRequest)? = nil,
+        trailer: ScriptTrailer? = nil,
         isKnown: Bool = true,
         batch: ScriptBatch.Key? = nil,
         salt: UInt64 = 0,
@@ -40,6 +42,7 @@ final class PendingRequest: Sendable {
     ) {
         self.commands = commands
         self.call = call
+        self.trailer = trailer
         self.isKnown = isKnown
         self.batch = batch
         self.salt = salt

@@ -59,6 +59,7 @@ struct ScriptBatch {
         guard let script = requests.count > 1 ? first.batch?.script : first.call?.script else { return }
         var call = ScriptCall(requests: requests.count, salt: first.salt)
         for request in requests { request.call?.write(to: &call) }
+        requests.first { $0.trailer != nil }?.trailer?.write(to: &call)
         call.write(into: &buffer, script, isKnown: requests.allSatisfy { $0.isKnown })
     }
 

@@ -22,6 +22,17 @@ extension ScriptRequest {
     func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) {}
 }
 
+/// The last key and arguments of a call. It has them once, however many requests it serves.
+struct ScriptTrailer: Sendable {
+    var key: [UInt8]?
+    var arguments: [String] = []
+
+    func write(to call: inout ScriptCall) {
+        key?.withUnsafeBytes { call.keys.append($0) }
+        for argument in arguments { call.arguments.append(argument) }
+    }
+}
+
 /// The keys and arguments of one call of a script.
 struct ScriptCall {
     /// Whether it serves several requests, and so is a call of the script of their ``ScriptBatch/Key``.

@@ -22,6 +22,13 @@ struct LeaseRules {
 
     /// Whether the lease fits the time limits of the client.
     func length(within lifetime: StoreCapabilities.Lifetime) -> Finding {
+        if let grace = configuration.restartGrace, ttl > grace {
+            return Finding.Check(Self.lease.name, why: "Its holder could still work when the restart grace ends.")
+                .unfit(
+                    "\(ttl.shortText) is longer than restart-grace",
+                    remedy: "Use a lease (--ttl) of at most \(grace.shortText), or raise restart-grace for all clients."
+                )
+        }
         if case .expiring(let possible) = lifetime, !possible.contains(ttl) {
             let range = "\(possible.lowerBound.shortText) to \(possible.upperBound.shortText)"
             return Self.lease.unfit("\(ttl.shortText) is refused", remedy: "Use a lease (--ttl) from \(range).")

@@ -62,7 +62,7 @@ struct NeededCommand {
         all += [
             Self("ZADD", fence, "x", "x", call: "\(key), 'XX', '1', 'x'"), Self("ZREM", fence, "x", call: field),
             Self("ZRANK", fence, "x", call: field), Self("ZRANGE", fence, "0", "0", call: "\(key), '0', '0'"),
-            Self("ZSCORE", fence, "x", call: field), Self("ZCARD", fence, call: key), Self("ZPOPMIN", fence, call: key),
+            Self("ZSCORE", fence, "x", call: field), Self("ZCARD", fence, call: key),
         ]
         all += [
             Self("SUBSCRIBE", channel, cost: .waiting), Self("WAIT", "x", "x", cost: .confirmation),

@@ -26,7 +26,7 @@ struct RedisDiagnosis: Sendable {
     }
 
     func run() async -> [Finding] {
-        let store = makeStore(0)
+        let store = RedisStore(configuration, on: platform.rotatingAddresses(by: 0), sentinelDialer: sentinelDialer)
         var findings = [LeaseRules(configuration, ttl: checkup.ttl).length(within: store.capabilities.lifetime)]
         let sentinels = await askSentinels()
         findings += sentinels?.findings ?? []
@@ -39,8 +39,11 @@ struct RedisDiagnosis: Sendable {
         return findings
     }
 
-    private func makeStore(_ number: Int) -> RedisStore {
-        RedisStore(configuration, on: platform.rotatingAddresses(by: number), sentinelDialer: sentinelDialer)
+    /// The names of a trial are new, so it need not wait for a restart grace.
+    private func makeTrialStore(_ number: Int) -> RedisStore {
+        var configuration = configuration
+        configuration.restartGrace = nil
+        return RedisStore(configuration, on: platform.rotatingAddresses(by: number), sentinelDialer: sentinelDialer)
     }
 
     /// Two names for each primary that can have locks.
@@ -80,6 +83,7 @@ struct RedisDiagnosis: Sendable {
             let commands = try await CommandProbe(configuration, keys).run(primary, isPrimary: true)
             let failover = FailoverRules(primary: facts, configuration: configuration, canWait: commands.canWait)
             findings += commands.findings + ServerRules(facts, configuration, ttl: checkup.ttl).findings
+            findings += try await restartGrace(beside: keys, store)
             findings += failover.findings + [try await primary.clock()]
             let others = try await successors(of: primary, facts, slot: keys.slot, sentinels).filter {
                 $0 != primary.name
@@ -136,7 +140,7 @@ struct RedisDiagnosis: Sendable {
             removal.append(try store.keys(of: name))
             return removal
         }
-        let finding = await checkup.trial(of: names[0].text, and: names.dropFirst().first?.text, makeStore)
+        let finding = await checkup.trial(of: names[0].text, and: names.dropFirst().first?.text, makeTrialStore)
         _ = await Task { try? await primary.ask(removals) }.value
         return finding
     }

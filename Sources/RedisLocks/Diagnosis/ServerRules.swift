@@ -53,13 +53,17 @@ struct ServerRules {
 
     private var persistence: Finding {
         guard let isOn = facts.number("aof_enabled") else { return Self.persistence.withoutInfo }
-        return isOn == 1
-            ? Self.persistence.ok("the server keeps an append-only file")
-            : Self.persistence.warning(
-                "the server keeps no append-only file",
-                remedy:
-                    "Set appendonly yes in the primary and its replicas, or let the protected resource check fencing tokens."
-            )
+        let found = isOn == 1 ? "the server keeps an append-only file" : "the server keeps no append-only file"
+        guard configuration.restartGrace == nil else {
+            return Self.persistence.ok(isOn == 1 ? found : "\(found); restart-grace protects locks, but no job marks")
+        }
+        let option = "restart-grace=\(ttl.writtenText)"
+        guard isOn == 1 else {
+            let remedy =
+                "Add \(option) to the URL of all clients, or set appendonly yes in the primary and its replicas."
+            return Self.persistence.warning(found, remedy: remedy)
+        }
+        return Self.persistence.ok("\(found); without appendfsync always, add \(option) against a power failure")
     }
 
     private var eviction: Finding {

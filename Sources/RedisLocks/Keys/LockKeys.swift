@@ -77,10 +77,11 @@ struct LockKeys: Hashable, Sendable {
     }
 
     /// A key beside the lock.
-    func companion(_ companion: Companion) -> KeyBytes {
-        let isTagged = withLockBytes(Self.hasHashTag)
-        let (start, marker) = isTagged ? ([], Self.taggedMarker) : ([Self.open], "}" + Self.plainMarker)
-        return KeyBytes(bytes: start + lock.bytes + (marker + companion.rawValue).utf8)
+    func companion(_ companion: Companion) -> KeyBytes { Self.companion(companion, of: lock.bytes) }
+
+    static func companion(_ companion: Companion, of lock: [UInt8]) -> KeyBytes {
+        let (start, marker) = hasHashTag(lock) ? ([], taggedMarker) : ([open], "}" + plainMarker)
+        return KeyBytes(bytes: start + lock + (marker + companion.rawValue).utf8)
     }
 
     /// The lock that a key stands beside; `nil` if it is a lock itself, or none of our business.

@@ -9,10 +9,17 @@ extension Blocker {
             return nil
         }
         let kind = fields.count > 2 ? fields[2].text : nil
+        var holders = kind.map { LockValue.holders(kind: $0, texts: fields[3...].compactMap(\.text)) } ?? []
+        let isInGrace = hands == 2
+        if isInGrace {
+            let time = Duration.milliseconds(remaining).shortText
+            holders.append(Holder(label: "the restart grace, which ends in \(time)"))
+        }
         self.init(
-            handsOver: hands == 1,
+            handsOver: hands == 1 || isInGrace,
             remaining: remaining >= 0 ? .milliseconds(remaining) : nil,
-            holders: kind.map { LockValue.holders(kind: $0, texts: fields[3...].compactMap(\.text)) } ?? []
+            holders: holders
         )
+        isPaused = isInGrace
     }
 }

@@ -5,30 +5,30 @@ extension Script {
     static let acquire = Script(
         "acquire",
         dlock_acquire_lua,
-        sha1: "535f830f92fb078d788967510248308bae246ed2"
+        sha1: "0afdb7ad1c517a7f705a2a8f411acb907a6cedb4"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
         dlock_heartbeat_lua,
-        sha1: "6deb971f5e95fedd55837fdd126be9830d0eafee"
+        sha1: "f1c8122fd3a22b14d211e4efde49846544661226"
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
-    static let free = Script("free", dlock_free_lua, sha1: "785f9fbf488ecc0402f3d5d527f3879b62cad214")
+    static let free = Script("free", dlock_free_lua, sha1: "d69b7ff8c71e115d7cb16c0fed1b6e5e1d4ada05")
     /// The same for the readers, or the permits, of one lock.
-    static let share = Script("share", dlock_share_lua, sha1: "45b6c9fd339e0985cd232e691316af16060fd390")
+    static let share = Script("share", dlock_share_lua, sha1: "287e1d3ab001dba986f8696e22221ae33461bd48")
     /// Gives the lock back, or leaves the queue.
     static let release = Script(
         "release",
         dlock_release_lua,
-        sha1: "1fde88849ca878f1877682074bc1f327b4338e17"
+        sha1: "0fb84f2bb40a191bad12d8901570cdba678abf8f"
     )
     /// Extends leases.
-    static let renew = Script("renew", dlock_renew_lua, sha1: "b879abe42ac577c03316ab580a327184cd64e3f5")
+    static let renew = Script("renew", dlock_renew_lua, sha1: "a33f41762dc35d156f95d60b87e46633fb6a741e")
     /// Reads the holders and the waiters.
-    static let status = Script("status", dlock_status_lua, sha1: "c9bdbd672d75ef5981c3b5944b1bed28215f9a0c")
+    static let status = Script("status", dlock_status_lua, sha1: "f7a0f5324b5286c6d78d6357f1fa481d1e40958b")
     /// Takes the lock away from its holders.
-    static let force = Script("force", dlock_force_lua, sha1: "e1f69f8a41b17202bda676ebb4c244d507a2cac2")
+    static let force = Script("force", dlock_force_lua, sha1: "fa2bff9939f98be463e6136096955e1b7cb43413")
     /// Reads the note beside the lock, and the time.
     static let note = Script("note", dlock_note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
@@ -42,17 +42,22 @@ extension Script {
     static let setMode = Script(
         "set-mode",
         dlock_set_mode_lua,
-        sha1: "44eeb3a0eb5cc0bbac1a0f2f2ac886a8d66941c8"
+        sha1: "f3ab1b19cfe30111442317214f1228b41401e234"
     )
+    /// Starts the restart grace.
+    static let mark = Script("mark", dlock_mark_lua, sha1: "5634c30154a69c0332b25d270a6eeb8c828e83e7")
 
     /// All of them.
-    static let all = [acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote]
+    static let all = [acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote, mark]
+
+    /// Those whose requests get a ``ScriptTrailer``. `free` and `share` get that of an acquire in their batch.
+    static let withTrailer = [acquire, heartbeat, release, setMode, force, mark]
 
     private convenience init(_ name: String, _ file: UnsafePointer<UInt8>, sha1: String) {
         var source = String(cString: file)
         let parts = [
             ("holders", dlock_holders_lua), ("waiters", dlock_waiters_lua),
-            ("queue", dlock_queue_lua), ("times", dlock_times_lua),
+            ("queue", dlock_queue_lua), ("times", dlock_times_lua), ("grace", dlock_grace_lua),
         ]
         for (name, file) in parts {
             source.replace("-- @include \(name).lua\n", with: String(cString: file))

@@ -23,18 +23,22 @@ final class ScriptCalls: Sendable {
     let clock: LeaseClock
     let router: any SlotRouter
     let restrictions: ServerRestrictions
+    let restartGuard: RestartGuard?
+    let outage = RecentOutage()
     private let isClustered: Bool
 
     init(
         configuration: RedisConfiguration,
         clock: LeaseClock,
         router: any SlotRouter,
-        _ restrictions: ServerRestrictions
+        _ restrictions: ServerRestrictions,
+        _ restartGuard: RestartGuard?
     ) {
         self.configuration = configuration
         self.clock = clock
         self.router = router
         self.restrictions = restrictions
+        self.restartGuard = restartGuard
         isClustered = configuration.topology == .cluster
     }
 
@@ -172,6 +176,7 @@ final class ScriptCalls: Sendable {
         let pending = PendingRequest(
             attempt.route.preface(isWatching: request.options.contains(.watching)),
             call: request,
+            trailer: trailer(of: request.script, in: attempt.route.slot),
             isKnown: attempt.route.isKnown,
             batch: attempt.route.mayBatch ? request.batch : nil,
             salt: attempt.target.salt,
@@ -231,6 +236,15 @@ final class ScriptCalls: Sendable {
         route.last = attempt.target
         try await router.reroute(&route, after: error, until: deadline)
         return route
+    }
+
+    /// See grace.lua.
+    func trailer(of script: @autoclosure () -> Script, in slot: Int) -> ScriptTrailer? {
+        let isBack = outage.isRecent(on: clock)
+        guard isBack || restartGuard != nil, Script.withTrailer.contains(script()) else { return nil }
+        var trailer = restartGuard?.trailer(in: slot) ?? ScriptTrailer()
+        if isBack { trailer.arguments.append("back") }
+        return trailer
     }
 
     /// Uncontended requests with the same key can share a call.

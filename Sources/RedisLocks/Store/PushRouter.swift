@@ -33,6 +33,7 @@ final class PushRouter: Sendable {
                 self.watch?.reportsAfterReply.store(profile.reportsAfterReply, ordering: .relaxed)
             },
             onChange: { slots in
+                self.noteOutage(in: slots)
                 self.received(.emptied, slots)
                 if let calls = self.watch?.calls { self.repeater?.serverChanged { slots(calls.slot(of: $0)) } }
             },
@@ -41,6 +42,14 @@ final class PushRouter: Sendable {
                 watch.queue.failWaiters(error) { slots(watch.calls.slot(of: $0)) }
             }
         )
+    }
+
+    /// A server that is new to this client is no outage: it cannot have stored one of its claims.
+    private func noteOutage(in slots: RouterEvents.Slots) {
+        guard let watch else { return }
+        let calls = watch.calls
+        guard watch.queue.storedNames.contains(where: { slots(calls.slot(of: $0)) }) else { return }
+        calls.outage.ended(at: calls.clock.now)
     }
 
     private func received(_ message: ServerMessage?, _ slots: RouterEvents.Slots) {

@@ -6,6 +6,7 @@ extension RedisStore: Interruptible {
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
         _ = try keys(of: request.claim.name)
+        try capabilities.leaseLimit?.check(request.ttl)
         return try await queue.acquire(request, on: self)
     }
 }
@@ -34,6 +35,7 @@ extension RedisStore: QueueStore {
         case .decided(.granted(let token, let isUncontended)):
             return .granted(ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended))
         case .decided(.busy(let blocker, let ahead)), .decided(.queued(let blocker, let ahead, _)):
+            calls.restartGuard?.inspect(blocker, of: calls.keys(of: record), calls)
             return .busy(Contention(holders: blocker.holders, ahead: ahead))
         case .decided(.withdrawn): return .withdrawn
         case .decided(.otherLimit(let limit)): return .otherLimit(limit)

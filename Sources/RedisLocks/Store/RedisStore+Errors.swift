@@ -9,6 +9,10 @@ extension RedisStore {
         case RequestFailure.cancelled: return CancellationError()
         case is RequestFailure where queue.isClosed: return LockError.closed(store: label)
         case let failure as RequestFailure: translated = failure.lockError(store: label)
+        case let error as RESPError where error.isCrossSlot && configuration.restartGrace != nil:
+            let feature =
+                "restart-grace, since there are shards behind its address; use redis+cluster://, or remove the option"
+            translated = .unsupported(store: label, feature: feature)
         case let error as RESPError: translated = error.lockError(store: label, doing: "a script")
         case let error as TooFewReplicas:
             translated = .storeFailed(store: label, reason: error.reason).caused(by: .unconfirmed)

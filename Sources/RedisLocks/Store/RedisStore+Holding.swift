@@ -29,7 +29,8 @@ extension RedisStore {
     private func renew(_ requests: [RenewalRequest], isWatched: Bool) async -> [Renewal] {
         do {
             let leases = try requests.map { request in
-                ServerLease(
+                try capabilities.leaseLimit?.check(request.ttl)
+                return ServerLease(
                     owner: request.claim.owner,
                     keys: try keys(of: request.claim.name),
                     ttl: request.ttl

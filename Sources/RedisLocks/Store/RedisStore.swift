@@ -16,8 +16,8 @@ public final class RedisStore: LockStore {
     public let label: String
     /// The clock of deadlines.
     public let clock: LeaseClock
-    /// All modes, in order, with leases from 100 ms to 30 days.
-    public let capabilities = StoreCapabilities.leasedQueue
+    /// All modes, in order, with leases from 100 ms to 30 days, or to ``RedisConfiguration/restartGrace``.
+    public let capabilities: StoreCapabilities
 
     /// The event loop of the connection. Tasks that run there (`withTaskExecutorPreference(store.executor) { … }`)
     /// reach the server without switching threads; they must not block.
@@ -81,10 +81,17 @@ public final class RedisStore: LockStore {
         try self.init(RedisConfiguration(url: url), eventLoopGroup: eventLoopGroup, logger: logger)
     }
 
-    /// Makes a store on a platform. Sentinels have a dialer of their own, for their TLS.
-    init(_ configuration: RedisConfiguration, on platform: ClientPlatform, sentinelDialer: (any Dialer)? = nil) {
+    /// Makes a store on a platform. Sentinels have a dialer of their own, for their TLS. A simulation has the
+    /// ``RestartGuard`` mark fewer slots in advance.
+    init(
+        _ configuration: RedisConfiguration,
+        on platform: ClientPlatform,
+        sentinelDialer: (any Dialer)? = nil,
+        markedSlots: Range<Int> = HashSlot.all
+    ) {
         self.configuration = configuration
         label = configuration.label
+        capabilities = configuration.capabilities
         clock = platform.clock
         logger = platform.logger
         (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
@@ -92,7 +99,8 @@ public final class RedisStore: LockStore {
         tasks = platform.tasks
         timers = Timers(clock: clock, executor: platform.executor)
         let router = PushRouter()
-        routers = RouterFactory(configuration, platform, sentinelDialer: sentinelDialer)
+        let restartGuard = RestartGuard(configuration, on: platform, marking: markedSlots)
+        routers = RouterFactory(configuration, platform, restartGuard, sentinelDialer: sentinelDialer)
         calls = routers.calls(for: .scripts(channel: texts.channel), events: router.events)
         replication = Replication(configuration, routers)
         queue = QueueClient(configuration, on: platform, timers: timers)
@@ -118,6 +126,7 @@ public final class RedisStore: LockStore {
         let deadline = await queue.close(on: self)
         let extended = await awaitFailover { routers.sentinelConnections }
         await repeater?.finish(until: extended ?? deadline)
+        await calls.restartGuard?.finish(until: calls.standardDeadline)
     }
 
     private func disconnect() {

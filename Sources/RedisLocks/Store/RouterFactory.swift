@@ -8,9 +8,16 @@ struct RouterFactory: Sendable {
     /// Serves all routers of the store.
     private let sentinels: SentinelDialer?
     private let restrictions: ServerRestrictions
+    private let restartGuard: RestartGuard?
 
     /// Makes a factory. Sentinels are reached by `sentinelDialer`, or else by the dialer of the platform.
-    init(_ configuration: RedisConfiguration, _ platform: ClientPlatform, sentinelDialer: (any Dialer)?) {
+    init(
+        _ configuration: RedisConfiguration,
+        _ platform: ClientPlatform,
+        _ restartGuard: RestartGuard?,
+        sentinelDialer: (any Dialer)?
+    ) {
+        self.restartGuard = restartGuard
         self.configuration = configuration
         restrictions = ServerRestrictions(logger: platform.logger)
         guard let name = configuration.topology.sentinels?.primaryName, let forSentinels = configuration.forSentinels
@@ -25,7 +32,13 @@ struct RouterFactory: Sendable {
 
     /// The scripts on connections of their own.
     func calls(for purpose: ConnectionPurpose, events: RouterEvents = RouterEvents()) -> ScriptCalls {
-        ScriptCalls(configuration: configuration, clock: platform.clock, router: router(purpose, events), restrictions)
+        ScriptCalls(
+            configuration: configuration,
+            clock: platform.clock,
+            router: router(purpose, events),
+            restrictions,
+            restartGuard
+        )
     }
 
     /// The open connections to the sentinels.

@@ -393,7 +393,6 @@ static inline void clua_run(lua_State *lua, struct clua_request *request, long b
     int status = lua_cpcall(lua, clua_run_protected, request);
     lua_sethook(lua, NULL, 0, 0);
     if (status != 0) clua_take_message(lua, &request->host->result, "ERR ");
-    lua_gc(lua, LUA_GCSTEP, 10);
 }
 
 static inline int clua_compile_protected(lua_State *lua) {

@@ -13,6 +13,7 @@ package struct BodyChecker: Sendable {
     private var starts: [(number: UInt64, isRerun: Bool, time: ClosedRange<Int64>)] = []
     private var turns: [WorkloadEvent.PoolTurn] = []
     private var dataLosses: [ClosedRange<Int64>] = []
+    private var noteLosses: [ClosedRange<Int64>] = []
     /// The violations that the processes have seen themselves.
     package private(set) var reported: [String] = []
     /// How the calls of each kind have ended.
@@ -30,7 +31,10 @@ package struct BodyChecker: Sendable {
         case .ran(let slot, let time): runs.append((slot, time))
         case .started(let number, let isRerun, let time): starts.append((number, isRerun, time))
         case .served(let turn): turns.append(turn)
-        case .dataLost(let time): dataLosses.append(time)
+        case .dataLost(let time):
+            dataLosses.append(time)
+            noteLosses.append(time)
+        case .notesLost(let time): noteLosses.append(time)
         case .ended(let kind, let outcome): outcomes[kind, default: []].insert(outcome)
         case .violation(let text): reported.append(text)
         }
@@ -99,7 +103,7 @@ package struct BodyChecker: Sendable {
                 guard first.number > late.number, first.time.upperBound < late.time.upperBound else { return false }
                 let time = min(first.time.lowerBound, late.time.lowerBound)...late.time.upperBound
                 let isForced = first.time.overlaps(late.time) && forces.contains { $0.overlaps(late.time) }
-                return !isForced && !dataLosses.contains { $0.overlaps(time) }
+                return !isForced && !noteLosses.contains { $0.overlaps(time) }
             }.map { "\(late) has started after \($0)" }
         }
     }
@@ -110,7 +114,7 @@ package struct BodyChecker: Sendable {
         return runs.enumerated().compactMap { index, run in
             guard let first = runs[..<index].suffix(6).last(where: { $0.slot == run.slot }) else { return nil }
             let time = min(first.time.lowerBound, run.time.lowerBound)...run.time.upperBound
-            return dataLosses.contains { $0.overlaps(time) } ? nil : "the job of slot \(run.slot) has run twice"
+            return noteLosses.contains { $0.overlaps(time) } ? nil : "the job of slot \(run.slot) has run twice"
         }
     }
 }

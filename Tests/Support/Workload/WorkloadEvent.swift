@@ -52,6 +52,8 @@ package enum WorkloadEvent: Codable, Sendable {
     case started(number: UInt64, isRerun: Bool, ClosedRange<Int64>)
     /// The servers may have lost locks and notes.
     case dataLost(ClosedRange<Int64>)
+    /// The same, but a restart grace protects the holders.
+    case notesLost(ClosedRange<Int64>)
     case ended(WorkloadCall.Kind, outcome: String)
     /// A violation that one process can see alone.
     case violation(String)

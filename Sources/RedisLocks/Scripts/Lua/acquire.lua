@@ -8,6 +8,7 @@
 -- and {'more', one of these} if the hand-over needs another call: a release of an owner without a claim.
 -- Any answer comes as {'unsent', the answer, {channel, text, ...}} if the caller has to publish messages, see `tell`.
 -- @include times.lua
+-- @include grace.lua
 
 -- Without waiters there are two usual cases, which take as few steps as possible: the lock is free, or this claim is one more
 -- reader or holder of a permit. Returns nothing in any other case.
@@ -52,7 +53,7 @@ local function take()
     return token
 end
 
-local taken = take()
+local taken = not grace_left and take()
 if taken then
     return taken
 end
@@ -87,6 +88,9 @@ local function serve()
 -- @include queue.lua
 
     local owner, waits = ARGV[1], ARGV[7] == '1'
+    if ARGV[4] ~= '0' then
+        note_lateness(owner, ARGV[3])
+    end
     look()
     local token, queued_at, limit = ask(1, waits)
     if limit then
@@ -116,4 +120,4 @@ local function serve()
     return answer({ waits and 'queued' or 'busy', ahead, digits(queued_at or 0), unpack(obstacle()) })
 end
 
-return join() or serve()
+return not grace_left and join() or serve()

@@ -5,6 +5,7 @@
 -- Returns {1, or 0 if the holders are others and have been left alone, kind, the texts of those that were cut off, or are in
 -- the way}; or {'more', this}, see `acquire`
 -- @include times.lua
+-- @include grace.lua
 -- @include holders.lua
 -- @include waiters.lua
 -- @include queue.lua

@@ -10,6 +10,7 @@ if #KEYS == 1 then
 end
 
 -- @include times.lua
+-- @include grace.lua
 
 -- `undone` has the answers of the requests that are not done, by the index of their lock.
 local own, takes, queues, undone, done = {}, {}, {}, {}, 1
@@ -39,7 +40,7 @@ if takes[1] then
         at = takes[number]
         local lock, fence = KEYS[at], KEYS[at + 1]
         local last_waiter = has_queues and call('ZRANGE', KEYS[at + 2], '-1', '-1', 'WITHSCORES')
-        local is_free = may_read and not (last_waiter and next(last_waiter))
+        local is_free = may_read and not grace_left and not (last_waiter and next(last_waiter))
         local set = is_free and call('SET', lock, ARGV[at + 1] .. middle .. ARGV[at + 2], 'NX', 'PX', ARGV[at])
         if set and set.ok then
             local last = call('SET', fence, token, 'PX', '3600000', 'GET')

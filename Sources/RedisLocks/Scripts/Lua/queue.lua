@@ -1,4 +1,4 @@
--- Included, after times.lua, holders.lua and waiters.lua, by every script that changes waiters. Four keys, all in one hash slot:
+-- Included, after times.lua, grace.lua, holders.lua and waiters.lua, by every script that changes waiters. Four keys in one hash slot:
 --   lock     the lock itself, see above
 --   fence    string  the fencing token that was issued last
 --   queue    zset    OWNER of a waiter -> when it first asked, in µs
@@ -91,9 +91,68 @@ local function keep_waiters(ttl, has_joined)
     end
 end
 
+-- After an outage, waiters that have not returned yet look dead, or have been removed. So the queue pauses for them. A pause is an
+-- entry at its front, whose heartbeat is the start. It has no text: all other code, and older scripts, take it for a dead waiter.
+local pause, pause_length = 'ffffffffffffffffffffffffffffffff', 3000
+-- For how many ms the pause lasts at which the hand-over has stopped; nil without one.
+local pause_left
+
+-- The ms since the last heartbeat of a waiter.
+local function silence(owner)
+    return (now - (tonumber(call('HGET', clients, 'beat:' .. owner) or '') or 0)) / 1000
+end
+
+-- Whether a waiter has missed a heartbeat.
+local function is_late(owner, ttl)
+    local interval = math.min(math.max(ttl / 3, 100), 5000)
+    return silence(owner) > interval + math.min(interval / 2, 500)
+end
+
+-- A waiter that is late shows that its client is back from an outage, also without a new connection.
+local function note_lateness(owner, ttl)
+    is_back = is_back or is_late(owner, tonumber(ttl)) and call('ZSCORE', queue, owner) ~= false
+end
+
+-- The waiter that has to ask again at the end of a pause, and its channel.
+local function first_alive()
+    for _, owner in ipairs(call('ZRANGE', queue, '0', digits(most))) do
+        local mode, _, _, _, channel = living(lock, clients, owner, now)
+        if mode then
+            return owner, channel
+        end
+    end
+end
+
+local function wake_first_alive()
+    local owner, channel = first_alive()
+    if owner then
+        tell(channel, 'first ' .. owner)
+    end
+end
+
+-- Whether the pause lasts, or has just ended. If no request has come since its end, there was another outage.
+local function is_pause_recent()
+    return silence(pause) < pause_length + 1000
+end
+
+local function begin_pause()
+    if call('ZSCORE', queue, pause) and is_pause_recent() then
+        return
+    end
+    -- First of all: a server without memory takes it, and then what comes after.
+    call('HDEL', clients, 'beat:' .. pause)
+    call('HSET', clients, 'beat:' .. pause, digits(now))
+    call('ZADD', queue, '0', pause)
+    keep_waiters(0, true)
+    places = {}
+    wake_first_alive()
+end
+
 -- Whether another holder fits in beside the present ones.
 local function fits(mode)
-    if kind == 'none' then
+    if grace_left then
+        return false
+    elseif kind == 'none' then
         return true
     elseif kind ~= 'several' or mode == 'x' or call('HGET', clients, 'mode') ~= mode then
         return false
@@ -149,27 +208,39 @@ end
 -- the first after that gets a message if its place is new, or may be: it asks again when the lease of the holder ends, and watches a
 -- holder that will not hand over.
 local function hand_over(is_new)
+    local has_paused, has_skipped = false, false
     for _ = 1, most do
-        -- Any waiter can have a free lock, and so leaves the queue at once.
-        local is_free = kind == 'none'
-        local owner = (is_free and call('ZPOPMIN', queue) or call('ZRANGE', queue, '0', '0'))[1]
+        local owner = call('ZRANGE', queue, '0', '0')[1]
         if not owner or kind == 'string' and places[owner] and not is_new then
             -- The first waiter has just sent a heartbeat, so it is alive.
             return
         end
         local mode, ttl, nonce, text, channel = living(lock, clients, owner, now)
-        if mode and not is_free and not fits(mode) then
+        if owner == pause then
+            local time = silence(pause)
+            if time >= 0 and time < pause_length then
+                pause_left = math.ceil(pause_length - time)
+                if is_new then
+                    wake_first_alive()
+                end
+                return
+            end
+            has_paused = is_pause_recent()
+        end
+        -- A waiter that looks dead may have been in the same outage as this client, or as a late waiter behind it.
+        local follows_outage = not mode and is_back or mode and has_skipped and is_late(owner, ttl)
+        if follows_outage and not has_paused then
+            begin_pause()
+            pause_left = pause_length
+            return
+        end
+        if mode and not fits(mode) then
             if is_new then
                 tell(channel, 'first ' .. owner)
             end
             return
         end
-        if is_free then
-            call('HDEL', clients, owner, 'beat:' .. owner)
-            places = {}
-        else
-            leave(owner)
-        end
+        leave(owner)
         if mode then
             local token = grant(owner, mode, ttl, text, ' queue ')
             tell(channel, 'granted ' .. owner .. ' ' .. token .. ' ' .. nonce)
@@ -179,6 +250,7 @@ local function hand_over(is_new)
             end
         else
             is_new = true
+            has_skipped = true
         end
     end
     has_more = true
@@ -248,11 +320,12 @@ local function join_time(queued_at)
     return math.max(now, (tonumber(last or '') or 0) + 1)
 end
 
--- Serves a claim that may have asked before: grants it the lock, confirms that it waits, or lets it join the queue.
+-- Serves a claim that may have asked before: grants it the lock, confirms that it waits, or lets it join the queue. One that
+-- `has_waited` joins even an empty queue.
 -- ARGV from `first`: owner, mode, lease, when it was queued or 0, nonce, "ASKED CLIENT PID HOST LABEL"
 -- Returns its token, or nil if it has to wait; when it was queued if it joins now; and the number of permits if that is not the one in
 -- use.
-local function ask(first, may_wait)
+local function ask(first, may_wait, has_waited)
     local owner, mode, ttl, text = ARGV[first], ARGV[first + 1], tonumber(ARGV[first + 2]), ARGV[first + 5]
     local place = may_wait and call('ZRANK', queue, owner)
     -- If the field is new, the server has lost what it knew of the waiter, which then joins again.
@@ -268,7 +341,7 @@ local function ask(first, may_wait)
     if limit then
         return nil, nil, limit
     end
-    if (kind == 'none' or kind == 'several') and call('EXISTS', queue) == 0 and fits(mode) then
+    if not has_waited and (kind == 'none' or kind == 'several') and call('EXISTS', queue) == 0 and fits(mode) then
         is_alone = mode == 'x'
         return grant(owner, mode, ttl, text, ' dlock ')
     elseif not may_wait then
@@ -290,7 +363,7 @@ end
 
 -- What is in the way: 1 if its holders will hand the lock over or 0, after how many ms a look is worthwhile or -1, the kind
 -- of the lock, and up to 128 holders of ours.
-local function obstacle()
+local function holders_in_way()
     if kind == 'none' then
         return { 1, 0, kind }
     elseif kind == 'several' then
@@ -302,4 +375,16 @@ local function obstacle()
     end
     local is_ours = kind == 'string' and client_text(value)
     return { is_ours and not is_kept(value) and 1 or 0, call('PTTL', lock), kind, is_ours and value or nil }
+end
+
+-- The same. During the restart grace it begins with 2, and the ms until its end. During a pause a look is worthwhile at its end.
+local function obstacle()
+    local reply = holders_in_way()
+    if grace_left then
+        reply[1] = 2
+        reply[2] = grace_left
+    elseif pause_left then
+        reply[2] = pause_left
+    end
+    return reply
 end

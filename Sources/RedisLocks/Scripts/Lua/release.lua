@@ -4,6 +4,7 @@
 -- Returns 1 if the lock was held, 0 if the server had nothing of the claim; for a waiter {how many were ahead, what is in the way
 -- (see `obstacle`)}; or {'more', one of these}, see `acquire`
 -- @include times.lua
+-- @include grace.lua
 
 local found = not ARGV[2] and redis.call('TYPE', KEYS[1]).ok
 if found == 'zset' and redis.call('EXISTS', KEYS[3]) == 0 and redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then
@@ -24,7 +25,7 @@ if head then
     local clock = redis.call('TIME')
     local now = clock[1] * 1000000 + clock[2]
     local mode, ttl, nonce, text, channel = living(KEYS[1], KEYS[4], head, now)
-    if mode == 'x' and ttl <= 1800000 then
+    if mode == 'x' and ttl <= 1800000 and not grace_left then
         redis.call('ZREM', KEYS[3], head)
         redis.call('HDEL', KEYS[4], head, 'beat:' .. head)
         local token = next_token(KEYS[2], now)
@@ -84,7 +85,7 @@ if ending then
         kind = 'none'
     end
     hand_over()
-    if kind == 'none' and not has_more then
+    if kind == 'none' and not (has_more or grace_left or pause_left) then
         call('DEL', clients)
     end
     return answer(1)
@@ -93,7 +94,8 @@ local ahead = call('ZRANK', queue, owner)
 if ahead then
     leave(owner)
 end
-local was_first = (ahead or 0) == 0
+-- A lock that is free despite its waiters has a pause, and this may be the waiter that checks at its end.
+local was_first = (ahead or 0) == 0 or kind == 'none'
 if was_first or kind ~= 'string' then
     hand_over(was_first)
 end

@@ -1,9 +1,10 @@
 -- Has a holder hold the lock as a reader, or as the writer. Compares the owner; may be sent again.
 -- KEYS  lock, fence, queue, clients
 -- ARGV  owner, 's' for a reader or 'x' for the writer, lease in ms
--- Returns {0} if the lock is not held by that owner, {2} if it cannot be the writer, since other claims hold the lock or wait for it;
--- {1, its fencing token}; or {'more', one of these}, see `acquire`
+-- Returns {0} if the lock is not held by that owner, {2} if it cannot be the writer, since other claims hold the lock or wait for it,
+-- or during the restart grace; {1, its fencing token}; or {'more', one of these}, see `acquire`
 -- @include times.lua
+-- @include grace.lua
 -- @include holders.lua
 -- @include waiters.lua
 -- @include queue.lua
@@ -26,6 +27,9 @@ elseif mode == 's' then
     end
     hand_over()
     return answer({ 1, token })
+elseif grace_left then
+    -- Also if it seems to be the writer: the server may have lost its downgrade, and the readers that came then.
+    return { 2 }
 elseif kind == 'string' then
     return { 1, token }
 end

@@ -4,6 +4,7 @@
 -- Returns a number for each request, as a list if there are several: its token, 1 for a release, or 0 if it is not done. A claim may
 -- also get a time in µs, negated: its place in the queue.
 -- @include times.lua
+-- @include grace.lua
 
 local call, ARGV = redis.call, ARGV
 local lock, fence, queue, clients = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
@@ -87,7 +88,7 @@ if claims[1] then
     local clock, mode = call('TIME'), ARGV[claims[1]]
     local now = clock[1] * 1000000 + clock[2]
     local now_ms = math.floor(now / 1000)
-    local count = admitted(mode, now_ms)
+    local count = grace_left and 0 or admitted(mode, now_ms)
     if count > 0 then
         grant(count, mode, now, now_ms)
     end

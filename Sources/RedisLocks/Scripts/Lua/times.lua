@@ -18,14 +18,16 @@ local function keep_fence(fence, ttl)
     end
 end
 
--- The key of several holders ends with the last of them, so that other programs can have the lock then. Returns whether there
--- is one.
+-- The key of several holders ends with the last of them, so that other programs can have the lock then. Returns whether the
+-- key still exists.
 local function end_with_last(lock)
     local last = redis.call('ZRANGE', lock, '-1', '-1', 'WITHSCORES')[2]
-    if last then
-        redis.call('PEXPIREAT', lock, digits(math.ceil(last)))
+    if not last then
+        return false
     end
-    return last ~= nil
+    redis.call('PEXPIREAT', lock, digits(math.ceil(last)))
+    -- An expiry in the past has deleted it.
+    return redis.call('EXISTS', lock) == 1
 end
 
 -- A token larger than all before: the time, or by the last one if that is larger. Nonsense in its place is replaced.

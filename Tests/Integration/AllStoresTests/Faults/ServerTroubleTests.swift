@@ -119,6 +119,34 @@ import Testing
         }
     }
 
+    @Test(arguments: Scenario.restartedServer.stores)
+    func `Waiters keep their order if the lock is released during an outage`(_ store: TestedStore) async throws {
+        try await store.withServer(ServerNeeds()) { try await expectOrderThroughOutage(on: $0) }
+    }
+
+    /// Each client reconnects after a backoff of its own.
+    private func expectOrderThroughOutage<Target: ServerUnderTest>(on target: Target) async throws {
+        try await ServerScene.run(on: target, client: .patient, isConnected: true) { scene in
+            var options = ClientOptions.patient
+            options.hosts = "127.0.0.1:\(scene.proxy.port)"
+            let clients = try (0..<5).map { _ in
+                LockService(try target.open(options), configuration: options.configuration)
+            }
+            try await closing(all: clients) { clients in
+                let lease = try await scene.lock.acquire()
+                let line = ServingLine(scene.name, timeout: .seconds(180))
+                for (number, client) in clients.enumerated() { try await line.join(client, number, ttl: .seconds(40)) }
+                scene.proxy.refuse()
+                scene.proxy.cut()
+                async let release = lease.release()
+                try await Task.sleep(for: .seconds(1))
+                try scene.proxy.accept()
+                #expect(try await line.finish().map(\.number) == Array(0..<5))
+                _ = await release
+            }
+        }
+    }
+
     @Test(arguments: Scenario.restartedServer.stores, [true, false])
     func `An outage that is longer than a lease ends it on time, and the waiters go on`(
         _ store: TestedStore,

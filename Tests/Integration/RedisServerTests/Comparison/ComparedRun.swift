@@ -116,6 +116,7 @@ struct ComparedRun {
     /// times by what they began with.
     private mutating func relative(_ word: String) -> String {
         if word.hasPrefix("-"), word.count == 17 { return "-" + relative(String(word.dropFirst())) }
+        if let number = Int(word), 500...3_000 ~= number { return "the rest of a pause" }
         guard let number = Int(word), number > 10_000 else { return word }
         if number < 10_000_000 { return "\((number + 9_999) / 10_000 * 10_000)" }
         if 1_600_000_000_000..<2_200_000_000_000 ~= number { return "a time in ms" }

@@ -76,9 +76,10 @@ import Testing
                 "+scan", "+client|info", "+client|kill", "+client|tracking", "+client|caching", "+pubsub|numsub",
             ]
             let others = ["+hello", "+select", "+client|setname", "+subscribe", "+publish", "+info", "+wait"]
-            // Only earlier versions need it.
-            #expect(try await findings(without: "+incr").problems == [])
-            for rule in rules where rule.hasPrefix("+") && !others.contains(rule) && rule != "+incr" {
+            // Only earlier versions need these.
+            let former = ["+incr", "+zpopmin"]
+            for rule in former { #expect(try await findings(without: rule).problems == []) }
+            for rule in rules where rule.hasPrefix("+") && !others.contains(rule) && !former.contains(rule) {
                 try await findings(without: rule).expect(
                     optional.contains(rule) ? .warning : .unfit,
                     "rights",
@@ -99,12 +100,12 @@ import Testing
 
     @Test(arguments: [ServerKind.redis8, .valkey9])
     func `Newer servers name missing rights and renamed commands in their own words`(_ kind: ServerKind) async throws {
-        try await TestRedisServer.with(kind, .init(arguments: ["--rename-command", "ZPOPMIN", "X"])) { server in
+        try await TestRedisServer.with(kind, .init(arguments: ["--rename-command", "ZRANK", "X"])) { server in
             try await server.must("ACL", "SETUSER", "locks", "on", ">secret", "~app:*", "&*", "+@all", "-hkeys")
             let url = "redis://locks:secret@\(server.address)"
             let findings = try await diagnose(url, "&prefix=app:")
             findings.expect(.unfit, "rights", saying: "lacks +hkeys ~app:* ~{app:*")
-            findings.expect(.unfit, "rights", saying: "does not offer ZPOPMIN")
+            findings.expect(.unfit, "rights", saying: "does not offer ZRANK")
             #expect(findings.remedy("rights").contains("Add +hkeys ~app:* ~{app:* to the user"))
             try await server.must("ACL", "SETUSER", "locks", "+hkeys", "~{app:*")
             #expect(

@@ -143,7 +143,7 @@ import Testing
         let usual = queue(ttl, changes: [])
         let general = queue(
             ttl,
-            changes: [("join() or ", ""), ("local head = found", "local head = false and found")]
+            changes: [("not grace_left and join() or ", ""), ("local head = found", "local head = false and found")]
         )
         #expect(usual.story == general.story)
         if ttl == .seconds(30) { #expect(usual.steps == [11, 12] && general.steps[0] > 11) }
@@ -158,8 +158,8 @@ import Testing
         // The first waiter sends one or two heartbeats, the second one too.
         let both = scenario.count(from: .milliseconds(7_500), to: .seconds(12)) { scenario.redis.work.steps }
         scenario.run()
-        #expect((1...8).contains(first.value))
-        #expect((1...18).contains(both.value))
+        #expect((1...9).contains(first.value))
+        #expect((1...20).contains(both.value))
     }
 
     @Test func `Locks whose keys are deleted at once are read together`() {

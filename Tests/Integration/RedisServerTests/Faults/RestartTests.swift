@@ -50,18 +50,12 @@ import Testing
     @Test func `After a restart without data the waiters of several clients find their old order again`() async throws {
         try await TestRedisServer.withClients(3) { server, clients in
             let lease = try await clients[0].acquire("job", ttl: .seconds(60))
-            // The first client that is connected again gets the lock, and keeps it until all others are connected.
-            let line = ServingLine("job") { turn in
-                guard turn == 1 else { return }
-                try await waitUntil("the others") { try await server.waiterCount("job") == 7 }
-            }
+            let line = ServingLine("job")
             for number in 0..<8 { try await line.join(clients[1 + number % 2], number, ttl: .seconds(60)) }
             try await server.kill()
             try await server.restart(keepingData: false)
             let turns = try await line.finish()
-            let numbers = turns.map(\.number)
-            #expect(numbers[0] < 2, "the first of one of the clients")
-            #expect(numbers.dropFirst().sorted() == Array(numbers.dropFirst()))
+            #expect(turns.map(\.number) == Array(0..<8))
             #expect(turns.allSatisfy { $0.token > lease.fencingToken })
             #expect(lease.state == .lost(.removed))
         }

@@ -174,4 +174,17 @@ import Testing
             #expect(scene.proxy.commands.contains { $0.runs(.acquire) } == keyRemains)
         }
     }
+
+    @Test func `A batch releases the last live reader beside an expired one, and adds another`() async throws {
+        try await with { scene in
+            let owners = ["a", "b", "c"].map { String(repeating: $0, count: 32) }
+            try await scene.server.must("ZADD", "table", "1", owners[0], "9000000000000", owners[1])
+            let keys = ["table"] + ["fence", "queue", "clients"].map { "{table}:dlock:\($0)" }
+            let requests = [owners[1], "s", "60000", owners[2], "0 \(owners[2]) - - -"]
+            let reply = try await scene.server.command(["EVAL", Script.share.source, "4"] + keys + requests)
+            #expect(reply.items.count == 2, "\(reply)")
+            #expect(try await scene.server.command(["ZRANGE", "table", "0", "-1"]).items.map(\.text) == [owners[2]])
+            try await scene.server.command(["DEL"] + keys)
+        }
+    }
 }

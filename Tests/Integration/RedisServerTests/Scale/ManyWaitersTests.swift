@@ -98,9 +98,8 @@ extension ScaleTests {
             }
         }
 
-        /// The server cannot tell its own stall from dead waiters, so the first client that returns gets the lock.
         @Test(arguments: [longOutage])
-        func `After a long outage all waiters regain their places, and the server is idle`(_ outage: Outage)
+        func `After a long outage all waiters are served in their order, and the server is idle`(_ outage: Outage)
             async throws
         {
             try await TestRedisServer.withClients(outage.clients + 1) { server, clients in
@@ -108,10 +107,6 @@ extension ScaleTests {
                 let (holder, before) = (try await observer.acquire("job", ttl: .seconds(90)), count / 3)
                 let line = ServingLine("job", timeout: .seconds(600)) { turn in
                     if turn == before { try await server.pause() }
-                    guard turn == before + 1 else { return }
-                    try await waitUntil("the return of all waiters", within: .seconds(60)) {
-                        (try? await observer.status(of: "job").waiters.count) == count - turn
-                    }
                 }
                 try await line.rush(Array(clients.dropLast()), each: outage.waitersEach, ttl: .seconds(90))
                 try await line.numberByQueue(observer)
@@ -120,12 +115,9 @@ extension ScaleTests {
                 try await ContinuousClock().sleep(for: outage.time)
                 let start = MachineTime.now
                 server.resume()
-                var turns = try await line.finish()
+                let turns = try await line.finish()
                 print("\(outage.testDescription): served \((MachineTime.now - start) / 1_000) ms after it")
-                let first = turns.remove(at: before).number
-                #expect(first >= before && turns.count == count - 1)
-                let overtakes = zip(turns, turns.dropFirst()).filter { $0.number > $1.number }
-                #expect(overtakes.isEmpty, "\(overtakes.count) times, first \(overtakes.prefix(5))")
+                #expect(turns.map(\.number) == Array(0..<count))
                 try await waitUntilIdle(server)
             }
         }

@@ -68,12 +68,14 @@ extension FakeInstance {
     /// Refuses a command whose keys this node must not serve, as `getNodeByQuery` of a real server does.
     func checkSlot(of keys: [[UInt8]], isAsking: Bool) throws(FakeRefusal) {
         guard redis.options.topology == .cluster, let slot = keys.first.map(HashSlot.of) else { return }
-        guard keys.allSatisfy({ HashSlot.of($0) == slot }) else { throw FakeRefusal("CROSSSLOT Keys in request") }
+        guard keys.dropFirst().allSatisfy({ HashSlot.of($0) == slot }) else {
+            throw FakeRefusal("CROSSSLOT Keys in request")
+        }
         guard !redis.cluster.down.contains(index) else { throw FakeRefusal("CLUSTERDOWN The cluster is down") }
         let quarter = slot / FakeCluster.quarterSize
         let owner = redis.view(of: self)[quarter]
         let target = redis.cluster.migration.flatMap { $0.quarter == quarter ? redis.heads[$0.to] : nil }
-        let missing = keys.count { keyspace.peek($0) == nil }
+        let missing = target == nil ? 0 : keys.count { keyspace.peek($0) == nil }
         let later = FakeRefusal("TRYAGAIN Multiple keys request during rehashing of slot")
         if owner == index, let target, missing > 0 {
             throw missing < keys.count ? later : FakeRefusal("ASK \(slot) s\(target):6379")

@@ -6,7 +6,9 @@ extension FakeCommand {
                 let time = call.instance.wallMicroseconds
                 return .array([.text("\(time / 1_000_000)"), .text("\(time % 1_000_000)")])
             },
-            FakeCommand("info", -1, .whileLoading) { call in .text(call.instance.information) },
+            FakeCommand("info", -1, .whileLoading) { call in
+                .text(call.option(1) == "server" ? call.instance.serverInformation : call.instance.information)
+            },
             FakeCommand("wait", 3, [.whileBusy, .notInScripts]) { call in
                 guard call.instance.primary == nil else {
                     throw FakeRefusal("ERR WAIT cannot be used with replica instances.")

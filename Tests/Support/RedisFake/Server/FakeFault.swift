@@ -15,7 +15,7 @@ struct FakeFault {
 
     /// Whether it happens to a command.
     func fits(_ words: [[UInt8]]) -> Bool {
-        words.prefix(2).contains { $0.keyword == text }
+        words.prefix(2).contains { $0.count == text.utf8.count && $0.keyword == text }
     }
 }
 

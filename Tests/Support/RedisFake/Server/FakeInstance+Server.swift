@@ -15,11 +15,18 @@ extension FakeInstance {
         sentinel != nil ? "sentinel" : redis.options.topology == .cluster ? "cluster" : "standalone"
     }
 
+    /// The reply to INFO SERVER.
+    var serverInformation: String {
+        let uptime = wallMicroseconds / 1_000_000 - startTime
+        return
+            "# Server\r\nredis_version:\(redis.options.version)\r\nredis_mode:standalone\r\nuptime_in_seconds:\(uptime)"
+    }
+
     /// The reply to INFO.
     var information: String {
         if let sentinel { return "# Sentinel\r\nsentinel_tilt:\(sentinel.isTilted ? 1 : 0)\r\n" }
         return [
-            "# Server", "redis_version:\(redis.options.version)", "redis_mode:standalone", "# Clients",
+            serverInformation, "# Clients",
             "connected_clients:\(connections.count)", "# Replication", "role:\(primary == nil ? "master" : "slave")",
             "connected_slaves:\(redis.replicas(of: self).count)", "master_replid:\(history.current)",
             "master_replid2:\(history.former)", "master_repl_offset:\(redis.offset(of: self))", "",

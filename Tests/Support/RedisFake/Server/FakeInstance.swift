@@ -18,6 +18,8 @@ final class FakeInstance {
     var isStalled = false
     /// By how many microseconds the wall clock is ahead of that of the others.
     var clockError: Int64 = 0
+    /// When the process has started, in seconds of its wall clock.
+    var startTime: Int64 = 0
     /// The server that this one follows; `nil` for a primary.
     var primary: Int?
     /// What it knows, if it is a sentinel.
@@ -153,7 +155,11 @@ final class FakeInstance {
     /// Carries out a command that has been checked.
     func carryOut(_ command: FakeCommand, _ call: FakeCall) -> FakeReply {
         // Also keys of another type count as read.
-        defer { if command.traits.contains(.reads) { remember(command.keys(call.words), call.connection) } }
+        defer {
+            if call.connection.isCaching, command.traits.contains(.reads) {
+                remember(command.keys(call.words), call.connection)
+            }
+        }
         do {
             return try command.carryOut(call)
         } catch let refusal as FakeRefusal {

@@ -7,7 +7,16 @@ final class FakeKeyspace {
         let entry: FakeEntry?
     }
 
-    private var entries: [[UInt8]: FakeEntry] = [:] {
+    /// Hashed in one step. An array is hashed byte by byte.
+    private struct Key: Hashable {
+        let bytes: [UInt8]
+
+        init(_ bytes: [UInt8]) { self.bytes = bytes }
+
+        func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
+    }
+
+    private var entries: [Key: FakeEntry] = [:] {
         didSet { earliest = nil }
     }
     /// When the first key expires, as far as that is known.
@@ -21,7 +30,7 @@ final class FakeKeyspace {
 
     /// The keys that have not expired, in the order of their bytes.
     var keys: [[UInt8]] {
-        entries.filter { !isExpired($0.value) }.keys.sorted { $0.lexicographicallyPrecedes($1) }
+        entries.filter { !isExpired($0.value) }.keys.map(\.bytes).sorted { $0.lexicographicallyPrecedes($1) }
     }
 
     /// When the next key expires: the first millisecond of the server's wall clock in which it is gone.
@@ -38,14 +47,14 @@ final class FakeKeyspace {
 
     /// What a key holds; a key that has expired goes.
     subscript(key: [UInt8]) -> FakeEntry? {
-        guard let entry = entries[key] else { return nil }
+        guard let entry = entries[Key(key)] else { return nil }
         guard isExpired(entry) else { return entry }
         if !isFollowing { drop(key) }
         return nil
     }
 
     /// What a key holds, without any change of the keyspace.
-    func peek(_ key: [UInt8]) -> FakeEntry? { entries[key].flatMap { isExpired($0) ? nil : $0 } }
+    func peek(_ key: [UInt8]) -> FakeEntry? { entries[Key(key)].flatMap { isExpired($0) ? nil : $0 } }
 
     /// Sets a key, or removes it if the value is void.
     func put(_ key: [UInt8], _ entry: FakeEntry) {
@@ -53,7 +62,7 @@ final class FakeKeyspace {
             remove(key)
             return
         }
-        entries[key] = entry
+        entries[Key(key)] = entry
         onChange(Change(key: key, entry: entry))
     }
 
@@ -63,26 +72,28 @@ final class FakeKeyspace {
     @discardableResult
     func remove(_ key: [UInt8]) -> Bool {
         guard self[key] != nil else { return false }
-        entries[key] = nil
+        entries[Key(key)] = nil
         onChange(Change(key: key, entry: nil))
         return true
     }
 
     /// Removes a key that nobody asked to remove.
     func drop(_ key: [UInt8]) {
-        guard entries.removeValue(forKey: key) != nil else { return }
+        guard entries.removeValue(forKey: Key(key)) != nil else { return }
         onChange(Change(key: key, entry: nil))
     }
 
     /// Removes the keys that have expired.
     func dropExpired() {
         guard !isFollowing, let next = nextExpiry, next <= now else { return }
-        let expired = entries.filter { isExpired($0.value) }.keys.sorted { $0.lexicographicallyPrecedes($1) }
+        let expired = entries.filter { isExpired($0.value) }.keys.map(\.bytes).sorted {
+            $0.lexicographicallyPrecedes($1)
+        }
         for key in expired { drop(key) }
     }
 
     /// Carries out a change of the primary.
-    func apply(_ change: Change) { entries[change.key] = change.entry }
+    func apply(_ change: Change) { entries[Key(change.key)] = change.entry }
 
     /// Forgets everything, or takes the data of another server.
     func replaceAll(with other: FakeKeyspace? = nil) { entries = other?.entries ?? [:] }

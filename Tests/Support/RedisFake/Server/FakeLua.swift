@@ -94,7 +94,7 @@ final class FakeLua {
         var bytes = ByteBuffer()
         command(texts).write(version: 2, into: &bytes)
         readBytes += bytes.readableBytes
-        reply(Array(bytes.readableBytesView))
+        reply(bytes.readBytes(length: bytes.readableBytes) ?? [])
     }
 
     private func reply(_ bytes: [UInt8]) {

@@ -122,6 +122,7 @@ extension FakeRedis {
         let instance = instances[server]
         guard !instance.isRunning else { return }
         instance.isRunning = true
+        instance.startTime = instance.wallMicroseconds / 1_000_000
         instance.forgetScripts()
         instance.tracking.clear()
         if let primary = instance.primary {

@@ -27,8 +27,8 @@ struct RedisChaos {
             .fail("LOADING Redis is loading the dataset in memory"), .fail("ERR nonsense"),
             .fail("NOSCRIPT No matching script. Please use EVAL."),
         ]
-        // No user of the simulation leaves notes.
-        let scripts = Script.all.filter { $0 != .note && $0 != .writeNote }
+        // No user of the simulation leaves notes, and most runs make no marks.
+        let scripts = Script.all.filter { $0 != .note && $0 != .writeNote && $0 != .mark }
         let texts =
             scripts.map(\.sha1) + [Script.acquire.sha1, Script.release.sha1, "hello", "subscribe", "client", "wait"]
         guard let action = simulation.choice(actions), let text = simulation.choice(texts) else { return }

@@ -41,6 +41,9 @@ final class RedisChecker: SimulationChecker {
     /// The owners whose locks may come back: readers and permits that had expired, and were still written down, when a
     /// clock was set back; and those of ``noteLateRequest(_:_:)``.
     private var revived: Set<String> = []
+    /// The owners whose locks an emptied server has had. They still exclude the clients with a restart grace.
+    private var forgotten: Set<String> = []
+    private(set) var wasEmptied = false
     /// How many calls of a script have served several requests.
     private(set) var batches = 0
 
@@ -176,6 +179,20 @@ final class RedisChecker: SimulationChecker {
         record(.orderLost)
     }
 
+    /// A server is about to lose all its data. With a restart grace that excuses no second holder, unless a slot is
+    /// half moved: its mark may then be on the other node.
+    func serverIsEmptied() {
+        wasEmptied = true
+        let isGuarded = conditions.restartGrace != nil || simulation.flaw == .noRestartGrace
+        guard isGuarded, simulation.redis.cluster.migration == nil else { return forgiveAll() }
+        for name in conditions.names {
+            forgotten.formUnion((seen[name] ?? [:]).keys)
+            for server in simulation.redis.instances { forgotten.formUnion(holders(of: name, on: server).map(\.owner)) }
+        }
+        notesAreLost()
+        record(.orderLost)
+    }
+
     // MARK: Events
 
     /// Nothing of a claim remains, as its process says.
@@ -192,7 +209,7 @@ final class RedisChecker: SimulationChecker {
     func foreignerHolds(_ name: String) {
         recordLosses()
         if let user = holders.first(where: { $0.isLive && $0.name == name }), let token = user.token,
-            forgiven[name]?.contains(token) != true
+            forgiven[name]?.contains(token) != true, !forgotten.contains(user.ownerText ?? "")
         {
             simulation.violate("a foreigner holds \(name) while \(user) holds it")
         }
@@ -235,7 +252,9 @@ final class RedisChecker: SimulationChecker {
         var present: [String: (lock: Seen, since: Int64)] = [:]
         for lock in holders { present[lock.owner] = (lock, last[lock.owner]?.since ?? now) }
         for (owner, (lock, _)) in last.sorted(by: { $0.key < $1.key }) where present[owner] == nil {
-            if let value = LockValue(lock.value), value.state != .kept { record(.expired(name: name, value.token)) }
+            if let value = LockValue(lock.value), value.state != .kept, !forgotten.contains(owner) {
+                record(.expired(name: name, value.token))
+            }
             gone.insert(owner)
         }
         for lock in holders where last[lock.owner] == nil && !revived.contains(lock.owner) {

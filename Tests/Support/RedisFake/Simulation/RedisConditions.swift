@@ -28,6 +28,13 @@ struct RedisConditions: SimulationConditions {
     var livenessLimit: Duration { leaseTime * 40 + .seconds(150) }
     var quietTime: Duration { max(leaseTime / 2, configuration.requestTimeout) }
 
+    var restartGrace: Duration? { configuration.restartGrace }
+
+    /// As short as the leases allow. The workload detaches some for twice the usual time.
+    mutating func enableRestartGrace(hasWorkload: Bool) {
+        configuration.restartGrace = leaseTime * (hasWorkload ? 2 : 1)
+    }
+
     /// Whether servers lose what they have acknowledged.
     var isForgetful: Bool { has(.losses) || has(.failovers) || has(.evictions) || has(.operators) }
 
@@ -47,7 +54,8 @@ struct RedisConditions: SimulationConditions {
         \(servers.servers) servers (\(servers.topology)), lease \(leaseTime), requests \(configuration.requestTimeout), connecting \
         \(configuration.connectTimeout), \(configuration.requiredReplicas) required replicas, \(processes) processes, latency \
         \(latency), clocks ±\(clockError) ppm, storm \(storm), replies first: \(servers.isReplyFirst), all modes: \(isMixed), \
-        bursts: \(hasBursts), troubles: \(troubles.sorted().joined(separator: " "))
+        bursts: \(hasBursts), restart grace: \(restartGrace?.shortText ?? "none"), \
+        troubles: \(troubles.sorted().joined(separator: " "))
         """
     }
 }
@@ -82,6 +90,7 @@ extension RedisConditions {
         troubles = Trouble.some(&random)
         // A false confirmation shows only if a replica that lags is promoted.
         if needsReplicas { troubles = [Trouble.lags.rawValue, Trouble.failovers.rawValue] }
+        if flaw == .noRestartGrace { troubles = [Trouble.losses.rawValue] }
         self.servers = servers
         self.configuration = configuration
         leaseTime = ttl

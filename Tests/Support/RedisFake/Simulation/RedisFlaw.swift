@@ -49,15 +49,18 @@ enum RedisFlaw: String, CaseIterable {
     case droppedReply
     /// Replicas confirm what they do not have.
     case falseConfirmation
+    /// Clients without a restart grace are expected to survive a restart without data.
+    case noRestartGrace
 
     /// The seed with which the search begins, so that it does not take long: it showed the flaw when this was written.
     /// After a change of the protocol a seed can give another run; the search then takes longer, and finds a later
     /// seed.
     var firstSeed: UInt64 {
         switch self {
-        case .lateDeadline: 2
+        case .lateDeadline, .noRestartGrace: 2
         case .mixedAnswers: 4
-        case .slowClock, .keepsForEver, .droppedReply: 5
+        case .slowClock, .keepsForEver: 5
+        case .droppedReply: 10
         case .carriesOn: 7
         case .unconditionalAcquire: 21
         case .falseConfirmation: 22
@@ -142,7 +145,7 @@ enum RedisFlaw: String, CaseIterable {
             [("queue, digits(queued_at), owner)", "queue, '0', owner)"), ("'NX', queued_at,", "'NX', '0',")]
         case .mixedAnswers:
             [("replies[#replies + 1] = undone[at] or done", "table.insert(replies, 1, undone[at] or done)")]
-        case .slowClock, .carriesOn, .keepsForEver, .deaf, .droppedReply, .falseConfirmation: []
+        case .slowClock, .carriesOn, .keepsForEver, .deaf, .droppedReply, .falseConfirmation, .noRestartGrace: []
         }
     }
 

@@ -34,7 +34,7 @@ struct RedisServerTrouble {
 
     private func restart(_ server: FakeInstance, keepingData: Bool, after duration: Duration) {
         simulation.note("s\(server.index) is stopped\(keepingData ? "" : ", and loses its data")")
-        if !keepingData { simulation.checker.forgiveAll() }
+        if !keepingData { simulation.checker.serverIsEmptied() }
         redis.stop(server.index)
         simulation.after(duration) {
             guard !server.isRunning else { return }
@@ -186,7 +186,7 @@ struct RedisServerTrouble {
     func deleteAll() {
         guard let server = leader, !server.isStalled else { return }
         server.setClock()
-        simulation.checker.forgiveAll()
+        simulation.checker.serverIsEmptied()
         simulation.note("an operator deletes all keys")
         server.flushAll()
         server.finish(nil)

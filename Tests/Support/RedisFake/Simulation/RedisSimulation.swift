@@ -9,6 +9,8 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     let setup: SimulationPlan<RedisConditions>
     let redis: FakeRedis
     private lazy var ownChecker = RedisChecker(self)
+    /// The marks of the restart grace that requests have named.
+    private var marks: Set<[UInt8]> = []
 
     init(_ plan: SimulationPlan<RedisConditions>, isTraced: Bool) {
         setup = plan
@@ -49,7 +51,10 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     override func keepsNext() -> Bool { chance(4) }
 
     override func run() {
-        redis.onCommand = { [unowned self] in checker.serving($0, $1) }
+        redis.onCommand = { [unowned self] words, connection in
+            provideMark(for: words)
+            checker.serving(words, connection)
+        }
         redis.tampering = { [unowned self] reply, words, _ in self.reply(to: words, reply) }
         redis.onPromotion = { [unowned self] in TopologyChaos(simulation: self).announceFailover() }
         if conditions.servers.topology == .cluster {
@@ -62,6 +67,16 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     }
 
     override var cutsMessages: Bool { true }
+
+    /// Until their first loss of data the servers have had all marks for long. Each is made when it is first needed.
+    private func provideMark(for words: [[UInt8]]) {
+        guard words.suffix(2).contains(where: { $0.starts(with: "grace ".utf8) }), !checker.wasEmptied else { return }
+        let mark = words[2 + Int(words[2].wordNumber ?? 0)]
+        guard marks.insert(mark).inserted else { return }
+        let group = redis.options.topology == .cluster ? redis.cluster.owners[FakeCluster.quarter(of: mark)] : 0
+        let entry = FakeEntry(value: .string(.init(word: "0")), expiry: nil)
+        for server in redis.members(of: group) { server.keyspace.apply(FakeKeyspace.Change(key: mark, entry: entry)) }
+    }
 
     private func reply(to words: [[UInt8]], _ reply: FakeReply) -> FakeReply {
         note("s: \(words[0].wordText) \(words.count > 1 ? RedisChecker.scriptName(words) : "") → \(reply.summary)")

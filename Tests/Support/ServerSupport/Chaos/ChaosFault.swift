@@ -4,6 +4,8 @@ package struct ChaosFault: Sendable {
     package enum Loss: Sendable {
         /// Nothing: the promises hold throughout.
         case nothing
+        /// The servers forget their data, but a restart grace protects the holders. Only jobs can run again.
+        case notes
         /// The servers forget locks, or give them away: what was granted before the fault ended promises nothing.
         case everything
     }

@@ -47,6 +47,9 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         for record in records where record.fault.loss == .everything {
             bodies.take(.dataLost(Int64(record.begin)...Int64(record.end)))
         }
+        for record in records where record.fault.loss == .notes {
+            bodies.take(.notesLost(Int64(record.begin)...Int64(record.end)))
+        }
         foreignGrants = peers.count
         let holds = transcripts.flatMap(\.holds) + peers
         var events = transcripts.flatMap(\.events) + peers.map(Self.request)

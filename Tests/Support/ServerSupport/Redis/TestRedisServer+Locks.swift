@@ -28,9 +28,9 @@ extension TestRedisServer {
         return fields.split(separator: ",").first { $0.hasPrefix("calls=") }.flatMap { Int($0.dropFirst(6)) } ?? 0
     }
 
-    /// The number of waiters for a lock.
+    /// The number of waiters for a lock. A pause is none, and has the score 0.
     func waiterCount(_ name: String) async throws -> Int {
-        try await command(["ZCARD", "{\(name)}:dlock:queue"]).number ?? 0
+        try await command(["ZCOUNT", "{\(name)}:dlock:queue", "1", "+inf"]).number ?? 0
     }
 
     /// Waits until so many clients are connected and listen: a client that does not listen is passed over at a

@@ -25,7 +25,8 @@ open class SimulationChecker {
         self.simulation = simulation
         var promises = LockPromises(isFIFO: isFIFO)
         // The lease of a dead holder, and what all dead waiters may cost together.
-        promises.vacancyLimit = simulation.settings.leaseTime + .seconds(15)
+        let crashes = simulation.settings.leaseTime + .seconds(15)
+        promises.vacancyLimit = crashes + (simulation.settings.restartGrace ?? .zero)
         history = HistoryChecker(promises)
         // The next renewal finds a forced release. Without one the lease ends; some are detached for twice as long.
         bodies = BodyChecker(forceDelay: simulation.settings.leaseTime * (simulation.isHealthy ? 0.75 : 2.04))
@@ -96,6 +97,9 @@ open class SimulationChecker {
 
     /// The servers may lose any lock or note now.
     package func dataIsLost() { take(.dataLost(simulation.now...simulation.now)) }
+
+    /// The same, but that is no excuse for a second holder.
+    package func notesAreLost() { take(.notesLost(simulation.now...simulation.now)) }
 
     /// A process was killed.
     package func died(_ process: StoreProcess) { record(.died(process: "c\(process.number)")) }

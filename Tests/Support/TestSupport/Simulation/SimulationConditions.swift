@@ -30,11 +30,22 @@ public protocol SimulationConditions: CustomStringConvertible {
     var livenessLimit: Duration { get }
     /// For how long there has to be nothing to do at the end, so that all messages under way have arrived.
     var quietTime: Duration { get }
+    /// For how long a server that has lost its data grants nothing; `nil` if it grants at once.
+    var restartGrace: Duration? { get }
+
+    /// Called for half of the seeds.
+    mutating func enableRestartGrace(hasWorkload: Bool)
 }
 
 extension SimulationConditions {
     /// No bursts.
     public var hasBursts: Bool { false }
+
+    /// None.
+    public var restartGrace: Duration? { nil }
+
+    /// Most stores have none.
+    public mutating func enableRestartGrace(hasWorkload: Bool) {}
 
     /// The names of locks; most requests are for the first. Only bursts ask for the third, which is often free.
     package var names: [String] { hasBursts ? ["a", "b", "c"] : ["a", "b"] }

@@ -27,8 +27,10 @@ package struct SimulationPlan<Conditions: SimulationConditions> {
         var conditions = Conditions(from: &random, flaw: flaw)
         if flaw == nil, seed % 8 == 7 { conditions.troubles = [ProcessTrouble.closings.rawValue] }
         if let limits { (conditions.processes, conditions.troubles) = (limits.processes, limits.troubles) }
+        let hasWorkload = flaw == nil && seed % 2 == 1
+        if flaw == nil, seed % 16 >= 8 { conditions.enableRestartGrace(hasWorkload: hasWorkload) }
         self.init(conditions, seed: seed, flaw: flaw)
         (plannedRun, self.random) = (limits ?? plannedRun, random)
-        hasWorkload = flaw == nil && seed % 2 == 1
+        self.hasWorkload = hasWorkload
     }
 }

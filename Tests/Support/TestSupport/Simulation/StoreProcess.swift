@@ -123,7 +123,9 @@ open class StoreProcess: NetworkProcess {
     ) {
         // A hold is cut short when faults end. The checker takes the time that then remains for a vacancy.
         let lease = simulation.settings.leaseTime
-        let options = LockOptions(ttl: ttl, holdAtLeast: isKept ? min(wanted + lease / 2, lease + .seconds(5)) : nil)
+        let usual = min(wanted + lease / 2, lease + .seconds(5))
+        let kept = min(usual, simulation.settings.restartGrace ?? usual)
+        let options = LockOptions(ttl: ttl, holdAtLeast: isKept ? kept : nil)
         let number = simulation.users.count
         let user = SimulatedUser(
             self,

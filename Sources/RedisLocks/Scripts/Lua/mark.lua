@@ -1,0 +1,7 @@
+-- Starts the restart grace if its mark is missing.
+-- KEYS  the mark
+-- ARGV  "grace MS"
+-- Returns {for how many ms the server grants nothing, 1 if the mark is new or 0}
+-- @include times.lua
+-- @include grace.lua
+return { grace_left or 0, is_mark_new and 1 or 0 }

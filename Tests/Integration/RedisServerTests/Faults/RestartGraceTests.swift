@@ -1,0 +1,162 @@
+import Testing
+
+@testable import DistributedLocks
+@testable import RedisLocks
+@testable import ServerSupport
+@testable import TestSupport
+
+/// A token is the server's time of its grant, so these tests need no clock of their own.
+@Suite struct RestartGraceTests {
+    private static let grace = Duration.seconds(4)
+    private static let mark = "{dlock-restart}:dlock:note"
+
+    private func client(_ url: String, grace: String = "4s") throws -> LockService {
+        var configuration = LockConfiguration()
+        configuration.logger = .quiet
+        configuration.ttl = Self.grace
+        let store = try RedisStore(url + TestRedisServer.longTimeouts + "&restart-grace=\(grace)", logger: .quiet)
+        return LockService(store, configuration: configuration)
+    }
+
+    private func expectGrace(between time: Int64, and token: FencingToken, at place: SourceLocation = #_sourceLocation)
+    {
+        #expect(.microseconds(Int64(token.rawValue) - time) >= Self.grace, sourceLocation: place)
+    }
+
+    @Test(arguments: ServerKind.allCases)
+    func `A server that restarts empty grants nothing for the grace`(_ kind: ServerKind) async throws {
+        try await TestRedisServer.with(kind) { server in
+            try await closing(all: (0..<3).map { _ in try client(server.url) }) { clients in
+                let lease = try await clients[0].lock("job").acquire()
+                let line = ServingLine("job")
+                for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: Self.grace) }
+                let time = try await server.time()
+                try await server.kill()
+                try await server.restart(keepingData: false)
+                let turns = try await line.finish()
+                expectGrace(between: time, and: try #require(turns.first).token)
+                #expect(!lease.state.isValid)
+            }
+            try await server.expectClean(["job"])
+        }
+    }
+
+    @Test func `An old mark does not shorten the grace of a server that has just started`() async throws {
+        try await TestRedisServer.with { server in
+            try await server.must("SET", Self.mark, "1")
+            try await closing(try client(server.url, grace: "1h")) { client in
+                let lease = try await client.lock("job").tryAcquire()
+                #expect(lease == nil)
+            }
+        }
+    }
+
+    @Test func `A replica of an emptied primary waits too, despite its uptime`() async throws {
+        try await TestRedisServer.withPair { primary, replica in
+            try await closing(try client(primary.url)) { try await $0.lock("job").withLock { _ in } }
+            try await replica.waitUntilCaughtUp(with: primary)
+            try await primary.kill()
+            try await primary.restart(keepingData: false)
+            try await waitUntil("the resync") { try await replica.command(["EXISTS", Self.mark]) == .integer(0) }
+            try await replica.promote()
+            let time = try await replica.time()
+            try await closing(try client(replica.url)) { client in
+                expectGrace(between: time, and: try await client.lock("job").withLock { $0.fencingToken })
+            }
+        }
+    }
+
+    @Test func `Renewals continue, but hand-overs and upgrades wait`() async throws {
+        try await TestRedisServer.withClients(1, freeing: []) { server, unguarded in
+            let writer = try await unguarded[0].lock("job").acquire().detach(ttl: .seconds(600))
+            let reader = try await unguarded[0].readWriteLock("table").read.acquire().detach(ttl: .seconds(600))
+            try await closing(try client(server.url, grace: "1h")) { client in
+                let attached = try await client.attach(reader)
+                #expect(try await !attached.tryUpgrade())
+                #expect(try await client.readWriteLock("table").read.tryAcquire() == nil)
+                #expect(await attached.release() == .released)
+
+                let waiter = try await client.lock("job").queue(timeout: nil)
+                #expect(try await client.attach(writer).release() == .released)
+                #expect(try await server.command(["EXISTS", "job"]) == .integer(0))
+                waiter.cancel()
+                await waiter.result.expectCancelled()
+            }
+        }
+    }
+
+    @Test func `A request that does not wait fails with the reason, and the mark is no lock`() async throws {
+        try await TestRedisServer.with { server in
+            try await closing(try client(server.url, grace: "1h&prefix=app:")) { client in
+                let error = await #expect(throws: LockError.self) { try await client.lock("a").acquire(timeout: .zero) }
+                #expect(error?.description.contains("the restart grace, which ends in") == true)
+                let locks = try await client.list()
+                #expect(locks.isEmpty)
+            }
+        }
+    }
+
+    @Test func `No lease may outlast the grace`() async throws {
+        func expectRefusal(_ body: () async throws -> some Any) async {
+            let error = await #expect(throws: LockError.self) { _ = try await body() }
+            #expect(error?.description.contains("is longer than restart-grace (4") == true)
+        }
+        try await TestRedisServer.withClients(1) { server, unguarded in
+            let long = Duration.seconds(600)
+            let detached = try await unguarded[0].lock("other").acquire().detach(ttl: long)
+            try await closing(try client(server.url)) { client in
+                await expectRefusal { try await client.lock("job", options: LockOptions(ttl: long)).acquire() }
+                await expectRefusal { try await client.lock("job", options: LockOptions(holdAtLeast: long)).acquire() }
+                await expectRefusal { try await client.attach(detached) }
+                await expectRefusal { try await client.renew(detached) }
+                let lease = try await client.lock("job").acquire()
+                await expectRefusal { try await lease.detach(ttl: long) }
+                await lease.release()
+            }
+        }
+    }
+
+    @Test func `A server that hides its uptime is refused, also by the doctor`() async throws {
+        try await TestRedisServer.with { server in
+            try await server.must("ACL", "SETUSER", "alice", "on", ">sesame", "~*", "&*", "+@all", "-info")
+            let url = "redis://alice:sesame@\(server.address)"
+            try await closing(try client(url)) { client in
+                let error = await #expect(throws: LockError.self) { try await client.lock("job").acquire() }
+                #expect(error?.description.contains("give the user +info") == true)
+            }
+            let options = TestRedisServer.longTimeouts + "&restart-grace=1h"
+            try await StoreKind.redis.diagnose(url + options, ttl: .seconds(300))
+                .expect(.unfit, "restart-grace", saying: "uptime")
+            let findings = try await StoreKind.redis.diagnose(server.url + options, ttl: .seconds(300))
+            #expect(findings.problems == ["warning restart-grace"], "\(findings.text)")
+            try await StoreKind.redis.diagnose(server.url + options, ttl: .seconds(7_200))
+                .expect(.unfit, "lease", saying: "restart-grace")
+        }
+    }
+
+    @Test func `In a cluster one request starts the grace of all slots`() async throws {
+        try await TestRedisCluster.with { cluster in
+            try await closing(try client(cluster.url)) { client in
+                let time = try await cluster.servers[0].time()
+                expectGrace(between: time, and: try await client.lock("job").withLock { $0.fencingToken })
+                await (client.store as? RedisStore)?.calls.restartGuard?
+                    .finish(until: client.clock.now.advanced(by: .seconds(300)))
+                var marks = 0
+                for server in cluster.servers where try await server.info("role") == "master" {
+                    let count = "return #redis.call('KEYS', 'dlock-restart*')"
+                    marks += try await server.command(["EVAL", count, "0"]).number ?? 0
+                }
+                #expect(marks == HashSlot.all.count)
+            }
+        }
+    }
+
+    @Test(arguments: [
+        "redis://db?restart-grace=0s", "redis://db?restart-grace=2d", "redis://db?restart-grace=soon",
+        "redis+cluster://db?restart-grace=30s&prefix=%7Bapp",
+    ])
+    func `A grace that cannot work is refused`(_ url: String) {
+        let error = #expect(throws: LockError.self) { try RedisConfiguration(url: url) }
+        #expect(error?.description.contains("restart-grace") == true)
+    }
+}
