@@ -131,16 +131,19 @@ extension StoreConformance {
             let service = LockService(scene.client(0))
             let atLeast = scene.shortTTL * 2
             let end = scene.clock.now.advanced(by: atLeast)
+            // The time counts from the grant, which may first need a connection.
+            var latestEnd = end
             try await scene.before(end) {
                 let lease = try await service.lock(scene.name, options: LockOptions(holdAtLeast: atLeast)).acquire()
                 scene.journal.step = "a lease can be released"
                 let result = await lease.release()
                 try scene.expect(result, is: .deferred, "a release before holdAtLeast is deferred")
                 await service.drain()
+                latestEnd = scene.clock.now.advanced(by: atLeast)
                 try await scene.advance(by: scene.clock.now.duration(to: end) * 0.7)
                 try await scene.expectRefused(scene.claim(), on: 1, "a name stays locked until holdAtLeast has passed")
             }
-            try await scene.advance(past: end)
+            try await scene.advance(past: latestEnd)
             try await scene.expectIdle("a name does not stay locked for longer than holdAtLeast")
         },
         ConformanceCheck(
