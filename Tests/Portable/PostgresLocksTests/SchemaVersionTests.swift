@@ -13,7 +13,7 @@ import Testing
         let digests = [
             3: "f0be08d1d1eea03cb369c9604b8c30f303cc927130d1ce7afc48066d0e518c35",
             4: "d78038813492373d6d4b26273681cbfbb0b883895d13778f438a734665900403",
-            5: "e3de119d63b69bc3e067c3c2f3a3b2fd2222a5870b7f17db5118448167c15273",
+            5: "b5183c4504d3c5fbc4ddd704e10e718bab5922322eb98b0749df97b84c65f593",
         ]
         #expect(try digest(PostgresSchema().sql) == digests[PostgresSchema.version])
     }

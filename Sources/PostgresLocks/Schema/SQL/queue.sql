@@ -256,16 +256,24 @@ BEGIN
     RETURN q;
 END $$;
 
+-- When the server has started; 0 if it hides that.
+CREATE OR REPLACE FUNCTION dlock.server_start() RETURNS bigint
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    RETURN date_part('epoch', pg_postmaster_start_time()) * 1e6;
+EXCEPTION WHEN insufficient_privilege THEN
+    RETURN 0;
+END $$;
+
 -- Whether the first waiter, which looks dead, may have been in an outage: that of the caller, that of a late waiter
 -- behind it, or a restart of the server since its last heartbeat.
 CREATE OR REPLACE FUNCTION dlock.follows_outage(r dlock.request, place bigint, lease bigint, expiry bigint)
 RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    server_start constant bigint := date_part('epoch', pg_postmaster_start_time()) * 1e6;
     last_heartbeat constant bigint := expiry - 3 * dlock.beat(lease);
     w pg_catalog.record;
 BEGIN
-    IF last_heartbeat < server_start AND r.now < expiry OR dlock.is_back(r) THEN RETURN true; END IF;
+    IF last_heartbeat < dlock.server_start() AND r.now < expiry OR dlock.is_back(r) THEN RETURN true; END IF;
     SELECT ttl, expires, client, presence INTO w FROM dlock.claims
      WHERE name = r.name AND NOT held AND rank > place ORDER BY rank LIMIT 1;
     IF NOT FOUND THEN RETURN false; END IF;
