@@ -18,10 +18,7 @@ final class LeaseLog: Sendable {
             logger.debug("The lease was released", metadata: metadata(record))
             stoppedFailing(record, isRenewed: false)
         case .lost(let reason):
-            logger.warning(
-                "The lease is lost",
-                metadata: metadata(record, LockMetadata.reason, reason).adding(record.renewalFailure)
-            )
+            lost(record, reason)
             stoppedFailing(record, isRenewed: false)
         }
     }
@@ -37,11 +34,26 @@ final class LeaseLog: Sendable {
         )
     }
 
+    private func lost(_ record: LeaseRecord, _ reason: LossReason) {
+        let error = record.renewalFailure
+        let owner = record.owner
+        let isRepeated = outage.withLock { $0.addLoss(owner, reason, error) }
+        logger.log(
+            level: isRepeated ? .debug : .warning,
+            "The lease is lost",
+            metadata: metadata(record, LockMetadata.reason, reason).adding(error)
+        )
+    }
+
     private func stoppedFailing(_ record: LeaseRecord, isRenewed: Bool) {
         let owner = record.owner
-        guard let count = outage.withLock({ $0.remove(owner, isRenewed: isRenewed) }), count > 0 else { return }
+        guard let summary = outage.withLock({ $0.remove(owner, isRenewed: isRenewed) }) else { return }
+        if summary.lost > 1 {
+            logger.warning("Several leases were lost in one outage", metadata: ["lock.count": "\(summary.lost)"])
+        }
+        guard summary.recovered > 0 else { return }
         var metadata = isRenewed ? metadata(record) : [:]
-        metadata["lock.count"] = "\(count)"
+        metadata["lock.count"] = "\(summary.recovered)"
         logger.info("Renewal of the lease works again", metadata: metadata)
     }
 

@@ -15,9 +15,21 @@ struct RenewalOutage: Sendable {
         }
     }
 
+    private enum Loss: Hashable {
+        case expiry(Cause)
+        case other(LossReason)
+    }
+
+    /// What became of the failing leases.
+    struct Summary {
+        var recovered = 0
+        var lost = 0
+    }
+
     private var failing: Set<OwnerID> = []
     private var causes: Set<Cause> = []
-    private var recovered = 0
+    private var losses: Set<Loss> = []
+    private var summary = Summary()
     /// When the last of the failing leases expires.
     private var end: LeaseClock.Instant?
 
@@ -37,11 +49,19 @@ struct RenewalOutage: Sendable {
         return causes.insert(Cause(error)).inserted
     }
 
-    /// Notes a lease that was renewed, or has ended. If that ends the outage, it returns how many leases have survived.
-    mutating func remove(_ owner: OwnerID, isRenewed: Bool) -> Int? {
+    /// Notes a lost lease. Returns whether this outage has already cost another one for the same cause.
+    mutating func addLoss(_ owner: OwnerID, _ reason: LossReason, _ error: LockError?) -> Bool {
+        guard failing.contains(owner) else { return false }
+        summary.lost += 1
+        let loss: Loss = reason.isExpiry ? .expiry(Cause(error)) : .other(reason)
+        return !losses.insert(loss).inserted
+    }
+
+    /// Notes a lease that was renewed, or has ended. If that ends the outage, it returns the summary.
+    mutating func remove(_ owner: OwnerID, isRenewed: Bool) -> Summary? {
         guard !failing.isEmpty, failing.remove(owner) != nil else { return nil }
-        if isRenewed { recovered += 1 }
+        if isRenewed { summary.recovered += 1 }
         guard failing.isEmpty else { return nil }
-        return exchange(&self, with: RenewalOutage()).recovered
+        return exchange(&self, with: RenewalOutage()).summary
     }
 }

@@ -136,6 +136,16 @@ import Tracing
         for lease in leases { await lease.release() }
     }
 
+    @Test func `The losses of an outage are logged once, and counted`() async throws {
+        var leases: [Lease] = []
+        for number in 0..<3 { leases.append(try await scene.lock("orders/\(number)").acquire()) }
+        store.answerRenewals(.unknown(store.unreachable))
+        await scene.advance(to: 31)
+        #expect(leases.allSatisfy { $0.state == .lost(.expired) })
+        #expect(scene.warnings.dropFirst() == ["The lease is lost", "Several leases were lost in one outage"])
+        #expect(scene.logs.entries.last { $0.level == .warning }?.metadata["lock.count"] == "3")
+    }
+
     @Test func `A loss and its cause are logged once, with the lock's name, mode, owner and token`() async throws {
         store.answerRenewals(.unknown(store.unreachable))
         let lease = try await scene.lock("orders/42").acquire()
