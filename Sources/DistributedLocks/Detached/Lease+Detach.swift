@@ -58,7 +58,7 @@ extension LeaseKeeper {
             try await record.beginModeChange()
             record.endModeChange()
         }
-        switch await renew(record.claim, ttl: ttl, ends.min().map(WaitLimit.until) ?? .none) {
+        switch await renew(RenewalRequest(claim: record.claim, ttl: ttl), ends.min().map(WaitLimit.until) ?? .none) {
         case .confirmed(let validity): return validity
         case .refused(let refusal):
             let reason = isClosed ? .closed : refusal
@@ -86,11 +86,11 @@ extension LeaseKeeper {
     }
 
     /// Renews one lease, and retries during an outage.
-    func renew(_ claim: LockClaim, ttl: Duration, _ limit: WaitLimit) async -> Renewal {
+    func renew(_ request: RenewalRequest, _ limit: WaitLimit) async -> Renewal {
         let noAnswer = LockError.unreachable(store: store.label, reason: "no answer")
         do {
-            return try await outages.retrying(claim.name, limit) { _ in
-                let answer = await store.renew([RenewalRequest(claim: claim, ttl: ttl)]).first ?? .unknown(noAnswer)
+            return try await outages.retrying(request.claim.name, limit) { _ in
+                let answer = await store.renew([request]).first ?? .unknown(noAnswer)
                 if case .unknown(let error) = answer { throw error }
                 return answer
             }

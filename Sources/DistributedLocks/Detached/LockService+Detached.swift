@@ -16,11 +16,19 @@ extension LockService {
         try checkOpen()
         try checkDetaching()
         try check(ttl: ttl)
-        switch await keeper.renew(lease.claim, ttl: ttl, outages.requestLimit) {
+        switch await keeper.renew(renewal(of: lease, ttl: ttl), outages.requestLimit) {
         case .confirmed: return
         case .refused: throw LockError.lost(lease.name, .ended)
         case .unknown(let error): throw Task.isCancelled ? CancellationError() : error
         }
+    }
+
+    func renewal(of lease: DetachedLease, ttl: Duration) -> RenewalRequest {
+        var request = RenewalRequest(claim: lease.claim, ttl: ttl)
+        if lease.claim.mode == .exclusive {
+            request.writerToken = lease.fencingToken.lowered(by: configuration.tokenOffset)
+        }
+        return request
     }
 
     /// Releases a detached lease.
@@ -89,7 +97,7 @@ extension LockService {
         try checkOpen()
         try checkDetaching()
         try check(ttl: lease.ttl)
-        var request = RenewalRequest(claim: lease.claim, ttl: lease.ttl)
+        var request = renewal(of: lease, ttl: lease.ttl)
         request.isBorrowed = isBorrowed
         let token = lease.fencingToken.lowered(by: configuration.tokenOffset)
         let grant = try await outages.retrying(lease.name, outages.requestLimit) { _ in

@@ -69,7 +69,7 @@ extension LockService {
         let limit = outages.limit(after: configuration.releaseTimeout)
         var (failures, loss): ([LockError], LockError?) = ([], nil)
         for lease in leases where !Task.isCancelled {
-            switch await keeper.renew(lease.claim, ttl: lease.ttl, limit) {
+            switch await keeper.renew(renewal(of: lease, ttl: lease.ttl), limit) {
             case .confirmed: break
             case .refused: loss = loss ?? .lost(lease.name, .ended)
             case .unknown(let error): failures.append(error)

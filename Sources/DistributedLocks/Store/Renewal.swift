@@ -6,6 +6,8 @@ public struct RenewalRequest: Sendable {
     public let ttl: Duration
     /// For an attach: whether the claim stays held when the store closes.
     package var isBorrowed = false
+    /// The token of a detached writer, as the store knows it. A server that has lost its upgrade has a lower one.
+    package var writerToken: FencingToken?
 
     /// Makes a request.
     public init(claim: LockClaim, ttl: Duration) {

@@ -39,6 +39,7 @@ package final class ClaimRecord: Sendable {
         var isBorrowed = false
         /// How many leases of this process have attached it.
         var attachments = 0
+        var writerToken: FencingToken?
     }
 
     /// The server's answer that has queued the claim.
@@ -126,6 +127,12 @@ extension ClaimRecord {
     package var isExclusive: Bool {
         get { state.withLock { $0.hold.isExclusive } }
         set { state.withLock { $0.hold.isExclusive = newValue } }
+    }
+
+    /// The token of a writer that may have been a reader. A server with outdated data can still list it as one.
+    package var writerToken: FencingToken? {
+        get { state.withLock { $0.hold.writerToken } }
+        set { state.withLock { $0.hold.writerToken = newValue } }
     }
 
     /// Whether the holder knows that another claim waits.

@@ -65,6 +65,7 @@ extension QueueClient {
     private func addAttachment(_ request: RenewalRequest, on store: any QueueStore) throws(LockError) -> ClaimRecord {
         let new = makeRecord(of: request.claim, ttl: request.ttl)
         new.isExclusive = request.claim.mode == .exclusive
+        new.writerToken = request.writerToken
         let (record, replaced) = try whileOpen { state in
             let record = state.holder(new.owner) ?? new
             record.state.withLock { state in

@@ -6,11 +6,14 @@ struct ServerLease: Sendable {
     let owner: OwnerID
     let keys: LockKeys
     let ttl: Duration
+    /// See `ClaimRecord.writerToken`.
+    var writerToken: FencingToken?
 }
 
 extension ServerLease {
     init(_ record: ClaimRecord, _ calls: ScriptCalls) {
         self.init(owner: record.owner, keys: calls.keys(of: record), ttl: record.claimant.ttl)
+        writerToken = record.writerToken
     }
 }
 
@@ -38,7 +41,11 @@ struct RenewRequest: RoutedRequest {
     func write(to call: inout ScriptCall) {
         for lease in leases {
             call.keys.append(lease.keys)
-            call.arguments.append(lease.owner)
+            if let token = lease.writerToken {
+                call.arguments.append("\(lease.owner)\(token.rawValue)")
+            } else {
+                call.arguments.append(lease.owner)
+            }
             call.arguments.append(isExtending ? lease.ttl.milliseconds : 0)
         }
     }

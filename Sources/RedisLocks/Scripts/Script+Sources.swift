@@ -5,13 +5,13 @@ extension Script {
     static let acquire = Script(
         "acquire",
         dlock_acquire_lua,
-        sha1: "0afdb7ad1c517a7f705a2a8f411acb907a6cedb4"
+        sha1: "946666dc6864200db3b5ddeac73bf4d48413dd76"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
         dlock_heartbeat_lua,
-        sha1: "f1c8122fd3a22b14d211e4efde49846544661226"
+        sha1: "504d2c6ac6cd95a21f3340887e8cdc3c52a02856"
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
     static let free = Script("free", dlock_free_lua, sha1: "d69b7ff8c71e115d7cb16c0fed1b6e5e1d4ada05")
@@ -21,14 +21,14 @@ extension Script {
     static let release = Script(
         "release",
         dlock_release_lua,
-        sha1: "0fb84f2bb40a191bad12d8901570cdba678abf8f"
+        sha1: "83e1996a1b6e077bfd9db05706a8c7339fe1ce59"
     )
     /// Extends leases.
-    static let renew = Script("renew", dlock_renew_lua, sha1: "a33f41762dc35d156f95d60b87e46633fb6a741e")
+    static let renew = Script("renew", dlock_renew_lua, sha1: "35738e272e220c27b358b49cc55e3733804b6c44")
     /// Reads the holders and the waiters.
     static let status = Script("status", dlock_status_lua, sha1: "f7a0f5324b5286c6d78d6357f1fa481d1e40958b")
     /// Takes the lock away from its holders.
-    static let force = Script("force", dlock_force_lua, sha1: "fa2bff9939f98be463e6136096955e1b7cb43413")
+    static let force = Script("force", dlock_force_lua, sha1: "e5fce8068483ab9f48112075cc07e2e57d0cc793")
     /// Reads the note beside the lock, and the time.
     static let note = Script("note", dlock_note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
@@ -42,7 +42,7 @@ extension Script {
     static let setMode = Script(
         "set-mode",
         dlock_set_mode_lua,
-        sha1: "f3ab1b19cfe30111442317214f1228b41401e234"
+        sha1: "93f906ad8431644935addf1a93df64983a3f9f5f"
     )
     /// Starts the restart grace.
     static let mark = Script("mark", dlock_mark_lua, sha1: "5634c30154a69c0332b25d270a6eeb8c828e83e7")

@@ -33,7 +33,8 @@ extension RedisStore {
                 return ServerLease(
                     owner: request.claim.owner,
                     keys: try keys(of: request.claim.name),
-                    ttl: request.ttl
+                    ttl: request.ttl,
+                    writerToken: request.writerToken ?? queue.holder(request.claim.owner)?.writerToken
                 )
             }
             let reply = try await renewed(leases, isWatched: isWatched)
@@ -103,7 +104,13 @@ extension RedisStore {
             let change = try await confirmed(isChange) { try await $0.run(SetModeRequest(mode: mode, lease: lease)) }
                 .value
             switch change {
-            case .changed: watch.setMode(mode, of: record)
+            case .changed(let token) where token < record.writerToken ?? token:
+                // The server has lost the upgrade, so readers may have joined the writer.
+                watch.lose(claim.owner)
+                return .notHeld
+            case .changed(let token):
+                record.writerToken = mode == .exclusive ? token : nil
+                watch.setMode(mode, of: record)
             case .refused: break
             case .notHeld: watch.lose(claim.owner)
             }

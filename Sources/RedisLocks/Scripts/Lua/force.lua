@@ -64,4 +64,5 @@ if #cut == 0 and #others > 0 then
     return { 0, found, unpack(others) }
 end
 hand_over()
+announce_pause()
 return answer({ 1, found, unpack(cut) })

@@ -256,6 +256,13 @@ local function hand_over(is_new)
     has_more = true
 end
 
+-- After a writer has left. A waiter that has joined behind it does not know of a pause, and has to ask again at its end.
+local function announce_pause()
+    if pause_left then
+        wake_first_alive()
+    end
+end
+
 -- The answer of a script, which says so if another call has to go on with the hand-over.
 local function answer(reply)
     return with_unsent(has_more and { 'more', reply } or reply)

@@ -60,6 +60,7 @@ if kind == 'string' and string.sub(value, 1, 32) == owner then
     end
     kind, is_stale = 'none', true
     hand_over()
+    announce_pause()
     if is_stale then
         call('DEL', lock)
     end
@@ -94,8 +95,8 @@ local ahead = call('ZRANK', queue, owner)
 if ahead then
     leave(owner)
 end
--- A lock that is free despite its waiters has a pause, and this may be the waiter that checks at its end.
-local was_first = (ahead or 0) == 0 or kind == 'none'
+-- During a pause, any waiter may be the one that checks at its end.
+local was_first = (ahead or 0) == 0 or kind == 'none' or call('ZSCORE', queue, pause) ~= false
 if was_first or kind ~= 'string' then
     hand_over(was_first)
 end

@@ -1,13 +1,13 @@
 -- Extends leases, each only if it is still its owner's, and never brings one back; or only checks whether they are held.
 -- KEYS  for each lock: lock, fence, queue, clients
--- ARGV  for each lock: owner, lease in ms, or 0 to change nothing
+-- ARGV  for each lock: owner, lease in ms, or 0 to change nothing. A writer that may have been a reader appends its token to the owner
 -- Returns for each lock: 1 held, 2 held while other claims wait, 0 not held by that owner. Only a check looks whether the waiters are
 -- alive: a renewal is frequent.
 
 -- The usual case, with as few steps as possible: a lock with one holder is renewed, and its fence lasts long enough.
 local call, reply = redis.call, {}
 for i = 1, #KEYS / 4 do
-    local lock, owner, ttl = KEYS[4 * i - 3], ARGV[2 * i - 1], ARGV[2 * i]
+    local lock, owner, ttl = KEYS[4 * i - 3], string.sub(ARGV[2 * i - 1], 1, 32), ARGV[2 * i]
     local value = ttl ~= '0' and redis.pcall('GETRANGE', lock, '0', '37')
     local is_alone = value == owner .. ' dlock'
     if not is_alone and value ~= owner .. ' queue' or call('PTTL', KEYS[4 * i - 2]) < ttl + 1800000 then
@@ -46,7 +46,14 @@ local function check(lock, queue, clients)
     return 1
 end
 
-local function extend(lock, fence, queue, clients, owner, ttl)
+-- Whether the server has lost the upgrade of a reader. A downgrade keeps the token.
+local function lacks_upgrade(held, writer_token)
+    return writer_token and (tonumber(string.match(held, '^%x+ %l+ (%d+)') or '') or 0) < writer_token
+end
+
+local function extend(lock, fence, queue, clients, holder, ttl)
+    local owner = string.sub(holder, 1, 32)
+    local writer_token = tonumber(string.sub(holder, 33))
     local value = redis.pcall('GETRANGE', lock, '0', '38')
     if type(value) == 'string' then
         if string.sub(value, 1, 32) ~= owner or is_kept(value) then
@@ -67,7 +74,8 @@ local function extend(lock, fence, queue, clients, owner, ttl)
         return 0
     end
     set_now()
-    if tonumber(ending) < math.floor(now / 1000) or is_kept(redis.call('HGET', clients, 'held:' .. owner) or '') then
+    local held = redis.call('HGET', clients, 'held:' .. owner) or ''
+    if tonumber(ending) < math.floor(now / 1000) or is_kept(held) or lacks_upgrade(held, writer_token) then
         return 0
     elseif ttl == '0' then
         return check(lock, queue, clients)

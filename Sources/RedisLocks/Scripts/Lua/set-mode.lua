@@ -26,6 +26,7 @@ elseif mode == 's' then
         hold(owner, mode, ttl, held)
     end
     hand_over()
+    announce_pause()
     return answer({ 1, token })
 elseif grace_left then
     -- Also if it seems to be the writer: the server may have lost its downgrade, and the readers that came then.

@@ -85,6 +85,32 @@ import Testing
         }
     }
 
+    enum WriterStep: CaseIterable {
+        case hold, downgrade, detach
+    }
+
+    @Test(arguments: WriterStep.allCases)
+    func `A writer loses its lock if the server has lost its upgrade`(_ nextStep: WriterStep) async throws {
+        try await TestRedisServer.withClients(1, freeing: []) { server, clients in
+            let lease = try await clients[0].readWriteLock("table").read.acquire()
+            let keys = ["2", "table", "{table}:dlock:clients"]
+            let save = "for _, key in ipairs(KEYS) do redis.call('COPY', key, 'old:' .. key) end return 1"
+            let restore = "for _, key in ipairs(KEYS) do redis.call('RENAME', 'old:' .. key, key) end return 1"
+            try #require(try await server.command(["EVAL", save] + keys) == .integer(1))
+            try #require(try await lease.tryUpgrade())
+            let detached = nextStep == .detach ? try await lease.detach() : nil
+            try #require(try await server.command(["EVAL", restore] + keys) == .integer(1))
+            if let detached {
+                await expectError("lost") { try await clients[0].renew(detached) }
+                await expectError("lost") { try await clients[0].attach(detached) }
+            } else if nextStep == .downgrade {
+                await expectError("lost") { try await lease.downgrade() }
+            } else {
+                try await waitUntil("the loss") { lease.loss == .removed }
+            }
+        }
+    }
+
     @Test func `A request that does not wait fails with the reason, and the mark is no lock`() async throws {
         try await TestRedisServer.with { server in
             try await closing(try client(server.url, grace: "1h&prefix=app:")) { client in
