@@ -1,3 +1,4 @@
+import Synchronization
 import TestSupport
 
 @testable import RedisLocks
@@ -17,16 +18,32 @@ struct FakeCluster {
 
     static let quarterSize = HashSlot.all.count / 4
 
-    static func quarter(of key: [UInt8]) -> Int { HashSlot.of(key) / quarterSize }
+    private static let slots = Mutex<[String: Int]>([:])
+
+    /// Cached: each step of a script checks its keys.
+    static func slot(of key: [UInt8]) -> Int {
+        guard let text = String(validating: key, as: Unicode.ASCII.self) else { return HashSlot.of(key) }
+        if let slot = slots.withLock({ $0[text] }) { return slot }
+        let slot = HashSlot.of(key)
+        slots.withLock { $0[text] = slot }
+        return slot
+    }
+
+    static func quarter(of key: [UInt8]) -> Int { slot(of: key) / quarterSize }
 }
 
 extension FakeRedis {
     /// The primary of each quarter.
     var view: [Int] { cluster.owners.map { heads[$0] } }
 
-    /// The primaries of the quarters, as a node believes. No node is wrong about what it has itself.
-    func view(of node: FakeInstance) -> [Int] {
-        zip(view, cluster.oldViews[node.index] ?? view).map { $0 == node.index || $1 == node.index ? $0 : $1 }
+    /// The primaries of the quarters, as a node believes.
+    func view(of node: FakeInstance) -> [Int] { cluster.owners.indices.map { primary(ofQuarter: $0, seenBy: node) } }
+
+    /// No node is wrong about what it has itself.
+    fileprivate func primary(ofQuarter quarter: Int, seenBy node: FakeInstance) -> Int {
+        let actual = heads[cluster.owners[quarter]]
+        let believed = cluster.oldViews[node.index]?[quarter] ?? actual
+        return actual == node.index || believed == node.index ? actual : believed
     }
 
     /// A primary and its replicas. A node that has missed a failover still lists the new primary as a replica.
@@ -67,13 +84,13 @@ extension FakeRedis {
 extension FakeInstance {
     /// Refuses a command whose keys this node must not serve, as `getNodeByQuery` of a real server does.
     func checkSlot(of keys: [[UInt8]], isAsking: Bool) throws(FakeRefusal) {
-        guard redis.options.topology == .cluster, let slot = keys.first.map(HashSlot.of) else { return }
-        guard keys.dropFirst().allSatisfy({ HashSlot.of($0) == slot }) else {
+        guard redis.options.topology == .cluster, let slot = keys.first.map(FakeCluster.slot) else { return }
+        guard keys.dropFirst().allSatisfy({ FakeCluster.slot(of: $0) == slot }) else {
             throw FakeRefusal("CROSSSLOT Keys in request")
         }
         guard !redis.cluster.down.contains(index) else { throw FakeRefusal("CLUSTERDOWN The cluster is down") }
         let quarter = slot / FakeCluster.quarterSize
-        let owner = redis.view(of: self)[quarter]
+        let owner = redis.primary(ofQuarter: quarter, seenBy: self)
         let target = redis.cluster.migration.flatMap { $0.quarter == quarter ? redis.heads[$0.to] : nil }
         let missing = target == nil ? 0 : keys.count { keyspace.peek($0) == nil }
         let later = FakeRefusal("TRYAGAIN Multiple keys request during rehashing of slot")

@@ -66,6 +66,8 @@ final class FakeInstance {
         keyspace.isFollowing = primary != nil
     }
 
+    var takesWrites: Bool { isRunning && primary == nil }
+
     // MARK: Connections
 
     /// Bytes of a client have arrived.

@@ -11,6 +11,7 @@ final class FakeLua {
     var command: ([[UInt8]]) -> FakeReply = { _ in .error("ERR no server") }
     /// How many bytes of replies scripts have read since ``takeReadBytes()``.
     private var readBytes = 0
+    private var buffer = ByteBuffer()
     /// How many thousands of instructions a script may run.
     private static let budget = 20_000
 
@@ -27,7 +28,8 @@ final class FakeLua {
         host.pointee.sha1 = { context, text, length in
             guard let context else { return }
             let bytes = Array(UnsafeRawBufferPointer(start: text, count: length))
-            Unmanaged<FakeLua>.fromOpaque(context).takeUnretainedValue().reply(Array(SHA1.hexadecimal(bytes).utf8))
+            let lua = Unmanaged<FakeLua>.fromOpaque(context).takeUnretainedValue()
+            Array(SHA1.hexadecimal(bytes).utf8).withUnsafeBytes(lua.reply)
         }
     }
 
@@ -91,16 +93,15 @@ final class FakeLua {
         let texts = (0..<Int(words.count)).map { index in
             Array(UnsafeRawBufferPointer(start: words.starts[index], count: words.lengths[index]))
         }
-        var bytes = ByteBuffer()
-        command(texts).write(version: 2, into: &bytes)
-        readBytes += bytes.readableBytes
-        reply(bytes.readBytes(length: bytes.readableBytes) ?? [])
+        let answer = command(texts)
+        buffer.clear()
+        answer.write(version: 2, into: &buffer)
+        readBytes += buffer.readableBytes
+        buffer.withUnsafeReadableBytes(reply)
     }
 
-    private func reply(_ bytes: [UInt8]) {
-        bytes.withUnsafeBytes { bytes in
-            clua_append(&host.pointee.reply, bytes.baseAddress?.assumingMemoryBound(to: CChar.self), bytes.count)
-        }
+    private func reply(_ bytes: UnsafeRawBufferPointer) {
+        clua_append(&host.pointee.reply, bytes.baseAddress?.assumingMemoryBound(to: CChar.self), bytes.count)
     }
 
     private static func bytes(_ bytes: clua_bytes) -> [UInt8] {

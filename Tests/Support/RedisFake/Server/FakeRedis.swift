@@ -69,8 +69,9 @@ final class FakeRedis {
     /// The server of a replication group that takes writes. Of several, it is the one that the topology names; without
     /// a topology it is the first one.
     func leader(of group: Int) -> FakeInstance? {
-        let candidates = options.topology == .group ? instances[...] : instances[heads[group]...heads[group]]
-        return candidates.first { $0.isRunning && $0.primary == nil }
+        if options.topology == .group { return instances.first { $0.takesWrites } }
+        let head = instances[heads[group]]
+        return head.takesWrites ? head : nil
     }
 
     /// The server that takes writes for the key of a lock.

@@ -43,7 +43,8 @@ final class RedisChecker: SimulationChecker {
     private var revived: Set<String> = []
     /// The owners whose locks an emptied server has had. They still exclude the clients with a restart grace.
     private var forgotten: Set<String> = []
-    private(set) var wasEmptied = false
+    /// When a server last lost all its data.
+    private(set) var lastEmptying: Int64?
     /// How many calls of a script have served several requests.
     private(set) var batches = 0
 
@@ -179,12 +180,11 @@ final class RedisChecker: SimulationChecker {
         record(.orderLost)
     }
 
-    /// A server is about to lose all its data. With a restart grace that excuses no second holder, unless a slot is
-    /// half moved: its mark may then be on the other node.
+    /// A server is about to lose all its data. With a restart grace that excuses no second holder.
     func serverIsEmptied() {
-        wasEmptied = true
+        lastEmptying = simulation.now
         let isGuarded = conditions.restartGrace != nil || simulation.flaw == .noRestartGrace
-        guard isGuarded, simulation.redis.cluster.migration == nil else { return forgiveAll() }
+        guard isGuarded else { return forgiveAll() }
         for name in conditions.names {
             forgotten.formUnion((seen[name] ?? [:]).keys)
             for server in simulation.redis.instances { forgotten.formUnion(holders(of: name, on: server).map(\.owner)) }

@@ -11,6 +11,8 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     private lazy var ownChecker = RedisChecker(self)
     /// The marks of the restart grace that requests have named.
     private var marks: Set<[UInt8]> = []
+    /// When a slot last began to move.
+    var migrationStart: Int64 = 0
 
     init(_ plan: SimulationPlan<RedisConditions>, isTraced: Bool) {
         setup = plan
@@ -34,7 +36,16 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     }
 
     /// A clock that is set back makes all leases so much longer.
-    override var aftermath: Duration { .microseconds(-redis.instances[0].clockError) }
+    override var aftermath: Duration { .microseconds(-redis.instances[0].clockError) + migrationDelay }
+
+    /// As docs/redis-restarts.md asks: after a loss of data, an operator waits for the grace before finishing the move
+    /// of a slot. Its mark may be on the other node.
+    var migrationDelay: Duration {
+        guard redis.cluster.migration != nil, let grace = conditions.restartGrace,
+            let loss = checker.lastEmptying, loss >= migrationStart
+        else { return .zero }
+        return max(grace - .nanoseconds(now - loss), .zero)
+    }
 
     /// Long ones are renewed several times.
     override func longestHold() -> Duration {
@@ -70,7 +81,9 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
 
     /// Until their first loss of data the servers have had all marks for long. Each is made when it is first needed.
     private func provideMark(for words: [[UInt8]]) {
-        guard words.suffix(2).contains(where: { $0.starts(with: "grace ".utf8) }), !checker.wasEmptied else { return }
+        guard words.suffix(2).contains(where: { $0.starts(with: "grace ".utf8) }), checker.lastEmptying == nil else {
+            return
+        }
         let mark = words[2 + Int(words[2].wordNumber ?? 0)]
         guard marks.insert(mark).inserted else { return }
         let group = redis.options.topology == .cluster ? redis.cluster.owners[FakeCluster.quarter(of: mark)] : 0

@@ -88,6 +88,7 @@ struct TopologyChaos {
         let target = redis.instances[redis.heads[group]]
         for key in target.keyspace.keys where FakeCluster.quarter(of: key) == quarter { target.evict(key) }
         redis.cluster.migration = (quarter, group)
+        simulation.migrationStart = simulation.now
         for _ in 0..<(isAtomic ? 20 : 0) { redis.migrateKey() }
         goOnMigrating(pace: simulation.chance(70) ? simulation.conditions.latency : simulation.conditions.leaseTime / 3)
     }
@@ -95,7 +96,7 @@ struct TopologyChaos {
     private func goOnMigrating(pace: Duration) {
         guard redis.cluster.migration != nil else { return simulation.note("the slot has moved") }
         simulation.after(simulation.time(pace / 4...pace)) {
-            redis.migrateKey()
+            if simulation.migrationDelay == .zero { redis.migrateKey() }
             goOnMigrating(pace: pace)
         }
     }
