@@ -12,6 +12,17 @@ test_build=$PWD/.build/tests
 # The program with all tests, which `build_debug --build-tests` makes.
 test_bundle=$test_build/debug/swift-distributed-locksPackageTests.xctest
 
+# with_fast_allocator COMMAND...: runs a compiler with mimalloc, if it is installed. Tests use the system's allocator.
+with_fast_allocator() {
+    local library
+    library=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so.2
+    if [ -e "$library" ]; then
+        LD_PRELOAD=$library${LD_PRELOAD:+:$LD_PRELOAD} MIMALLOC_LARGE_OS_PAGES=1 "$@"
+    else
+        "$@"
+    fi
+}
+
 # build_with_checks FOLDER [OPTION...]: `swift build` into that folder, with all traits, the integration tests, the
 # examples, and warnings as errors. Of its thousands of lines only the errors are shown, and a summary of its progress.
 build_with_checks() {
@@ -20,7 +31,7 @@ build_with_checks() {
     mkdir -p "$folder"
     : >"$log"
     # Nothing is written to descriptor 3. It only keeps the pipe open until the build ends.
-    if DISTRIBUTED_LOCKS_CHECK=1 swift build --scratch-path "$folder" --enable-all-traits "$@" 3>&1 >"$log" 2>&1 |
+    if DISTRIBUTED_LOCKS_CHECK=1 with_fast_allocator swift build --scratch-path "$folder" --enable-all-traits "$@" 3>&1 >"$log" 2>&1 |
         report_progress "$folder" >&2; then
         return 0
     fi

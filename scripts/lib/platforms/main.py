@@ -48,8 +48,9 @@ def declare(compiler: Compiler) -> list[str]:
 
 def check(compiler: Compiler, module: plan.Module) -> list[str]:
     """Only the C library differs between Linux systems, so for those the test files that do not import it are left
-    to the ordinary build."""
-    checks_all = compiler.system.library == "Darwin" or not module.name.endswith("Tests")
+    to the ordinary build. The sources that do not import it are checked once for Arm, with musl."""
+    library = compiler.system.library
+    checks_all = library == "Darwin" or (library == "Musl" and not module.name.endswith("Tests"))
     words: list[Word] = [*module.options, "-enable-testing"]
     for path in module.files:
         words += ["-primary-file"] if not checks_all and SEES_C_LIBRARY.search(path.read_text()) else []

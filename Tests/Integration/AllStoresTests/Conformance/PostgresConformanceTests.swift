@@ -7,27 +7,42 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct PostgresConformanceTests {
+    /// Each check has names of its own, so all share a schema. Installing one takes longer than most checks.
+    private static let schemas = Dictionary(
+        uniqueKeysWithValues: PostgresKind.allCases.map { ($0, Once<TestSchema>()) }
+    )
+
     @Test(arguments: PostgresKind.allCases, StoreConformance.checks)
     func conforms(_ kind: PostgresKind, _ check: ConformanceCheck) async throws {
-        try await withServer(kind, for: check) { try await run(check, $0.newSchema(), through: $0, $1) }
+        try await withSchema(kind, for: check) { try await run(check, $0, through: $0.server, $1) }
     }
 
     @Test(arguments: sized([.system], soak: PostgresKind.allCases), StoreConformance.checks)
     func `conforms through PgBouncer in transaction mode`(_ kind: PostgresKind, _ check: ConformanceCheck) async throws
     {
-        try await withServer(kind, for: check) { server, clock in
-            try await TestPooler.with(server) { try await run(check, server.newSchema(), through: $0, clock) }
+        try await withSchema(kind, for: check) { schema, clock in
+            try await TestPooler.with(schema.server) { try await run(check, schema, through: $0, clock) }
         }
     }
 
-    private func withServer(
+    private func withSchema(
         _ kind: PostgresKind,
         for check: ConformanceCheck,
-        _ body: (TestPostgres, FakeClock?) async throws -> Void
+        _ body: (TestSchema, FakeClock?) async throws -> Void
     ) async throws {
-        guard check.name.hasPrefix("late.clock") else { return try await body(.shared(kind), nil) }
+        guard check.name.hasPrefix("late.clock") else {
+            let once = try #require(Self.schemas[kind])
+            let schema = try await once.value { try await Self.installSchema(on: .shared(kind)) }
+            return try await body(schema, nil)
+        }
         let clock = try await blocking { try FakeClock() }
-        try await TestPostgres.with(kind, .init(clock: clock)) { try await body($0, clock) }
+        try await TestPostgres.with(kind, .init(clock: clock)) { try await body(Self.installSchema(on: $0), clock) }
+    }
+
+    private static func installSchema(on server: TestPostgres) async throws -> TestSchema {
+        let schema = server.newSchema()
+        try await schema.install()
+        return schema
     }
 
     private func run(
@@ -38,7 +53,6 @@ import Testing
     )
         async throws
     {
-        try await schema.install()
         try await FaultProxy<ProxiedPostgres>.with(entry) { proxy in
             let network = ProxyNetwork(proxy)
             var fixture = StoreFixture {

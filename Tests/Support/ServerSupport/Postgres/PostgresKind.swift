@@ -18,6 +18,11 @@ enum PostgresKind: String, CaseIterable, Sendable {
     }
 
     static let password = "sesame"
+    /// That password for the role `app`, with two iterations instead of 4,096: tests log in thousands of times.
+    static let passwordHash = """
+        SCRAM-SHA-256$2:dGVzdA==$\
+        hWi+MRzkNBTxoApOb6+/83f0p823vJzQsNYTLOOimts=:fR0EVGfWCrG2/DyHNRY0Kk285nwkDKsEiIC+0waAaqA=
+        """
     private static let installations = Mutex<[PostgresKind: Installation]>([:])
 
     /// The folder of the programs. Skips the current test if there is none.
@@ -64,7 +69,7 @@ enum PostgresKind: String, CaseIterable, Sendable {
         ]
         try Unprivileged.run(["\(programs)/initdb", installation.template] + options)
         let setup =
-            "CREATE ROLE app LOGIN PASSWORD '\(password)'\nALTER DATABASE postgres RENAME TO shop\nALTER DATABASE shop OWNER TO app"
+            "CREATE ROLE app LOGIN PASSWORD '\(passwordHash)'\nALTER DATABASE postgres RENAME TO shop\nALTER DATABASE shop OWNER TO app"
         let script = #"echo "$1" | "$2/postgres" --single -F -D "$3" -c exit_on_error=on template1"#
         try Unprivileged.run(["sh", "-c", script, "sh", setup, programs, installation.template])
         return installation

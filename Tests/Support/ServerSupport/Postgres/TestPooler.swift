@@ -7,7 +7,7 @@ struct TestPooler: TestServer {
 
     private init(_ program: String, _ server: TestPostgres, mode: String, size: Int?) throws {
         process = try ServerProcess(hasTLS: false, disk: nil)
-        let users = try folder.file("users", "\"app\" \"\(PostgresKind.password)\"\n")
+        let users = try folder.file("users", "\"app\" \"\(PostgresKind.passwordHash)\"\n")
         let settings = """
             [databases]
             shop = host=127.0.0.1 port=\(server.port)
