@@ -31,8 +31,9 @@ import Testing
         _ body: (TestSchema, FakeClock?) async throws -> Void
     ) async throws {
         guard check.name.hasPrefix("late.clock") else {
+            let server = try await TestPostgres.shared(kind)
             let once = try #require(Self.schemas[kind])
-            let schema = try await once.value { try await Self.installSchema(on: .shared(kind)) }
+            let schema = try await once.value { try await Self.installSchema(on: server) }
             return try await body(schema, nil)
         }
         let clock = try await blocking { try FakeClock() }
