@@ -49,7 +49,8 @@ struct DirectoryOpener {
         guard info.st_uid == geteuid() else {
             throw denied(
                 """
-                \(excerpt(shown)) belongs to user \(info.st_uid), not to user \(geteuid()); remove it, or choose another directory
+                \(excerpt(shown)) belongs to user \(info.st_uid), not to user \(geteuid()); \
+                \(SystemUser.advice(toActAs: info.st_uid)), or choose another directory
                 """
             )
         }
@@ -77,9 +78,8 @@ struct DirectoryOpener {
         switch error.code {
         case ENOTDIR, ELOOP:
             let isLink = kind(of: name, in: parent) == S_IFLNK
-            return denied(
-                "\(excerpt(shown)) is \(isLink ? "a symbolic link" : "not a directory"); choose a real directory"
-            )
+            guard isLink else { return denied("\(excerpt(shown)) is not a directory; choose a real directory") }
+            return denied("\(excerpt(shown)) is a symbolic link; choose a real directory, such as one inside it")
         case ENOENT:
             return .storeFailed(
                 store: label,

@@ -72,12 +72,16 @@ enum DirectoryPath {
     }
 
     /// Makes the parents of the default directory, if `path` is the default directory.
-    static func makeParents(ofDefault path: String) {
+    static func makeParents(ofDefault path: String, store: String) throws(LockError) {
         guard path == standard(), let home = usableHome(), path == stateDirectory(in: home) else { return }
         var parent = home
         for component in stateComponents {
             parent += "/" + component
-            _ = mkdir(parent, 0o700)
+            do throws(PlatformErrno) {
+                _ = try PlatformErrno.check { mkdir(parent, 0o700) }
+            } catch {
+                if !exists(parent) { throw LockError(error, trying: "create \(excerpt(parent))", store: store) }
+            }
         }
     }
 }

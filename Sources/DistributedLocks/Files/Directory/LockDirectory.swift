@@ -49,7 +49,7 @@ package final class LockDirectory: Sendable {
             (root, group) = (opened.root, opened.files)
         } else {
             try Self.checkWay(to: path, label: label)
-            if !DirectoryPath.exists(path) { DirectoryPath.makeParents(ofDefault: path) }
+            if !DirectoryPath.exists(path) { try DirectoryPath.makeParents(ofDefault: path, store: label) }
             (root, group) = (try opener.open(path, in: nil, shown: path), nil)
         }
         if let reason = probe(root).reason { throw .unsupported(store: label, feature: reason) }

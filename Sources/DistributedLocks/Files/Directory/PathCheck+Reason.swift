@@ -12,7 +12,7 @@ extension PathCheck.Weakness {
         case .foreign(let path, let user):
             """
             \(excerpt(path)) belongs to user \(user), who could move the locks away; choose a directory whose parents \
-            all belong to root or to user \(geteuid())
+            all belong to root or to user \(geteuid()); \(SystemUser.advice(toActAs: user))
             """
         case .tooManyLinks(let path):
             "too many symbolic links lead to \(excerpt(path)); choose a directory with fewer links"

@@ -8,6 +8,12 @@ package struct SystemUser: Sendable {
     /// The user of this process.
     package static let current = SystemUser(id: geteuid())
 
+    /// For a message about another user's directory.
+    static func advice(toActAs id: uid_t) -> String {
+        let name = SystemUser(id: id).map { printable($0.name) } ?? "'#\(id)'"
+        return "to use that user's locks, run sudo -u \(name) dlock …"
+    }
+
     init?(id: uid_t) {
         let room = UnsafeMutablePointer<CChar>.allocate(capacity: 16_384)
         defer { room.deallocate() }
