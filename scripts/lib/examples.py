@@ -107,7 +107,7 @@ class Deployments(Case):
     def test_the_alert_rules_pass_their_tests_and_use_what_the_unit_exports(self) -> None:
         self.succeed("promtool", "test", "rules", EXAMPLES / "prometheus/alerts.test.yml")
         self.succeed("dlock", "run", "--once-each", "month", "--zone", "Europe/Berlin", "monthly-report", "--", "true")
-        unit = (EXAMPLES / "systemd/dlock-metrics.service").read_text().replace("/usr/local/bin", str(BUILD))
+        unit = (EXAMPLES / "systemd/dlock-metrics.service").read_text()
         (line,) = re.findall(r"^ExecStart=(.*)$", unit, re.MULTILINE)
         self.succeed(*shlex.split(line))
         self.succeed("sh", "-c", "promtool check metrics <dlock.prom")
@@ -122,7 +122,7 @@ class Deployments(Case):
         (self.folder / "dlock").symlink_to(BUILD / "dlock")
         commands = {}
         for unit in (EXAMPLES / "systemd").iterdir():
-            text = unit.read_text().replace("/usr/local/bin", str(self.folder))
+            text = unit.read_text().replace("=dlock ", "=/usr/local/bin/dlock ").replace("/usr/local/bin", str(self.folder))
             (self.folder / unit.name).write_text(text)
             commands[unit.name] = shlex.split("".join(re.findall(r"^ExecStart=(.*)$", text, re.MULTILINE)))
         # Unknown keys get only a warning.

@@ -32,9 +32,11 @@ enum ChildExit: Sendable, Hashable {
     /// Ends this process in the same way.
     ///
     /// It dies of a signal of the keyboard: an interactive shell breaks off a loop when a command dies that way, but
-    /// not when it exits with code 130.
+    /// not when it exits with code 130. It also dies of TERM, which systemd counts as a clean stop, unlike code 143.
     func endThisProcess() -> Never {
-        if case .signalled(let signal) = self, signal == SIGINT || signal == SIGQUIT { SignalSource.reraise(signal) }
+        if case .signalled(let signal) = self, [SIGINT, SIGQUIT, SIGTERM].contains(signal) {
+            SignalSource.reraise(signal)
+        }
         exit(exitCode)
     }
 }

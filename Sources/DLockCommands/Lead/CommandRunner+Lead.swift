@@ -7,6 +7,8 @@ extension CommandRunner {
         // A reload on all machines is for the command of the leader, and leaves the candidates where they are.
         signals.outlivesHangUp = !isOnTerminal
         return await finish {
+            let reporting = Task { await candidacy?.report(on: service) }
+            defer { reporting.cancel() }
             var lastError: String?
             var pause = RestartPause()
             while true {

@@ -14,14 +14,33 @@ extension CommandRunner {
         }
     }
 
+    /// Prints an error, unless it is a conflict that the user expects. Returns the exit code.
+    func report(_ error: LockError) async -> Int32 {
+        switch error {
+        case .busy(let name, let contention), .timedOut(let name, _, let contention):
+            if await alerts(of: name, knownHolders: contention.holders) { return DLockExit.conflict }
+            if !request.quiet { Console.error(error.description + (await leaseEnd(of: name))) }
+        default:
+            Console.error(error.description)
+        }
+        return DLockExit.code(for: error, conflict: request.conflictExitCode)
+    }
+
+    /// Reports a holder that is older than `--alert-after`, even with `--quiet`. Returns whether there is one.
+    func alerts(of name: LockName, knownHolders: [Holder] = []) async -> Bool {
+        guard let limit = request.alertAfter else { return false }
+        var holders = knownHolders
+        if holders.isEmpty { holders = await statusAtHand(of: name)?.holders.map(\.holder) ?? [] }
+        guard let alert = HolderAlert(name, holders: holders, limit: limit, at: clock.wallClock.now) else {
+            return false
+        }
+        Console.error(alert.description)
+        return true
+    }
+
     /// Says when the lease of a holder ends, if it is longer than usual: after `--hold-at-least` the holder's process
     /// has ended, and the lock is free when its lease ends.
-    func leaseEnd(after error: LockError) async -> String {
-        let name: LockName
-        switch error {
-        case .busy(let busy, _), .timedOut(let busy, _, _): name = busy
-        default: return ""
-        }
+    private func leaseEnd(of name: LockName) async -> String {
         let usual = request.ttl ?? LockConfiguration().ttl
         guard let remaining = await statusAtHand(of: name)?.holders.compactMap(\.remaining).max(), remaining > usual
         else { return "" }

@@ -26,6 +26,8 @@ struct CommandRunner {
     let storeURL: String
     let surroundings = SurroundingHolds(.inherited)
     let heir = LockHeir()
+    /// Only of `dlock lead`.
+    let candidacy: Candidacy?
     let passwordVariables: Set<String>
     /// Whether `DLOCK_STORE` has the password in it.
     let hidesStore: Bool
@@ -72,6 +74,7 @@ struct CommandRunner {
         hidesStore = request.store == nil && choice.store.hasWrittenPassword
         passwordVariables = try request.passwordVariables
         name = request.name
+        candidacy = request.verb == .lead ? Candidacy(for: name, .inherited) : nil
         target = try RunTarget(request, service)
         let lock = service.lock(name)
         marker = try request.onceSchedule.map { schedule in
@@ -93,8 +96,7 @@ struct CommandRunner {
         do {
             end = try await work()
         } catch let error as LockError {
-            if !request.quiet || !error.isConflict { Console.error(error.description + (await leaseEnd(after: error))) }
-            end = .exited(DLockExit.code(for: error, conflict: request.conflictExitCode))
+            end = .exited(await report(error))
         } catch let error as SupersededError {
             if !request.quiet { Console.error(error.description) }
             end = .exited(request.sequence.exitCode ?? 0)
@@ -125,6 +127,7 @@ struct CommandRunner {
         switch try prepared.get() {
         case .done(let run, let leases):
             if let leases { await release(leases) }
+            if leases == nil, run.isUnderWay, await alerts(of: name) { return (.exited(DLockExit.conflict), .command) }
             return (.exited(report(run)), .command)
         case .ready(let leases, let due, let recorder): return try await run(under: leases, due, recorder)
         }
@@ -138,7 +141,11 @@ struct CommandRunner {
         let appoint: @Sendable (LeaseGroup) async -> Void = { held in
             if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }
         }
-        return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { onQueued in
+        return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { showLine in
+            let onQueued: @Sendable (LockName, Contention) -> Void = { name, contention in
+                candidacy?.queued(behind: contention.holders.first)
+                showLine(name, contention)
+            }
             switch target {
             case .locks(let group):
                 return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
@@ -159,7 +166,12 @@ struct CommandRunner {
 
     /// Runs the command until it ends, or is ended because a lease is lost.
     func supervise(_ leases: LeaseGroup) async throws -> (exit: ChildExit, wasOrdered: Bool) {
-        let watch = LossWatch(leases: leases, holdAtMost: request.holdAtMost, clock: service.clock)
+        let watch = LossWatch(
+            leases: leases,
+            holdAtMost: request.holdAtMost,
+            killAfter: request.explicitKillAfter,
+            clock: service.clock
+        )
         if let signal = request.yieldSignal { watch.passOnContention(as: signal.number) }
         let supervisor = ChildSupervisor(
             command: request.commandBytes,
@@ -170,6 +182,8 @@ struct CommandRunner {
         )
         // Marking a slot may have taken long.
         if let loss = leases.lossError { throw loss }
+        beginTerm(leases)
+        defer { candidacy?.endTerm() }
         let watching = Task { await watch.run() }
         defer { watching.cancel() }
         var offering: Task<Void, any Error>?
@@ -189,6 +203,12 @@ struct CommandRunner {
             mayContinue: { leases.state.isValid }
         )
         return (exit, watch.hasOrdered)
+    }
+
+    private func beginTerm(_ leases: LeaseGroup) {
+        guard let candidacy, let token = leases[name]?.fencingToken else { return }
+        let hasStoodBy = candidacy.beginTerm(token)
+        if hasStoodBy, !request.quiet { Console.error("now leading \"\(name)\" in term \(token)") }
     }
 
     /// Offers the resources to the waiters of their pool, once the command can be asked to yield.

@@ -19,6 +19,7 @@ struct Invocation: StoreNaming, Sendable {
     var holdAtMost: Duration?
     var yieldSignal: SignalArgument?
     var conflictExitCode = DLockExit.conflict
+    var alertAfter: Duration?
     var oncePer: Duration?
     var onceEach: CalendarPeriod?
     var zone: String?
@@ -32,6 +33,7 @@ struct Invocation: StoreNaming, Sendable {
     var ttl: Duration?
     /// `nil` for never.
     var killAfter: Duration? = .seconds(10)
+    var isKillAfterGiven = false
     var label: String?
     var quiet = false
     /// A line for the shell instead of words, as ``ForeignText``.
@@ -67,6 +69,7 @@ struct Invocation: StoreNaming, Sendable {
             throw ValidationError("--conflict-exit-code and --already-done-exit-code must be between 0 and 255")
         }
         try sequence.check(isPlain: !shared && permits == nil && !pool.isGiven && !runsOnce, rerun: rerun)
+        try checkAlert()
         try checkOnce()
         try checkPool()
         guard label.map({ $0.utf8.count <= Holder.maximumLabelLength }) ?? true else {
@@ -87,6 +90,7 @@ struct Invocation: StoreNaming, Sendable {
         }
         warnOfMissingWord()
         guard !quiet else { return }
+        warnOfShortCleanup()
         if verb == .lead { try? warnOfDefaultStore() }
         for name in [name] + also { NameArgument.warn(ofDecoded: name.text) }
         if isNameMeantAsLockFile {
@@ -98,13 +102,38 @@ struct Invocation: StoreNaming, Sendable {
             )
         }
         if let slot { NameArgument.warn(of: [slot]) }
-        if runsOnce || sequence.number != nil { try warnOfDefaultStore() }
+        if runsOnce || sequence.number != nil {
+            try warnOfDefaultStore()
+            try warnOfVolatileFolder()
+        }
         if leases.isEmpty { pool.warn(names: [name] + also) }
         if pool.isGiven, try choice.isDefault {
             Console.error(
                 "no store is named, so this pool is per user; to share it, name a server or a folder with ?group= (see 'dlock stores')"
             )
         }
+    }
+
+    /// The time of `--kill-after`, if the command line has one.
+    var explicitKillAfter: Duration? { isKillAfterGiven ? killAfter : nil }
+
+    private func warnOfShortCleanup() {
+        guard let holdAtMost, isKillAfterGiven else { return }
+        let time = LossPlan.cleanupTime(holdAtMost: holdAtMost, killAfter: killAfter)
+        if let killAfter, killAfter <= time { return }
+        Console.error(
+            """
+            warning: --kill-after does not fit into half of --hold-at-most; at that limit, KILL follows TERM after \
+            \(time.shortText)
+            """
+        )
+    }
+
+    private func warnOfVolatileFolder() throws {
+        guard try choice.isDefault else { return }
+        let folder = FileStore.defaultDirectory()
+        guard folder.hasPrefix("/run/") || folder.hasPrefix("/tmp/") else { return }
+        Console.error("a reboot can empty \(folder), and dlock then forgets what has run; name a permanent store")
     }
 
     /// Warns of the traces of an empty variable without quotes. The clear ones also count with `--quiet`: the command
@@ -144,6 +173,11 @@ struct Invocation: StoreNaming, Sendable {
     }
 
     private var runsOnce: Bool { oncePer != nil || onceEach != nil || slot != nil }
+
+    private func checkAlert() throws {
+        guard alertAfter != nil, !noWait, wait == nil else { return }
+        throw ValidationError("--alert-after needs --no-wait or --wait: only a run that gives up reports the holder")
+    }
 
     private func checkPool() throws {
         guard !pool.isGiven || also.isEmpty && !shared && permits == nil && !runsOnce else {

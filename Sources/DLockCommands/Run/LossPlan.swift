@@ -17,14 +17,23 @@ struct LossPlan: Sendable {
     private var killAt: LeaseClock.Instant?
     private let holdLimit: LeaseClock.Instant?
     private let holdWindow: Duration
+    private let cleanupTime: Duration
     private(set) var hasOrdered = false
     private var hasKilled = false
 
     /// Plans for a lease that ends at `holdLimit` at the latest, if given.
-    init(start: LeaseClock.Instant, holdLimit: LeaseClock.Instant?) {
+    init(start: LeaseClock.Instant, holdLimit: LeaseClock.Instant?, killAfter: Duration? = nil) {
         self.holdLimit = holdLimit
         holdWindow = holdLimit.map { start.duration(to: $0) } ?? .zero
+        cleanupTime = Self.cleanupTime(holdAtMost: holdWindow, killAfter: killAfter)
         planForLimit()
+    }
+
+    /// The time from TERM to KILL at `--hold-at-most`. `killAfter` extends it, if it leaves half of the time for work.
+    static func cleanupTime(holdAtMost: Duration, killAfter: Duration?) -> Duration {
+        let usual = min(grace, holdAtMost / 3) - min(margin, holdAtMost / 10)
+        guard let killAfter, killAfter <= holdAtMost / 2 else { return usual }
+        return max(usual, killAfter)
     }
 
     /// When ``orders(at:)`` wants to be asked next; `nil` if nothing is planned.
@@ -44,7 +53,8 @@ struct LossPlan: Sendable {
             killAt = nil
             planForLimit()
         case .unconfirmed(let until):
-            plan(end: min(until, holdLimit ?? until), window: max(.zero, now.duration(to: until)))
+            plan(end: until, window: max(.zero, now.duration(to: until)))
+            planForLimit()
         case .released, .lost:
             terminateAt = now
             killAt = min(killAt ?? now.advanced(by: Self.lateGrace), now.advanced(by: Self.lateGrace))
@@ -87,8 +97,13 @@ struct LossPlan: Sendable {
         return orders
     }
 
+    /// Brings the orders forward, as far as the hold limit needs it.
     private mutating func planForLimit() {
-        if let holdLimit { plan(end: holdLimit, window: holdWindow) }
+        guard let holdLimit else { return }
+        let kill = holdLimit.advanced(by: .zero - min(Self.margin, holdWindow / 10))
+        let terminate = kill.advanced(by: .zero - cleanupTime)
+        killAt = min(killAt ?? kill, kill)
+        terminateAt = min(terminateAt ?? terminate, terminate)
     }
 
     private mutating func plan(end: LeaseClock.Instant, window: Duration) {

@@ -13,11 +13,11 @@ final class LossWatch: Sendable {
     private let child = Mutex<ChildProcess?>(nil)
 
     /// Watches `leases`; the command also has to end when it has held the lock for `holdAtMost`.
-    init(leases: LeaseGroup, holdAtMost: Duration?, clock: LeaseClock) {
+    init(leases: LeaseGroup, holdAtMost: Duration?, killAfter: Duration?, clock: LeaseClock) {
         self.leases = leases
         self.clock = clock
         let now = clock.now
-        plan = Mutex(LossPlan(start: now, holdLimit: holdAtMost.map(now.advanced(by:))))
+        plan = Mutex(LossPlan(start: now, holdLimit: holdAtMost.map(now.advanced(by:)), killAfter: killAfter))
         (orders, mailbox) = AsyncStream.makeStream(of: ChildOrder.self)
     }
 

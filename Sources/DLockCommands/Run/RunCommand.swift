@@ -85,6 +85,7 @@ extension RunCommand {
 
     struct Reporting: ParsableArguments {
         @Option(.conflictExitCode) var conflictExitCode: String?
+        @Option(.alertAfter) var alertAfter: String?
         @Option(.label) var label: String?
         @Flag(.record) var record = false
     }

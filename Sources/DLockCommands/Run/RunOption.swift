@@ -35,7 +35,7 @@ extension RunOption {
     /// The options of `dlock run`.
     static let ofRun = [
         store, also, oneOf, count, pick, lease, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost,
-        yieldSignal,
+        yieldSignal, alertAfter,
         conflictExitCode, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, sequence,
         newestOnly, supersededExitCode, resetSequence, rerun, record, ttl, killAfter, label, quiet, command,
     ]
@@ -97,7 +97,7 @@ extension RunOption {
     static let holdAtMost = RunOption(
         "hold-at-most",
         value: "duration",
-        help: "Terminate the command before it has held the lock this long: first with TERM, then with KILL."
+        help: "End the command within this time: first with TERM, then with KILL. -k can move TERM earlier."
     ) { $1.holdAtMost = try DurationArgument.read($0) }
     static let yieldSignal = RunOption(
         "yield-signal",
@@ -111,6 +111,11 @@ extension RunOption {
         value: "code",
         help: "\(WaitOptions.conflictHelp) (default: 75)"
     ) { $1.conflictExitCode = try number($0) }
+    static let alertAfter = RunOption(
+        "alert-after",
+        value: "duration",
+        help: "On giving up, report a holder older than this and exit with 75, even with -q and -E."
+    ) { $1.alertAfter = try DurationArgument.read($0) }
     static let onceEach = RunOption(
         "once-each",
         value: "period",
@@ -199,7 +204,10 @@ extension RunOption {
             After a signal has ended the command, wait this long for its remaining processes, then kill them (default: 10s). \
             0 kills them at once; 'never' waits forever.
             """
-    ) { $1.killAfter = try DurationArgument.readLimit($0) }
+    ) {
+        $1.killAfter = try DurationArgument.readLimit($0)
+        $1.isKillAfterGiven = true
+    }
     static let label = RunOption(
         "label",
         value: "text",

@@ -19,7 +19,7 @@ import Testing
     func `The exit code is 128 + n for a command that signal n killed`(_ signal: Int32) async throws {
         let finished = try await tool.run("run", "x", "--", "sh", "-c", "kill -\(signal) $$")
         #expect(finished.exitCode == 128 + signal)
-        #expect(!finished.diedOfSignal)
+        #expect(finished.diedOfSignal == (signal == SIGTERM))
     }
 
     @Test func `A command that died of Ctrl-C makes dlock die of it, so that a shell's loop ends`() async throws {

@@ -55,7 +55,9 @@ import Testing
 
     @Test func `A reload on all machines leaves the candidates where they are`() async throws {
         // In sessions of their own, without a terminal; they end even if this test fails.
-        let script = "exec setsid -w timeout 100 dlock lead --restart always e -- sh -c 'echo leads; exec sleep 300'"
+        let lead = "timeout 100 dlock lead --restart always e -- sh -c 'echo leads; exec sleep 300'"
+        // Unlike a shell, setsid does not add 128 to a signal.
+        let script = #"exec setsid -w sh -c "\#(lead); exit \$?""#
         let leader = try tool.startShell(script)
         try await leader.waitForOutput("leads\n")
         let candidate = try tool.startShell(script)

@@ -29,6 +29,16 @@ import Testing
         #expect(plan.hasOrdered)
     }
 
+    @Test(arguments: [(20, 39.9), (30, 29.9), (31, 55), (1, 55), (0, 55)])
+    func `An explicit kill-after moves TERM earlier if it fits, and never KILL`(killAfter: Int, term: Double) {
+        var plan = LossPlan(start: at(0), holdLimit: at(60), killAfter: .seconds(killAfter))
+        #expect(plan.deadlines(validUntil: nil, at: at(0)) == LossPlan.Deadlines(terminate: at(term), kill: at(59.9)))
+        plan.leaseChanged(to: .unconfirmed(until: at(70)), at: at(1))
+        #expect(plan.nextWake == at(term))
+        #expect(plan.orders(at: at(term)) == [.terminate])
+        #expect(plan.nextWake == at(59.9))
+    }
+
     @Test mutating func `A state that is reported again changes nothing`() {
         plan.leaseChanged(to: .unconfirmed(until: at(9)), at: at(0))
         plan.leaseChanged(to: .unconfirmed(until: at(9)), at: at(5))

@@ -1,0 +1,52 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// `--alert-after`.
+@Suite(.timeLimit(.minutes(3))) struct AlertTests {
+    private func skip(_ tool: CommandLineTool, after limit: String, _ options: [String]) async throws -> Finished {
+        try await tool.run(["run", "-q", "-E", "0", "--alert-after", limit] + options + ["job", "--", "echo", "ran"])
+    }
+
+    private func expectAlert(_ tool: CommandLineTool, _ options: String...) async throws {
+        let overlap = try await skip(tool, after: "1h", options)
+        #expect(overlap.exitCode == 0)
+        #expect(overlap.output + overlap.errors == "")
+
+        // Kubernetes tells its time only to a second.
+        try await waitUntil("the alert") { try await skip(tool, after: "1ms", options).exitCode == 75 }
+        let alert = try await skip(tool, after: "1ms", options)
+        #expect(alert.errors.contains("stuck) for "), "\(alert)")
+        #expect(alert.errors.contains("longer than --alert-after (1 ms)"), "\(alert)")
+        #expect(alert.output == "")
+    }
+
+    @Test(arguments: TestedStore.allCases)
+    func `An overlap is silent, and an old holder is reported`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            let holder = try await tool.hold("job", "--label", "stuck")
+            try await expectAlert(tool, "--no-wait")
+            holder.signal(SIGTERM)
+            _ = try await holder.finished()
+        }
+    }
+
+    @Test(arguments: ["--exclusive", "--one-of=a", "--permits=1", "--slot=v1"])
+    func `It also counts after a timeout, in a pool, and for a slot that still runs`(_ option: String) async throws {
+        let tool = CommandLineTool()
+        let holder = try tool.start("run", option, "--label", "stuck", "job", "-c", "echo up; exec sleep 300")
+        try await holder.waitForOutput("up")
+        try await expectAlert(tool, option, "--wait=50ms")
+        holder.signal(SIGTERM)
+        _ = try await holder.finished()
+        #expect(try await skip(tool, after: "1ms", [option, "--no-wait"]).exitCode == 0)
+    }
+
+    @Test func `A run that never gives up is refused`() async throws {
+        let finished = try await skip(CommandLineTool(), after: "1h", [])
+        #expect(finished.exitCode == 64)
+        #expect(finished.errors.contains("--alert-after needs --no-wait or --wait"))
+    }
+}
