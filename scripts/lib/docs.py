@@ -1,4 +1,4 @@
-"""Checks the Markdown pages: their links lead somewhere, they are short, and error texts that they quote exist.
+"""Checks the Markdown pages: their links lead somewhere, the index lists them, and error texts that they quote exist.
 
 Prints each fault, and exits with 1 if there is one.
 """
@@ -10,8 +10,9 @@ import sys
 
 # The longest that the first page may be.
 README_LINES = 120
-# The most words, as `wc -w` counts them, that a page in docs/ or in the root may have.
-PAGE_WORDS = 2_600
+INDEX = "docs/README.md"
+# Copies of former versions name the pages of their time.
+FROZEN = ("Tests/Portable/PromiseTests/", "Tests/StoredData/")
 
 
 def tracked(*patterns: str) -> list[str]:
@@ -50,17 +51,25 @@ def unknown_errors(page: str) -> list[str]:
     """Texts in the first column of the tables that no source has."""
     sources = "\n".join(read(path) for path in tracked("Sources/*.swift"))
     quoted = [text for row in re.findall(r"^\| (`.+?) \|", page, re.MULTILINE) for text in re.findall(r"`([^`]+)`", row)]
-    return [f"docs/troubleshooting.md: no error says \"{text}\"" for text in quoted if text not in sources]
+    return [f"docs/operating/troubleshooting.md: no error says \"{text}\"" for text in quoted if text not in sources]
 
 
-def long_pages(pages: dict[str, str]) -> list[str]:
-    counts = {path: len(text.split()) for path, text in pages.items() if os.path.dirname(path) in ("", "docs")}
-    return [f"{path}: {count} words; {PAGE_WORDS} are allowed" for path, count in counts.items() if count > PAGE_WORDS]
+def broken_paths() -> list[str]:
+    """Pages that are named without a link: in messages, comments, DocC and the manual page."""
+    files = [path for path in tracked("*.swift", "*.md", "*.in", "*.py", "scripts", "Examples") if not path.startswith(FROZEN)]
+    named = [(path, page) for path in files for page in re.findall(r"(?<![\w/-])docs/[\w/-]+\.md", read(path))]
+    return [f"{path}: no page {page}" for path, page in named if not os.path.exists(page)]
+
+
+def unlisted_pages(pages: dict[str, str]) -> list[str]:
+    manual = [path.removeprefix("docs/") for path in pages if path.startswith("docs/") and path != INDEX]
+    return [f"{INDEX}: no link to {page}" for page in manual if f"]({page})" not in pages[INDEX]]
 
 
 def main() -> int:
     pages = {path: read(path) for path in tracked("*.md") if ".docc/" not in path}
-    faults = broken_links(pages) + long_pages(pages) + unknown_errors(pages["docs/troubleshooting.md"])
+    faults = broken_links(pages) + broken_paths() + unlisted_pages(pages)
+    faults += unknown_errors(pages["docs/operating/troubleshooting.md"])
     length = len(pages["README.md"].splitlines())
     if length > README_LINES:
         faults.append(f"README.md: {length} lines; {README_LINES} are allowed")

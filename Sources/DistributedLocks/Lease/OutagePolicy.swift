@@ -1,4 +1,4 @@
-/// How long each operation retries while the store is away; docs/outages.md has the table.
+/// How long each operation retries while the store is away; docs/reference/outages.md has the table.
 ///
 /// An operation retries for as long as its result matters. An acquire retries until its ``WaitLimit``, and a renewal
 /// until its lease ends. All other limits are here.

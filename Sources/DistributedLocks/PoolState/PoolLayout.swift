@@ -1,4 +1,5 @@
-/// The locks that a resource pool consists of. Their names and labels are a stored format; see docs/pool-protocol.md.
+/// The locks that a resource pool consists of. Their names and labels are a stored format; see
+/// docs/internals/pool-protocol.md.
 ///
 /// | lock | mode | purpose |
 /// |---|---|---|

@@ -3,7 +3,7 @@ extension LockService {
     private static let reportWidth = 64
 
     /// The holders, waiters and last runs of some names in the text format of Prometheus, for a `/metrics` route. Idle
-    /// names are reported, too, so that alerts have data. docs/monitoring.md lists the metrics.
+    /// names are reported, too, so that alerts have data. docs/operating/monitoring.md lists the metrics.
     ///
     /// - Throws: The errors of ``status(of:)-(LockName)`` and ``DistributedLock/lastRun()``.
     public func prometheusText(of names: [String]) async throws -> String {

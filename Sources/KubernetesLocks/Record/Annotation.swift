@@ -7,7 +7,7 @@ import NetworkSupport
     import Foundation
 #endif
 
-/// What a Lease stores of a lock. The format is in docs/kubernetes-protocol.md.
+/// What a Lease stores of a lock. The format is in docs/internals/kubernetes-protocol.md.
 struct Annotation: Hashable, Sendable {
     struct Note: Hashable, Sendable {
         let bytes: [UInt8]

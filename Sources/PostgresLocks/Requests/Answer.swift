@@ -1,7 +1,7 @@
 import DistributedLocks
 import NetworkSupport
 
-/// One line of the result of `dlock.run`. docs/postgres-schema.md lists them.
+/// One line of the result of `dlock.run`. docs/internals/postgres-schema.md lists them.
 enum Answer: Sendable {
     case granted(FencingToken)
     case queued(place: Int64, ahead: Int, Blocker, SeenHolders)

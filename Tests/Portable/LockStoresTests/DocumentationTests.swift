@@ -19,14 +19,14 @@ import Testing
     }
 
     @Test func `The tables of options are those that URLs are read by, with common rows once`() throws {
-        let text = try Self.page("docs/urls.md")
+        let text = try Self.page("docs/reference/urls.md")
         let all = try Self.servers.map(Self.rows)
         let common = all[0].filter { row in all.allSatisfy { $0.contains(row) } }
         for rows in [common] + (all + [try Self.rows(of: "kubernetes")]).map({ $0.filter { !common.contains($0) } }) {
             let table = (["| option, for example | takes | default | meaning |", "|---|---|---|---|"] + rows)
                 .joined(separator: "\n")
             let hasTable = (text + "\n").contains(table + "\n\n")
-            #expect(hasTable, "docs/urls.md should have this table:\n\(table)")
+            #expect(hasTable, "docs/reference/urls.md should have this table:\n\(table)")
         }
     }
 
@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func `The manual names every scheme and every password variable`() throws {
-        let text = try Self.page("docs/urls.md") + Self.page("docs/tls.md")
+        let text = try Self.page("docs/reference/urls.md") + Self.page("docs/operating/tls.md")
         let kinds = StoreRegistry.standard.kinds
         let words = kinds.flatMap(\.schemes).map { "`\($0):" } + StoreRegistry.standard.passwordVariables
         #expect(words.filter { !text.contains($0) } == [])

@@ -4,7 +4,7 @@ import RedisLocks
 import TestSupport
 import Testing
 
-/// The Swift code of docs/tls.md. `PasswordClosureTests` runs such closures against servers.
+/// The Swift code of docs/operating/tls.md. `PasswordClosureTests` runs such closures against servers.
 @Suite struct PasswordPageTests {
     @Test func `A store asks its closure for no password before it is used`() async throws {
         let calls = Shared(0)
@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test func `The code of the page is that of this test`() throws {
-        let page = try String(contentsOfFile: PackageRoot.path + "/docs/tls.md", encoding: .utf8)
+        let page = try String(contentsOfFile: PackageRoot.path + "/docs/operating/tls.md", encoding: .utf8)
         let source = try String(contentsOfFile: #filePath, encoding: .utf8)
         let code = page.split(separator: "\n").drop { $0 != "```swift" }.dropFirst().prefix { $0 != "```" }
         #expect(code.count == 3 && code.allSatisfy(source.contains))

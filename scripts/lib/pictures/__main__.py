@@ -10,7 +10,7 @@ import modules
 import stores
 import terminals
 
-DOCS = pathlib.Path("docs")
+DOCS = pathlib.Path("docs/pictures")
 
 
 def main() -> int:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Draws the figures that matter most, from the tables of docs/benchmarks.md."""
+"""Draws the figures that matter most, from the tables of docs/internals/benchmarks.md."""
 
 import dataclasses
 import pathlib
@@ -7,7 +7,7 @@ import re
 
 from svg import WIDTH, Picture
 
-PAGE = pathlib.Path("docs/benchmarks.md")
+PAGE = pathlib.Path("docs/internals/benchmarks.md")
 LABEL, BAR, ROW = 190, 520, 24
 # Figures of single requests are limits and no locks, and the second form of `dlock` is for stores of one's own.
 REDIS_LOCKS = ("python-redis-lock", "redis-py, threads", "Deno script")

@@ -10,7 +10,7 @@ import Testing
     }
 
     @Test func `The table in the documentation is the one that the tests follow`() throws {
-        let page = try String(contentsOfFile: "\(PackageRoot.path)/docs/architecture.md", encoding: .utf8)
+        let page = try String(contentsOfFile: "\(PackageRoot.path)/docs/internals/architecture.md", encoding: .utf8)
         let rows = Scenario.allCases.map { scenario in
             "| " + ([scenario.rawValue] + TestedStore.servers.map { cell(scenario, $0) }).joined(separator: " | ")
                 + " |\n"

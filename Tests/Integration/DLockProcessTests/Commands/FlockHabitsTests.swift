@@ -3,7 +3,7 @@ import Testing
 
 @testable import ServerSupport
 
-/// The command lines of users of flock(1), as docs/migrating.md promises them.
+/// The command lines of users of flock(1), as docs/guides/migrating.md promises them.
 @Suite(.timeLimit(.minutes(2))) struct FlockHabitsTests {
     private let tool = CommandLineTool()
 

@@ -62,7 +62,7 @@ import Testing
     func `The first renewal is in time while new standbys arrive`(gap: Int) {
         for seed in Self.seeds {
             var conditions = conditions(for: .seconds(30), isMutating: true)
-            // So the order is not checked. docs/kubernetes.md states that limit.
+            // So the order is not checked. docs/stores/kubernetes.md states that limit.
             conditions.troubles = ["new waiters that miss their first heartbeat"]
             let simulation = KubernetesSimulation(script: conditions, seed: seed * 4)
             for number in 0...5 {

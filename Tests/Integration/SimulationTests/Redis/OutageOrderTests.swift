@@ -77,7 +77,7 @@ import Testing
             let simulation = simulation(seed: seed)
             let lease = simulation.conditions.leaseTime
             let start = simulation.time(.seconds(5) ... .seconds(5) + lease)
-            // In a shorter stall not every waiter misses a heartbeat. docs/outages.md states that limit.
+            // In a shorter stall not every waiter misses a heartbeat. docs/reference/outages.md states that limit.
             let shortest = outage == .stall ? lease / 2 : .milliseconds(100)
             let time = simulation.time(shortest...lease * 2)
             for number in 0...Self.waiters {

@@ -1,8 +1,8 @@
 import DistributedLocks
 import Testing
 
-/// The Swift code of README.md and docs/library.md is here once more, line by line, so that it is compiled and run; a
-/// test compares them.
+/// The Swift code of README.md and docs/start/library.md is here once more, line by line, so that it is compiled and
+/// run; a test compares them.
 @Suite struct ReadmeTests {
     private func report() async throws -> String { "written" }
 
@@ -10,7 +10,7 @@ import Testing
 
     private func schedule(term: FencingToken) async throws {}
 
-    /// The program of docs/library.md, which holds its lock for a while: only compiled.
+    /// The program of docs/start/library.md, which holds its lock for a while: only compiled.
     private func program() async throws {
         let locks = LockService(try FileStore(directory: FileStore.defaultDirectory()))
 
@@ -86,7 +86,7 @@ import Testing
         #expect(trained > FencingToken(rawValue: 0))
     }
 
-    @Test(arguments: [("README.md", 6), ("docs/library.md", 30)])
+    @Test(arguments: [("README.md", 6), ("docs/start/library.md", 30)])
     func `The code of a page is that of these tests`(_ page: String, _ lines: Int) throws {
         #expect(try DocumentedCode.compare(page, with: #filePath) >= lines)
     }

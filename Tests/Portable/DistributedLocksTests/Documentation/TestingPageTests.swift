@@ -2,7 +2,7 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// The Swift code of docs/testing.md is here once more, line by line; a test compares the two.
+/// The Swift code of docs/guides/testing.md is here once more, line by line; a test compares the two.
 @Suite struct TestingPageTests {
     private func send() async throws {}
 
@@ -44,6 +44,6 @@ import Testing
     }
 
     @Test func `The code of the page is that of these tests`() throws {
-        #expect(try DocumentedCode.compare("docs/testing.md", with: #filePath) >= 18)
+        #expect(try DocumentedCode.compare("docs/guides/testing.md", with: #filePath) >= 18)
     }
 }

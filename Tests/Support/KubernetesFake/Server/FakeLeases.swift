@@ -39,7 +39,7 @@ struct FakeLeases {
     }
 
     /// Undoes the last changes, as a restore of etcd does. Versions go back, but no Lease gets the same one twice:
-    /// docs/kubernetes.md states that limit.
+    /// docs/stores/kubernetes.md states that limit.
     mutating func restore(before count: Int) {
         objects = objects(before: count)
         version = version - UInt64(min(count, history.count)) * Self.versionStep + 1

@@ -133,9 +133,9 @@ final class RedisChecker: SimulationChecker {
         }
     }
 
-    /// The limit that docs/redis-cluster.md states: a connection that its client has left delivers a request after the
-    /// slot has come back to its node. The client had no reason to connect there again, and so has not ended that
-    /// connection.
+    /// The limit that docs/stores/redis-cluster.md states: a connection that its client has left delivers a request
+    /// after the slot has come back to its node. The client had no reason to connect there again, and so has not ended
+    /// that connection.
     private func noteLateRequest(_ words: [[UInt8]], _ connection: FakeConnection) {
         guard connection.number <= simulation.redis.cluster.arrivals[FakeCluster.quarter(of: words[3])],
             !simulation.storeProcesses.contains(where: { $0.links.contains { $0.connection == connection.number } })

@@ -38,8 +38,8 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     /// A clock that is set back makes all leases so much longer.
     override var aftermath: Duration { .microseconds(-redis.instances[0].clockError) + migrationDelay }
 
-    /// As docs/redis-restarts.md asks: after a loss of data, an operator waits for the grace before finishing the move
-    /// of a slot. Its mark may be on the other node.
+    /// As docs/stores/redis-restarts.md asks: after a loss of data, an operator waits for the grace before finishing
+    /// the move of a slot. Its mark may be on the other node.
     var migrationDelay: Duration {
         guard redis.cluster.migration != nil, let grace = conditions.restartGrace,
             let loss = checker.lastEmptying, loss >= migrationStart

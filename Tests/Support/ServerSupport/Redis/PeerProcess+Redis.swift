@@ -12,7 +12,7 @@ extension PeerProcess {
         case pythonRedisLock = "pythonredislock.py"
         /// `SET NX PX` and a script, in TypeScript.
         case classic = "classic.ts"
-        /// The example of `docs/redis-protocol.md`, which stands in the queue with our clients.
+        /// The example of `docs/internals/redis-protocol.md`, which stands in the queue with our clients.
         case queueing = "queueing.py"
 
         /// Those that know the key of the lock, and nothing of its queue.

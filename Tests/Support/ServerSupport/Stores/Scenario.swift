@@ -1,5 +1,5 @@
-/// The faults that every store has to survive; `AllStoresTests/Faults` has their tests, and docs/architecture.md the
-/// table. This file is the one place that exempts a store from a scenario.
+/// The faults that every store has to survive; `AllStoresTests/Faults` has their tests, and
+/// docs/internals/architecture.md the table. This file is the one place that exempts a store from a scenario.
 enum Scenario: String, CaseIterable, Sendable {
     case lostReplies = "lost and late requests and replies"
     case cancellation = "cancellation at each request"

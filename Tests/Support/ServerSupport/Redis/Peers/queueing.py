@@ -1,4 +1,4 @@
-"""The client that docs/redis-protocol.md has as an example: it stands in the queue with ours."""
+"""The client that docs/internals/redis-protocol.md has as an example: it stands in the queue with ours."""
 
 import sys
 from pathlib import Path
