@@ -9,7 +9,8 @@ struct HolderAlert: CustomStringConvertible {
 
     /// About the oldest holder; `nil` if none is known to be older than `limit`.
     init?(_ name: LockName, holders: [Holder], limit: Duration, at now: UnixTime) {
-        let ages = holders.map { (holder: $0, age: $0.timeHeld(at: now) ?? .zero) }
+        // ZooKeeper stores only the time of the request.
+        let ages = holders.map { (holder: $0, age: $0.timeHeld(at: now) ?? $0.timeWaited(at: now) ?? .zero) }
         guard let oldest = ages.max(by: { $0.age < $1.age }), oldest.age > limit else { return nil }
         self.name = name
         self.limit = limit

@@ -43,7 +43,7 @@ import Testing
 
         standby.signal(SIGTERM)
         #expect(try await standby.finished().diedOfSignal)
-        manager.signal(SIGTERM)
+        manager.signal(SIGKILL)
         for process in [first, second, manager] { _ = try await process.finished() }
     }
 }
