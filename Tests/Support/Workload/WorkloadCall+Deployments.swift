@@ -15,16 +15,30 @@ extension WorkloadCall {
         }
     }
 
+    /// When a write to the history that begins now times out.
+    private func recordDeadline(of lease: Lease) -> LeaseClock.Instant {
+        let now = service.clock.now
+        let longest = Duration.seconds(5)
+        let half = lease.validUntil.map { now.duration(to: $0) / 2 }
+        return now.advanced(by: min(longest, half ?? longest))
+    }
+
     func recordWork() async throws {
         let locks = try service.readWriteLock("audit")
         let isShared = workload.capabilities.modes.contains(.shared) && draw(2) == 0
         try await (isShared ? locks.read : locks.write).withLock(timeout: timeout) { [self] lease in
-            try await service.record(lease) { try await body([lease]) }
+            let writeDeadline = try await service.record(lease) {
+                try await body([lease])
+                return recordDeadline(of: lease)
+            }
+            // Several readers queue for one history, which can take longer than a short lease allows.
+            let hasTimedOut = isShared && writeDeadline <= service.clock.now
             let records = try await service.history(of: "audit")
             let own = records.filter { $0.token == lease.fencingToken }.map(\.outcome)
             guard lease.state.isValid else { return }
             let isComplete = own == [.ended(code: 0)] || own.isEmpty && lease.mode == .shared && records.count == 10
-            let isPossible = isComplete || !workload.settings.isHealthy && own.count <= 1
+            let isPossible =
+                isComplete || hasTimedOut && own == [.running] || !workload.settings.isHealthy && own.count <= 1
             if !isPossible, !workload.isClosing { violate("its own records are \(own) in \(records)") }
         }
     }

@@ -28,6 +28,14 @@ import Testing
         await RedisSimulation.expectPromises(in: 92_075..<92_076)
     }
 
+    @Test func `Waiters are served in time after a slot has moved slowly`() async {
+        await RedisSimulation.expectPromises(in: 63_957..<63_958)
+    }
+
+    @Test func `A reader goes on when its write to a busy history times out`() async {
+        await RedisSimulation.expectPromises(in: 32_055..<32_056)
+    }
+
     @Test func `The requests of bursts travel in batches`() {
         let runs = (0..<24 as Range<UInt64>).map { RedisSimulation(seed: $0) }.filter(\.conditions.hasBursts)
         for simulation in runs { simulation.run() }

@@ -47,6 +47,14 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
         return max(grace - .nanoseconds(now - loss), .zero)
     }
 
+    /// A half-moved slot refuses requests. So if its move outlasts the storm, the faults end with it.
+    func slotHasMoved() {
+        note("the slot has moved")
+        guard isCalm else { return }
+        let end = storeProcesses.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
+        checker.faultsEnd(at: end + aftermath.nanoseconds)
+    }
+
     /// Long ones are renewed several times.
     override func longestHold() -> Duration {
         let ttl = conditions.leaseTime

@@ -94,7 +94,7 @@ struct TopologyChaos {
     }
 
     private func goOnMigrating(pace: Duration) {
-        guard redis.cluster.migration != nil else { return simulation.note("the slot has moved") }
+        guard redis.cluster.migration != nil else { return simulation.slotHasMoved() }
         simulation.after(simulation.time(pace / 4...pace)) {
             if simulation.migrationDelay == .zero { redis.migrateKey() }
             goOnMigrating(pace: pace)
