@@ -50,9 +50,7 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     /// A half-moved slot refuses requests. So if its move outlasts the storm, the faults end with it.
     func slotHasMoved() {
         note("the slot has moved")
-        guard isCalm else { return }
-        let end = storeProcesses.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
-        checker.faultsEnd(at: end + aftermath.nanoseconds)
+        if isCalm { recordEndOfFaults() }
     }
 
     /// Long ones are renewed several times.

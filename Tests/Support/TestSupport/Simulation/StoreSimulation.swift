@@ -102,9 +102,7 @@ open class StoreSimulation: NetworkSimulation {
         isCalm = true
         repair()
         for foreigner in foreigners { foreigner.leave() }
-        // Processes that stand still, or are cut off, go on in their own time.
-        let end = living.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
-        checker.faultsEnd(at: end + aftermath.nanoseconds)
+        recordEndOfFaults()
         for user in users { user.endSoon() }
         for process in storeProcesses { process.workload.shutDown() }
         after(settings.livenessLimit) { self.checker.livenessLimitReached() }
@@ -130,6 +128,12 @@ extension StoreSimulation {
     package var living: [StoreProcess] { storeProcesses.filter { !$0.isDead && !$0.isStoreClosed } }
 
     func add(_ user: SimulatedUser) { users.append(user) }
+
+    package func recordEndOfFaults() {
+        // Processes that stand still, or are cut off, go on in their own time.
+        let end = living.flatMap { $0.blockedUntil + [$0.pausedUntil] }.reduce(now, max)
+        checker.faultsEnd(at: end + aftermath.nanoseconds)
+    }
 
     /// Has faults of each kind happen again and again, until it is calm.
     package func plan<Trouble: SimulatedTrouble>(_ make: @escaping (Trouble) -> Void) {
