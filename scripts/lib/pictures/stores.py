@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Draws which store to take: three questions, and four answers."""
+"""Draws which store to take: four questions, and five answers."""
 
 from svg import WIDTH, Picture
 
@@ -8,22 +8,24 @@ MIDDLE = 20 + QUESTION_WIDTH / 2
 
 
 def draw() -> Picture:
-    picture = Picture("Which store to take: files on one machine, a server on several", 3 * STEP + HEIGHT + 40)
-    top, second, middle, bottom = (20 + row * STEP for row in range(4))
+    picture = Picture("Which store to take: files on one machine, a server on several", 4 * STEP + HEIGHT + 40)
+    top, second, third, fourth, bottom = (20 + row * STEP for row in range(5))
     question(picture, top, "Do all programs run on one machine?")
     question(picture, second, "Do the locks protect data in PostgreSQL?")
-    question(picture, middle, "Must every lock survive the loss of a server?")
+    question(picture, third, "Only a few leaders and jobs, on Kubernetes?")
+    question(picture, fourth, "Must every lock survive the loss of a server?")
     answer(picture, top, "files", "file:///var/lock/app", "no server to run")
     answer(picture, second, "PostgreSQL", "postgres://app@db1/shop", "a guard in your transaction")
-    answer(picture, middle, "Redis or Valkey", "redis://db1", "the fastest server")
+    answer(picture, third, "Kubernetes", "kubernetes://shop", "no further server to run")
+    answer(picture, fourth, "Redis or Valkey", "redis://db1", "the fastest server")
     answer(picture, bottom, "ZooKeeper", "zookeeper://zk1,zk2,zk3/locks", "three servers, of which one may fail")
 
     right, left = 20 + QUESTION_WIDTH, ANSWER_LEFT - 2
-    for y in (top, second):
+    for y in (top, second, third):
         way(picture, "yes", (right, y + HEIGHT / 2), (left, y + HEIGHT / 2))
         way(picture, "no", (MIDDLE, y + HEIGHT), (MIDDLE, y + STEP - 2))
-    way(picture, "no", (right, middle + HEIGHT / 2), (left, middle + HEIGHT / 2))
-    way(picture, "yes", (MIDDLE, middle + HEIGHT), (MIDDLE, bottom + HEIGHT / 2), (left, bottom + HEIGHT / 2))
+    way(picture, "no", (right, fourth + HEIGHT / 2), (left, fourth + HEIGHT / 2))
+    way(picture, "yes", (MIDDLE, fourth + HEIGHT), (MIDDLE, bottom + HEIGHT / 2), (left, bottom + HEIGHT / 2))
     return picture
 
 
