@@ -19,7 +19,7 @@ NAMES = {"**dlock**": "dlock", "Deno script": "SET NX script, Deno"}
 class Panel:
     title: str
     table: str
-    """How the title of the table begins."""
+    """How the title of the table begins. The first such table of the section is drawn."""
     column: str
 
 
@@ -31,7 +31,7 @@ class Chart:
 
 
 PANELS = (
-    Panel("Ten clients want one lock: hand-overs per second", "Contended", "10"),
+    Panel("Ten clients want one lock: hand-overs per second", "Contended", "10 clients"),
     Panel("One client takes 64 different locks at a time: locks per second", "Uncontended", "64 names at a time, per second"),
 )
 REDIS = Chart("Redis", r"`redis-server` \(([\d.]+)")
@@ -39,13 +39,13 @@ ZOOKEEPER = Chart("ZooKeeper", r"ZooKeeper ([\d.]+)")
 
 
 def figures(section: str, panel: Panel) -> dict[str, float]:
-    """One column of a table: the figure of each lock, the best first. Where a cell has a latency too, the rate stands behind it."""
+    """One column of a table: the figure of each lock, the best first."""
     found = re.search(rf"^\*\*{panel.table}.*\n\n((?:\|.*\n)+)", section, re.MULTILINE)
     if not found:
         raise SystemExit(f"{PAGE}: no table {panel.table}")
     rows = [[cell.strip() for cell in row.strip("|").split(" | ")] for row in found.group(1).splitlines()]
     column = rows[0].index(panel.column)
-    rates = [(row[0], float(row[column].split()[-1].replace(",", ""))) for row in rows[2:] if row[0] in LOCKS]
+    rates = [(row[0], float(row[column].replace(",", ""))) for row in rows[2:] if row[0] in LOCKS]
     return dict(sorted(rates, key=lambda entry: -entry[1]))
 
 
