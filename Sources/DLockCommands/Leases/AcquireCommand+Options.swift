@@ -16,6 +16,7 @@ extension AcquireCommand {
         var shared = false
         @Option(help: ArgumentHelp(RunOption.permits.help, valueName: "number"))
         var permits: Int?
+        @Flag(.next) var next = false
         @Option(.also) var also: [String] = []
 
         var isExclusive: Bool { !shared && permits == nil }

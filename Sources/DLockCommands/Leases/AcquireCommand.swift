@@ -42,7 +42,7 @@ struct AcquireCommand: AsyncParsableCommand {
             throw ValidationError("--one-of cannot be combined with --also, --shared or --permits")
         }
         try pool.check(lock.lockName)
-        try order.check(isPlain: kind.isExclusive && !pool.isGiven, rerun: sequenceOptions.rerun)
+        try order.check(isPlain: kind.isExclusive && !pool.isGiven, rerun: sequenceOptions.rerun, goesNext: kind.next)
         guard !sequenceOptions.rerun || order.number != nil else { throw ValidationError("--rerun needs --sequence") }
     }
 
@@ -81,7 +81,7 @@ struct AcquireCommand: AsyncParsableCommand {
         let names = try ([lock.name] + kind.also).map(NameArgument.lockName)
         try service.check(ttl: ttl)
         // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
-        let options = LockOptions(ttl: min(ttl, LockConfiguration().ttl))
+        let options = LockOptions(ttl: min(ttl, LockConfiguration().ttl), goesNext: kind.next)
         if !waiting.quiet { pool.warn(names: names) }
         let heir = LockHeir()
         defer { heir.dismiss() }

@@ -56,7 +56,7 @@ struct PoolArguments: Sendable {
             guard let pool = PoolLocks.pool(of: name) else { continue }
             Console.error(
                 printable(
-                    "warning: a drain of the pool \"\(pool.name)\" does not wait for \"\(name)\"; use --one-of \(pool.resource) \(pool.name)"
+                    "warning: a drain of the pool \"\(pool.name)\" does not wait for \"\(name)\"; use --next --one-of \(pool.resource) \(pool.name)"
                 )
             )
         }

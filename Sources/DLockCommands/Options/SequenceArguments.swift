@@ -19,7 +19,8 @@ struct SequenceArguments: Sendable {
     }
 
     /// `isPlain` says whether the request is for an exclusive lock, and runs each time.
-    func check(isPlain: Bool, rerun: Bool) throws {
+    func check(isPlain: Bool, rerun: Bool, goesNext: Bool) throws {
+        guard !(goesNext && newestOnly) else { throw ValidationError("--next and --newest-only contradict each other") }
         guard number != nil else {
             guard newestOnly || reset || exitCode != nil else { return }
             throw ValidationError("--newest-only, --reset-sequence and --superseded-exit-code need --sequence")

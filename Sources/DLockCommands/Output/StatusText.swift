@@ -22,11 +22,12 @@ struct StatusText {
         }
         let waiters = status.waiters.enumerated().map { place, waiter in
             let age = age(waiter.holder.timeWaited(at: now))
+            let urgency = waiter.holder.goesNext ? ", with --next" : ""
             return line(
                 "  \(style.dim("waiting:")) ",
                 waiter,
                 age,
-                end: "\(wish(of: waiter)), \(place == 0 ? "next" : "\(place) ahead")"
+                end: "\(wish(of: waiter))\(urgency), \(place == 0 ? "next" : "\(place) ahead")"
             )
         }
         return ["\(name): \(state)"] + holders + waiters

@@ -12,6 +12,7 @@ struct Invocation: StoreNaming, Sendable {
     var leases: [DetachedLease] = []
     var wait: Duration?
     var noWait = false
+    var goesNext = false
     var shared = false
     var exclusive = false
     var permits: Int?
@@ -68,7 +69,11 @@ struct Invocation: StoreNaming, Sendable {
         guard (0...255).contains(conflictExitCode), (0...255).contains(alreadyDoneExitCode) else {
             throw ValidationError("--conflict-exit-code and --already-done-exit-code must be between 0 and 255")
         }
-        try sequence.check(isPlain: !shared && permits == nil && !pool.isGiven && !runsOnce, rerun: rerun)
+        try sequence.check(
+            isPlain: !shared && permits == nil && !pool.isGiven && !runsOnce,
+            rerun: rerun,
+            goesNext: goesNext
+        )
         try checkAlert()
         try checkOnce()
         try checkPool()

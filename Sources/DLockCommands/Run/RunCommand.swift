@@ -19,8 +19,8 @@ struct RunCommand: ParsableCommand {
             dlock waits in a queue for the lock, and runs the command with the same terminal, signals and exit code as without \
             dlock. It sets DLOCK_NAME to the name, and DLOCK_TOKEN to the fencing token.
 
-            If the lock is lost, dlock terminates the command and exits with 80. It does so before the lease expires; after a \
-            forced release, the next holder may already run.
+            If the lock is lost, dlock terminates the command and exits with 80. It does so before the lease expires. After a \
+            forced release the next holder may overlap.
             """
     )
 
@@ -48,6 +48,7 @@ extension RunCommand {
         @Flag(.exclusive) var exclusive = false
         @Flag(.shared) var shared = false
         @Option(.permits) var permits: String?
+        @Flag(.next) var next = false
         @Option(.also) var also: [String] = []
         @Option(.lease) var lease: [String] = []
     }

@@ -35,7 +35,7 @@ extension RunOption {
     /// The options of `dlock run`.
     static let ofRun = [
         store, also, oneOf, count, pick, lease, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost,
-        yieldSignal, alertAfter,
+        yieldSignal, alertAfter, next,
         conflictExitCode, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, sequence,
         newestOnly, supersededExitCode, resetSequence, rerun, record, ttl, killAfter, label, quiet, command,
     ]
@@ -48,7 +48,7 @@ extension RunOption {
     static let also = RunOption(
         "also",
         value: "name",
-        help: "Hold this lock too: dlock acquires all locks or none. Repeatable."
+        help: "Hold this lock too, all or none. Repeatable."
     ) {
         $1.also.append(try NameArgument.lockName($0))
     }
@@ -78,6 +78,10 @@ extension RunOption {
         $1.wait = try DurationArgument.read($0)
     }
     static let noWait = RunOption("no-wait", "n", help: WaitOptions.noWaitHelp) { $1.noWait = true }
+    static let next = RunOption(
+        "next",
+        help: "Wait ahead of all ordinary waiters. In files and ZooKeeper only with --one-of and one resource."
+    ) { $1.goesNext = true }
     static let shared = RunOption("shared", "s", help: "Share the lock with other commands that use --shared.") {
         $1.shared = true
     }
@@ -146,12 +150,12 @@ extension RunOption {
     ) { $1.slot = $0 }
     static let atLeastOnce = RunOption(
         "at-least-once",
-        help: "When running once: retry a run that has failed or was interrupted."
+        help: "Retry a run that has failed or was interrupted."
     ) { $1.atLeastOnce = true }
     static let alreadyDoneExitCode = RunOption(
         "already-done-exit-code",
         value: "code",
-        help: "Exit with this code if the command has already run. (default: 0)"
+        help: "The exit code if it has already run. (default: 0)"
     ) { $1.alreadyDoneExitCode = try number($0) }
     static let waitForEnd = RunOption(
         "wait-for-end",

@@ -13,7 +13,7 @@ enum RunTarget: Sendable {
 
     init(_ request: Invocation, _ service: LockService) throws {
         // Not holdAtMost: the lock must not go to another holder before the command has ended, however late that is.
-        let options = LockOptions(holdAtLeast: request.holdAtLeast)
+        let options = LockOptions(holdAtLeast: request.holdAtLeast, goesNext: request.goesNext)
         if !request.leases.isEmpty {
             self = .leases(request.leases.map { $0.lasting(request.ttl ?? $0.ttl) })
         } else if request.pool.isGiven {

@@ -51,6 +51,13 @@ public struct LockOptions: Hashable, Sendable {
     /// request in progress should.
     public var cancelsWaitOnShutdown: Bool
 
+    /// Whether the request waits ahead of all ordinary waiters; off by default. Several such requests are served in
+    /// order. It never interrupts a holder. A steady stream of them starves the other waiters.
+    ///
+    /// In a pool it works on every store, for a list of exactly one resource. Other locks need memory, Redis,
+    /// PostgreSQL or Kubernetes; elsewhere they throw ``LockError/unsupported(store:feature:)``.
+    public var goesNext: Bool
+
     /// Describes how to hold a lock.
     public init(
         ttl: Duration? = nil,
@@ -59,7 +66,8 @@ public struct LockOptions: Hashable, Sendable {
         reentrant: Bool = false,
         label: String? = nil,
         yieldsInDeadlock: Bool = false,
-        cancelsWaitOnShutdown: Bool = false
+        cancelsWaitOnShutdown: Bool = false,
+        goesNext: Bool = false
     ) {
         self.ttl = ttl
         self.holdAtLeast = holdAtLeast
@@ -68,5 +76,6 @@ public struct LockOptions: Hashable, Sendable {
         self.label = label
         self.yieldsInDeadlock = yieldsInDeadlock
         self.cancelsWaitOnShutdown = cancelsWaitOnShutdown
+        self.goesNext = goesNext
     }
 }

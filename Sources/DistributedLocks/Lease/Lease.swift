@@ -58,7 +58,7 @@ public final class Lease: Sendable {
     package var storeToken: FencingToken { record.token.lowered(by: keeper.configuration.tokenOffset) }
 
     /// The holder, as other clients see it.
-    public var holder: Holder { record.requester.holder.withSequence }
+    public var holder: Holder { record.requester.holder.decoded }
 
     /// Whether the lease may be relied on at this moment, by the clock.
     public var state: LeaseState {

@@ -62,7 +62,7 @@ final class LeaseKeeper: Sendable {
         self.configuration = configuration
         capabilities = store.capabilities
         clock = store.clock
-        defaultTerms = LockTerms(LockOptions(), configuration, lifetime: capabilities.lifetime)
+        defaultTerms = LockTerms(LockOptions(), configuration, capabilities)
         releases = BackgroundTasks(executor: store.executor)
         renewals = BackgroundTasks(executor: store.executor)
         interruption = Interruption(executor: configuration.taskExecutor)
@@ -98,7 +98,7 @@ final class LeaseKeeper: Sendable {
 
     func terms(for options: LockOptions) -> LockTerms {
         if options == defaultTerms.options { return defaultTerms }
-        return LockTerms(options, configuration, lifetime: capabilities.lifetime)
+        return LockTerms(options, configuration, capabilities)
     }
 
     /// Makes a lease of a grant, and keeps it. `token` is the one that the user sees.

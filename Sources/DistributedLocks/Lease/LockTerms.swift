@@ -6,12 +6,14 @@ final class LockTerms: Sendable {
     let identity: Requester.Identity
     let pace: RenewalPace
 
-    init(_ options: LockOptions, _ configuration: LockConfiguration, lifetime: StoreCapabilities.Lifetime) {
+    init(_ options: LockOptions, _ configuration: LockConfiguration, _ capabilities: StoreCapabilities) {
         var holder = configuration.holder
         if let label = options.label { holder.label = label }
+        holder.goesNext = options.goesNext
+        if options.goesNext { holder.label = NextLabel.text(holder.label, limit: capabilities.maximumLabelLength) }
         self.options = options
         ttl = options.ttl ?? configuration.ttl
         identity = Requester.Identity(holder)
-        pace = RenewalPace(ttl: lifetime.renewed(ttl))
+        pace = RenewalPace(ttl: capabilities.lifetime.renewed(ttl))
     }
 }

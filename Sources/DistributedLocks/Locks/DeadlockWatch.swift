@@ -133,7 +133,7 @@ final class DeadlockWatch: Sendable {
             if let other = others.waiters.first(where: { $0.isInside(holders) }) {
                 let mine = status.waiters.first { $0.isInside(held.map(\.owner)) }
                 return Finding(
-                    deadlock: Contention.Deadlock(name: own.name, holder: other.holder.withSequence),
+                    deadlock: Contention.Deadlock(name: own.name, holder: other.holder.decoded),
                     isYounger: mine.map { other.age < $0.age } ?? false,
                     holders: status.holders.map(\.holder)
                 )
@@ -161,7 +161,7 @@ final class DeadlockWatch: Sendable {
         // A task that waits for its own plain lock gets another warning.
         guard let other = others.first(where: graph.isNested) ?? (list == nil ? nil : mine) else { return nil }
         return Finding(
-            deadlock: Contention.Deadlock(name: other.name, holder: other.claim.holder.withSequence),
+            deadlock: Contention.Deadlock(name: other.name, holder: other.claim.holder.decoded),
             isYounger: !stuck.contains { mine.claim.age < $0.claim.age && graph.isNested($0) },
             holders: locks[0].holders.map(\.holder)
         )

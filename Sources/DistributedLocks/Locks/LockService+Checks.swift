@@ -5,6 +5,13 @@ extension LockService {
         guard hasAllModes || keeper.capabilities.modes.contains(lock.mode.kind) else {
             throw .unsupported(store: store.label, feature: lock.mode.kind.featureName)
         }
+        if lock.options.goesNext, !keeper.capabilities.supportsNext {
+            throw .unsupported(
+                store: store.label,
+                feature:
+                    "going next (--next) outside a pool; use a pool of one resource, Redis, PostgreSQL or Kubernetes"
+            )
+        }
         try check(ttl: lock.terms.ttl)
         let longest = keeper.capabilities.maximumLabelLength
         if let label = lock.terms.identity.holder.label, label.utf8.count > longest {

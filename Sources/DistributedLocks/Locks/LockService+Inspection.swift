@@ -32,7 +32,7 @@ extension LockService {
     func forUsers(_ status: LockStatus) -> LockStatus {
         func show(_ participant: LockStatus.Participant) -> LockStatus.Participant {
             var shown = participant
-            shown.holder = participant.holder.withSequence
+            shown.holder = participant.holder.decoded
             shown.token = participant.token?.raised(by: configuration.tokenOffset)
             return shown
         }

@@ -32,9 +32,13 @@ extension MemoryStore {
             return .granted(hold(claim, token, at: place, ttl: request.ttl, &record, &step))
         case .refused(let ahead):
             return .refused(try record.queue.contention(ahead: ahead))
-        case .queued(let place, let ahead):
+        case .queued(let place, var ahead):
             let slot = WaitSlot<Grant>()
             step.state.claims.enter(claim, at: place, .waiting(slot))
+            if request.requester.goesNext {
+                ahead = try record.queue.moveLastWaiterAhead()
+                try record.queue.promote(step.context, &step.news)
+            }
             return .waiting(slot, try record.queue.contention(ahead: ahead))
         }
     }

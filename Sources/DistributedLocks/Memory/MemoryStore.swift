@@ -99,7 +99,7 @@ public final class MemoryStore: LockStore, Interruptible, PromptReleasing {
             changesModes: true,
             signalsChanges: true,
             maximumLabelLength: Holder.maximumLabelLength
-        )
+        ).supportingNext()
         timers = TimerQueue(clock: clock)
         timers.deliver(to: { [weak self] due in self?.reached(due) })
     }

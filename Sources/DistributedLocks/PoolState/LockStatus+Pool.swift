@@ -27,16 +27,11 @@ extension LockStatus {
             )
             return participant
         }
+        let shown = queued.map(\.asPoolWaiter)
         // A claim on the name itself that waits for the pool to drain comes first.
-        pool.waiters =
-            waiters.filter { !$0.hasPoolLabel }
-            + queued.map { participant in
-                let ticket = participant.poolTicket
-                var waiter = Participant(holder: participant.holder, mode: participant.mode, owner: participant.owner)
-                (waiter.holder.heldSince, waiter.holder.label) = (nil, ticket.label)
-                (waiter.wantedCount, waiter.wantedResources) = (ticket.count, ticket.list?.map(\.text))
-                return waiter
-            }
+        pool.waiters = waiters.filter { !$0.hasPoolLabel }
+        pool.waiters += shown.filter(\.holder.goesNext)
+        pool.waiters += shown.filter { !$0.holder.goesNext }
         return pool
     }
 
@@ -73,6 +68,17 @@ extension LockStatus {
 }
 
 extension LockStatus.Participant {
+    fileprivate var asPoolWaiter: Self {
+        let ticket = poolTicket
+        var waiter = Self(holder: holder, mode: mode, owner: owner)
+        waiter.holder.heldSince = nil
+        waiter.holder.label = ticket.label
+        waiter.holder.goesNext = ticket.goesNext
+        waiter.wantedCount = ticket.count
+        waiter.wantedResources = ticket.list?.map(\.text)
+        return waiter
+    }
+
     fileprivate var hasPoolLabel: Bool { poolEntry != nil || PoolTicket(of: holder) != nil }
 
     /// Whether the claim is inside one of the owners with these lower halves.

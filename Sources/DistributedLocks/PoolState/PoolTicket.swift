@@ -4,6 +4,8 @@ struct PoolTicket: Hashable, Sendable {
     /// `nil` if it is unknown: the waiter is of 0.2.0, or its list is too long for a label.
     var list: [ResourceName]?
     var label: String?
+    /// Stored as a ``NextLabel``.
+    var goesNext = false
 }
 
 extension PoolTicket {
@@ -13,6 +15,7 @@ extension PoolTicket {
 
     /// Reads the label of a waiter; `nil` if it is no ticket.
     init?(of holder: Holder) {
+        let holder = NextLabel.decode(holder)
         guard let text = holder.label?.utf8, text.starts(with: Self.word.utf8) else { return nil }
         let comma = UInt8(ascii: ",")
         let words = Array(text.dropFirst(Self.word.utf8.count)).split(separator: UInt8(ascii: " "), maxSplits: 1)
@@ -27,17 +30,25 @@ extension PoolTicket {
         self.init(
             count: Int(count),
             list: list.isEmpty ? nil : list,
-            label: label.isEmpty ? nil : String(decoding: label, as: UTF8.self)
+            label: label.isEmpty ? nil : String(decoding: label, as: UTF8.self),
+            goesNext: holder.goesNext
         )
     }
 
     /// The label, of at most `limit` bytes.
     func text(limit: Int) -> String {
-        let (start, list) = ("\(Self.word)\(count) ", list ?? [])
-        let room = limit - start.utf8.count - min(label?.utf8.count ?? 0, Self.reservedForLabel)
-        let fits = list.reduce(1) { $0 + $1.bytes.count + 1 } <= room
-        return "\(start)\(fits ? list.map(\.text).joined(separator: ",") : ""),,\(label ?? "")".cut(to: limit)
+        let published = hasRoomForList(limit: limit) ? list ?? [] : []
+        let names = published.map(\.text).joined(separator: ",")
+        let text = "\(start)\(names),,\(label ?? "")".cut(to: limit)
+        return goesNext ? NextLabel.text(text, limit: limit) : text
     }
+
+    func hasRoomForList(limit: Int) -> Bool {
+        let room = limit - start.utf8.count - min(label?.utf8.count ?? 0, Self.reservedForLabel)
+        return (list ?? []).reduce(1) { $0 + $1.bytes.count + 1 } <= room
+    }
+
+    private var start: String { "\(Self.word)\(count) " }
 }
 
 extension LockStatus.Participant {
@@ -48,7 +59,7 @@ extension LockStatus.Participant {
 extension Holder {
     /// The holder with its own label, if it has that of an entry, a ticket or a sequence.
     var withOwnLabel: Holder {
-        var holder = withSequence
+        var holder = decoded
         if let entry = PoolEntry(of: self) { holder.label = entry.label }
         if let ticket = PoolTicket(of: self) { holder.label = ticket.label }
         return holder

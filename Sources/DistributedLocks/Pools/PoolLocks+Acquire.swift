@@ -75,7 +75,7 @@ extension PoolLocks {
         contention.deadlock = deadlock
         switch error {
         case LockError.busy(name, let own): contention.ahead = own.ahead
-        case LockError.timedOut(queueName, _, let own): contention.ahead = own.ahead.map { $0 + 1 }
+        case LockError.timedOut(queueName, _, let own) where !goesNext: contention.ahead = own.ahead.map { $0 + 1 }
         default: break
         }
         return limit == .none ? LockError.busy(name, contention) : .timedOut(name, after: waited, contention)

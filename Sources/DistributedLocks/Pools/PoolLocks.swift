@@ -8,7 +8,9 @@ package struct PoolLocks: Sendable {
     let list: [ResourceName]
     /// The place of each resource in the list.
     let places: [ResourceName: Int]
+    /// Without ``goesNext``, which is only for the lock of the resource.
     let options: LockOptions
+    let goesNext: Bool
     let queueName: LockName
     var pick: ResourcePick
 
@@ -29,10 +31,26 @@ package struct PoolLocks: Sendable {
         guard !options.reentrant else {
             throw .invalid("a pool is not re-entrant: pass the resource to the nested code instead")
         }
-        (self.service, self.pick, self.options, layout) = (service, pick, options, PoolLayout(name: name))
+        if options.goesNext, resources.count > 1 {
+            throw .invalid("a request that goes next (--next) names exactly one resource of the pool")
+        }
+        var ordinary = options
+        ordinary.goesNext = false
+        self.service = service
+        self.pick = pick
+        self.options = ordinary
+        goesNext = options.goesNext
+        layout = PoolLayout(name: name)
         list = resources.map { ResourceName($0.utf8) }
         places = Dictionary(zip(list, list.indices), uniquingKeysWith: min)
         queueName = try layout.queue
+    }
+
+    func ticket(count: Int) -> PoolTicket { PoolTicket(count: count, list: list, label: label, goesNext: goesNext) }
+
+    /// Whether later waiters can see the list. If not, they have to assume that it has every resource.
+    package func publishesList(count: Int) -> Bool {
+        ticket(count: count).hasRoomForList(limit: service.capabilities.maximumLabelLength)
     }
 
     /// The name of the pool, if a lock has the name of one of its resources.

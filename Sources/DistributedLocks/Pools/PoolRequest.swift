@@ -26,12 +26,14 @@ struct PoolRequest: Sendable {
     }
 
     func lock(of resource: ResourceName) throws(LockError) -> DistributedLock {
-        service.lock(try pool.layout.lock(of: resource), options: pool.options)
+        var options = pool.options
+        options.goesNext = pool.goesNext
+        return service.lock(try pool.layout.lock(of: resource), options: options)
     }
 
     /// The options of the claims that stand for the waiter.
     var ticketOptions: LockOptions {
-        let ticket = PoolTicket(count: count, list: pool.list, label: pool.label)
+        let ticket = pool.ticket(count: count)
         return service.briefOptions(
             ttl: pool.options.ttl,
             label: ticket.text(limit: service.capabilities.maximumLabelLength)
@@ -41,7 +43,7 @@ struct PoolRequest: Sendable {
     /// - Returns: The leases; `nil` if the request has lost its place, and has to queue again.
     func run() async throws -> LeaseGroup? {
         do {
-            let leases = try await limit == .none ? tryOnce() : PoolWaiter.run(self)
+            let leases = try await obtain()
             guard let loss = leases.lossError else { return leases }
             await leases.release()
             throw loss
@@ -51,10 +53,17 @@ struct PoolRequest: Sendable {
         }
     }
 
+    private func obtain() async throws -> LeaseGroup {
+        if limit == .none { return try await tryOnce() }
+        if pool.goesNext { return try await waitAhead() }
+        return try await PoolWaiter.run(self)
+    }
+
     /// A request that does not wait stays out of the queue: of several at a time, all but one would fail there.
     private func tryOnce() async throws -> LeaseGroup {
         try service.checkOpen()
-        let earlier = try await service.store.status(of: pool.queueName).participants.map(\.poolTicket)
+        let tickets = try await service.store.status(of: pool.queueName).participants.map(\.poolTicket)
+        let earlier = pool.goesNext ? tickets.filter(\.goesNext) : tickets
         let taken = Set(PoolEntry.latest(in: try await service.store.status(of: pool.name)).keys)
         var held: Resources = [:]
         do {

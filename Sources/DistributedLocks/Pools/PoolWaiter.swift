@@ -176,7 +176,10 @@ extension PoolWaiter {
         for (resource, pending) in request.inOrder(awaited) {
             guard let lease = try pending.result?.get() else { continue }
             search.wasGranted(resource, lease.storeToken)
-            if held.count < request.count, search.candidates.contains(resource) {
+            if await service.isAwaitedByNext(lease) {
+                awaited[resource] = nil
+                await PendingLease.withdraw([pending])
+            } else if held.count < request.count, search.candidates.contains(resource) {
                 (held[resource], awaited[resource]) = (lease, nil)
             }
         }

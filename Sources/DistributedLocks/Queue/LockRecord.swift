@@ -94,8 +94,18 @@ package struct LockRecord: Hashable, Sendable {
             try step(write) { (queue, context, _) throws(LockError) in try queue.checkLimit(request.mode, context) }
         }
         var entry = request
-        if entry.place == 0 { entry.place = max(write.stamp.time?.microseconds ?? 0, (entries.last?.place ?? 0) + 1) }
+        if entry.place == 0 { entry.place = newPlace(for: request, write) }
+        // Only the mark in the label is stored.
+        entry.holder.goesNext = false
         entries.insert(entry, at: waiters.firstIndex { $0.place > entry.place } ?? entries.count)
+    }
+
+    private func newPlace(for request: RecordEntry, _ write: Write) -> Int64 {
+        let now = write.stamp.time ?? UnixTime(microseconds: 0)
+        guard request.holder.goesNext else { return max(now.microseconds, (entries.last?.place ?? 0) + 1) }
+        // The time is only known to a second.
+        let earlier = waiters.prefix { $0.holder.decoded.goesNext }
+        return max(NextPlace.at(now), (earlier.last?.place ?? 0) + 1)
     }
 
     /// Returns why the claim is lost; `nil` if it is renewed.

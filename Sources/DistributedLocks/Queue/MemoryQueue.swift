@@ -48,3 +48,18 @@ struct MemoryQueue<Tag: Hashable & Sendable>: QueueStorage, Sendable {
 
     private func index(_ position: UInt64) -> Int { Int(position % UInt64(ring.count)) }
 }
+
+extension MemoryQueue {
+    /// Moves the last waiter before all waiters that do not go next. The caller has to promote afterwards.
+    ///
+    /// - Returns: The number of waiters that stay ahead of it.
+    mutating func moveLastWaiterAhead() throws(LockError) -> Int {
+        let holders = try marks(in: holderPositions).map(\.position)
+        var waiters = try marks(in: control.granted..<control.tail).map(\.position)
+        guard let last = waiters.popLast() else { return 0 }
+        let ahead = waiters.prefix { entry(at: $0)?.holder.goesNext == true }.count
+        waiters.insert(last, at: ahead)
+        try compact(holders + waiters)
+        return ahead
+    }
+}

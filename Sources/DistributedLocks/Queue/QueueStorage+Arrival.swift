@@ -121,6 +121,11 @@ extension QueueStorage {
         guard positions.count * 2 <= Int(capacity) else {
             return try rebuild(capacity: nextCapacity, moves: allPositions.map { ($0, $0) })
         }
+        try compact(positions)
+    }
+
+    /// Moves the entries at these positions, which are all, to the start of the ring. Holders come first.
+    mutating func compact(_ positions: [UInt64]) throws(LockError) {
         let holders = positions.count { $0 < control.granted }
         try rebuild(capacity: capacity, moves: positions.enumerated().map { ($1, UInt64($0)) })
         control.epoch += 1

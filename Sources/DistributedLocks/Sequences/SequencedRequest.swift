@@ -18,6 +18,9 @@ package struct SequencedRequest: Sendable {
         guard named.count == 1, let main = named.first, main.mode == .exclusive else {
             throw .invalid("a sequence number needs exactly one exclusive lock named \"\(name)\"")
         }
+        if policy == .newestOnly, group.locks.contains(where: \.options.goesNext) {
+            throw .invalid("a request that goes next cannot step aside; use another policy than newestOnly")
+        }
         for lock in group.locks { try lock.service.check(lock) }
         (self.main, self.number, self.policy, note) = (main, number, policy, try main.sequenceNote)
         // The request may wait at any of its locks, so each one shows the number.

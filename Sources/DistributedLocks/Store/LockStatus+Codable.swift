@@ -30,7 +30,7 @@ extension LockStatus: Codable {
 
 /// The keys are `host`, `processID`, `label`, `waitingSince` and `heldSince` (microseconds since 1970), `mode`,
 /// `permits`, `owner`, `token`, `remainingNanoseconds`, `resource`, `wantedCount`, `wantedResources`, `user`,
-/// `sequence` and `guardedBy`. Unknown values are left out.
+/// `sequence`, `guardedBy` and `goesNext`. Unknown values are left out.
 extension LockStatus.Participant: Codable {
     private struct Fields: Codable {
         let host: String?
@@ -49,6 +49,7 @@ extension LockStatus.Participant: Codable {
         let user: String?
         let sequence: UInt64?
         let guardedBy: Int32?
+        let goesNext: Bool?
     }
 
     /// Decodes a holder or waiter.
@@ -72,6 +73,7 @@ extension LockStatus.Participant: Codable {
             heldSince: fields.heldSince.map(UnixTime.init(microseconds:))
         )
         (holder.user, holder.sequence, holder.guardedBy) = (fields.user, fields.sequence, fields.guardedBy)
+        holder.goesNext = fields.goesNext ?? false
         (wantedCount, wantedResources) = (fields.wantedCount, fields.wantedResources)
         (token, resource) = (fields.token, fields.resource)
         remaining = fields.remainingNanoseconds.map { .nanoseconds($0) }
@@ -96,7 +98,8 @@ extension LockStatus.Participant: Codable {
             wantedResources: wantedResources,
             user: holder.user,
             sequence: holder.sequence,
-            guardedBy: holder.guardedBy
+            guardedBy: holder.guardedBy,
+            goesNext: holder.goesNext ? true : nil
         ).encode(to: encoder)
     }
 }

@@ -12,6 +12,9 @@ package struct Requester: Sendable {
     package let identity: Identity
     package let waitingSince: UnixTime?
 
+    /// See ``LockOptions/goesNext``.
+    package var goesNext: Bool { identity.holder.goesNext }
+
     package var holder: Holder {
         var holder = identity.holder
         holder.waitingSince = waitingSince

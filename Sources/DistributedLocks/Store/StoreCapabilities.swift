@@ -53,6 +53,8 @@ public struct StoreCapabilities: Hashable, Sendable {
     public var maximumLabelLength: Int
     /// The setting behind the upper bound of ``lifetime``. It limits `holdAtLeast`, too.
     package var leaseLimit: LeaseLimit?
+    /// Whether its queue honours ``Requester/goesNext``.
+    package var supportsNext = false
 
     /// Describes a store.
     public init(
@@ -83,5 +85,14 @@ public struct StoreCapabilities: Hashable, Sendable {
         self.changesModes = changesModes
         self.signalsChanges = signalsChanges
         self.maximumLabelLength = maximumLabelLength
+    }
+}
+
+extension StoreCapabilities {
+    /// The same with ``supportsNext``.
+    package func supportingNext() -> Self {
+        var capabilities = self
+        capabilities.supportsNext = true
+        return capabilities
     }
 }

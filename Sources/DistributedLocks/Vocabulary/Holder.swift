@@ -6,6 +6,8 @@ public struct Holder: Hashable, Sendable {
     public var host: String?
     /// The process id on that machine.
     public var processID: Int32?
+    /// Whether its request has ``LockOptions/goesNext``.
+    public internal(set) var goesNext = false
     /// The Unix user of that process. Only a history, and a status of a folder that a group shares, have it.
     public var user: String?
     /// On PostgreSQL, if the lease has ended: the server process whose guarded transaction still keeps the lock.

@@ -96,6 +96,11 @@ package final class ClaimRecord: Sendable {
     package var owner: OwnerID { claimant.claim.owner }
     package var mayWait: Bool { effort.waitLimit != .none }
 
+    /// Whether the store has to get a ``NextPlace`` before the claim can queue.
+    package func lacksNextPlace(_ attempt: QueueAttempt) -> Bool {
+        claimant.requester.goesNext && mayWait && attempt.queuedAt == 0
+    }
+
     /// Whether the server may have the claim.
     package var mayBeStored: Bool { stored.load(ordering: .acquiring) }
 

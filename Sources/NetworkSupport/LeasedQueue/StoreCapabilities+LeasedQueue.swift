@@ -16,5 +16,5 @@ extension StoreCapabilities {
         changesModes: true,
         signalsChanges: true,
         maximumLabelLength: Holder.maximumLabelLength
-    )
+    ).supportingNext()
 }

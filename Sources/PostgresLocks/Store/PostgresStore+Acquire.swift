@@ -30,7 +30,9 @@ extension PostgresStore: QueueStore {
     {
         let sent = clock.now
         let claimant = record.claimant.queued(at: attempt.queuedAt)
-        let request = Request(acquire: claimant, mayWait: record.mayWait, sent: sent)
+        // It first tries without waiting: the server checks the number of permits only of a claim without a place.
+        let lacksPlace = record.lacksNextPlace(attempt)
+        let request = Request(acquire: claimant, mayWait: record.mayWait && !lacksPlace, sent: sent)
         let answer = try await client.send(request, until: deadline) { [self] in
             guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return }
             let position = QueuePosition(record.claim, deadline: record.effort.waitLimit.deadline)
@@ -40,6 +42,7 @@ extension PostgresStore: QueueStore {
         }
         switch answer {
         case .granted(let token): return .granted(ServerGrant(token: token, confirmed: sent))
+        case .busy where lacksPlace: return .declined(queuedAt: try await nextPlace(record, until: deadline))
         case .busy(let contention): return .busy(contention)
         case .limit(let limit): return .otherLimit(limit)
         case .queued:
@@ -47,6 +50,12 @@ extension PostgresStore: QueueStore {
             return .queued
         default: throw MalformedAnswer()
         }
+    }
+
+    private func nextPlace(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Int64 {
+        let answer = try await client.send(Request(.note, record.name), until: deadline)
+        guard case .note(let note) = answer else { throw MalformedAnswer() }
+        return NextPlace.at(note.storeTime)
     }
 
     package func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention? {

@@ -28,6 +28,7 @@ extension RedisStore: QueueStore {
     package func ask(_ record: ClaimRecord, _ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws
         -> QueueAnswer
     {
+        if record.lacksNextPlace(attempt) { return .declined(queuedAt: try await nextPlace(record, until: deadline)) }
         let reply = try await calls.run(AcquireRequest(record: record, attempt: attempt, store: self), until: deadline)
         switch reply.value {
         case .notFree(let place): return .declined(queuedAt: place)
@@ -40,6 +41,13 @@ extension RedisStore: QueueStore {
         case .decided(.withdrawn): return .withdrawn
         case .decided(.otherLimit(let limit)): return .otherLimit(limit)
         }
+    }
+
+    /// Not inlined, so that it adds nothing to the frame of an ordinary request.
+    @inline(never)
+    private func nextPlace(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Int64 {
+        let note = try await calls.run(NoteRequest(keys: calls.keys(of: record)), until: deadline).value
+        return NextPlace.at(note.storeTime)
     }
 
     /// Waits until enough replicas have the grant, at most as long as for a server that cannot be reached.
