@@ -110,6 +110,7 @@ extension ChildMachine {
 
     private mutating func ordered(_ new: ChildOrder) -> [Effect] {
         if case .notify(let signal) = new { return order == nil && !isDraining ? [.sendToCommand(signal)] : [] }
+        if new == .makeWay { return order == nil && !isDraining ? received(SIGTERM) : [] }
         guard order != .kill, order != new else { return [] }
         order = new
         return new == .kill ? [.send(SIGKILL)] : [.send(SIGTERM), .send(SIGCONT)]
@@ -127,7 +128,7 @@ extension ChildMachine {
         guard wasEnded else { return [.send(SIGTERM), .send(SIGCONT), .limitGroup, .awaitGroup] }
         return switch order {
         case nil: [.limitGroup, .awaitGroup]
-        case .terminate, .kill, .notify: [.send(SIGKILL), .awaitGroup]
+        case .terminate, .kill, .makeWay, .notify: [.send(SIGKILL), .awaitGroup]
         }
     }
 

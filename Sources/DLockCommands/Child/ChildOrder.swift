@@ -7,6 +7,9 @@ enum ChildOrder: Sendable, Hashable {
     case terminate
     /// End every process of the child's group with `SIGKILL`.
     case kill
+    /// End the command as a forwarded `SIGTERM` does. Unlike ``terminate``, this gives the rest of its group time to
+    /// end after the command.
+    case makeWay
     /// Send the signal of this number to the command itself, not to the rest of its group, unless it has been ordered
     /// to end.
     case notify(Int32)

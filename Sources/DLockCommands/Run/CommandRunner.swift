@@ -67,9 +67,6 @@ struct CommandRunner {
             }
         }
         service = opened.service
-        if let signal = request.yieldSignal, !request.quiet, !service.signalsContention {
-            Console.error("this store does not report waiters: --yield-signal \(signal) will never be sent")
-        }
         storeURL = choice.store.url
         hidesStore = request.store == nil && choice.store.hasWrittenPassword
         passwordVariables = try request.passwordVariables
@@ -172,7 +169,6 @@ struct CommandRunner {
             killAfter: request.explicitKillAfter,
             clock: service.clock
         )
-        if let signal = request.yieldSignal { watch.passOnContention(as: signal.number) }
         let supervisor = ChildSupervisor(
             command: request.commandBytes,
             environment: try environment(leases),
@@ -186,17 +182,15 @@ struct CommandRunner {
         defer { candidacy?.endTerm() }
         let watching = Task { await watch.run() }
         defer { watching.cancel() }
-        var offering: Task<Void, any Error>?
-        defer { offering?.cancel() }
+        var yielding: Task<Void, any Error>?
+        defer { yielding?.cancel() }
         let exit = try await supervisor.run(
             orders: watch.orders,
             onLaunch: { child in
                 // The guard of the command does that from now on.
                 heir.dismiss()
                 watch.inform(child)
-                if let signal = request.yieldSignal {
-                    offering = Task { try await offer(leases, of: child, signal.number) }
-                }
+                yielding = startYielding(leases, child, watch)
                 // The watch sees a loss.
                 _ = leases.handOut()
             },
@@ -209,14 +203,6 @@ struct CommandRunner {
         guard let candidacy, let token = leases[name]?.fencingToken else { return }
         let hasStoodBy = candidacy.beginTerm(token)
         if hasStoodBy, !request.quiet { Console.error("now leading \"\(name)\" in term \(token)") }
-    }
-
-    /// Offers the resources to the waiters of their pool, once the command can be asked to yield.
-    private func offer(_ leases: LeaseGroup, of child: ChildProcess, _ signal: Int32) async throws {
-        let resources = HeldResource.all(in: leases)
-        guard !resources.isEmpty, service.signalsContention else { return }
-        while child.handles(signal) == false { try await clock.sleep(for: .milliseconds(250)) }
-        resources.forEach(service.offer)
     }
 
     private func ending(_ leases: LeaseGroup, _ watch: LossWatch) -> CommandEnding {

@@ -19,6 +19,7 @@ struct Invocation: StoreNaming, Sendable {
     var holdAtLeast: Duration?
     var holdAtMost: Duration?
     var yieldSignal: SignalArgument?
+    var isReplaceable = false
     var conflictExitCode = DLockExit.conflict
     var alertAfter: Duration?
     var oncePer: Duration?
@@ -75,6 +76,7 @@ struct Invocation: StoreNaming, Sendable {
             goesNext: goesNext
         )
         try checkAlert()
+        try checkReplaceable()
         try checkOnce()
         try checkPool()
         guard label.map({ $0.utf8.count <= Holder.maximumLabelLength }) ?? true else {
@@ -182,6 +184,21 @@ struct Invocation: StoreNaming, Sendable {
     private func checkAlert() throws {
         guard alertAfter != nil, !noWait, wait == nil else { return }
         throw ValidationError("--alert-after needs --no-wait or --wait: only a run that gives up reports the holder")
+    }
+
+    private func checkReplaceable() throws {
+        guard isReplaceable else { return }
+        if yieldSignal != nil { throw ValidationError("--replaceable and --yield-signal contradict each other") }
+        if permits != nil {
+            throw ValidationError(
+                "--replaceable cannot be combined with --permits: one waiter would end all holders; use --one-of"
+            )
+        }
+        if let option = sequence.number == nil ? onceOptions.first : "--sequence" {
+            throw ValidationError(
+                "--replaceable cannot be combined with \(option): a waiter could end the command, and then be skipped"
+            )
+        }
     }
 
     private func checkPool() throws {

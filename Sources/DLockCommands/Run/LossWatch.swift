@@ -21,10 +21,8 @@ final class LossWatch: Sendable {
         (orders, mailbox) = AsyncStream.makeStream(of: ChildOrder.self)
     }
 
-    /// Has the command sent a signal when another claim waits for one of the locks.
-    func passOnContention(as signal: Int32) {
-        for lease in leases.leases { lease.onContention { [mailbox] in mailbox.yield(.notify(signal)) } }
-    }
+    /// Adds an order that is not about a loss.
+    func add(_ order: ChildOrder) { mailbox.yield(order) }
 
     /// Whether the command got the signal to end, by this process or, while it was stopped, by the guard.
     var hasOrdered: Bool {

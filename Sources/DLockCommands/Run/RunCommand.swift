@@ -81,6 +81,7 @@ extension RunCommand {
         @Option(.ttl) var ttl: String?
         @Option(.holdAtLeast) var holdAtLeast: String?
         @Option(.yieldSignal) var yieldSignal: String?
+        @Flag(.replaceable) var replaceable = false
         @Option(.killAfter) var killAfter: String?
     }
 

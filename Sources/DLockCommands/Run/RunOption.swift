@@ -35,7 +35,7 @@ extension RunOption {
     /// The options of `dlock run`.
     static let ofRun = [
         store, also, oneOf, count, pick, lease, wait, noWait, shared, exclusive, permits, holdAtLeast, holdAtMost,
-        yieldSignal, alertAfter, next,
+        yieldSignal, replaceable, alertAfter, next,
         conflictExitCode, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode, waitForEnd, sequence,
         newestOnly, supersededExitCode, resetSequence, rerun, record, ttl, killAfter, label, quiet, command,
     ]
@@ -107,8 +107,12 @@ extension RunOption {
         "yield-signal",
         value: "signal",
         help:
-            "Send this signal, such as USR1, when others wait (not in files or ZooKeeper). The command must handle it."
+            "Send this signal, such as USR1, when others wait. The command must handle it."
     ) { $1.yieldSignal = try SignalArgument.read($0) }
+    static let replaceable = RunOption(
+        "replaceable",
+        help: "End the command when another waits: with TERM, and after the time of -k with KILL."
+    ) { $1.isReplaceable = true }
     static let conflictExitCode = RunOption(
         "conflict-exit-code",
         "E",

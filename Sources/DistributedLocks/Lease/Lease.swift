@@ -162,20 +162,25 @@ public final class Lease: Sendable {
         return LossObservation(observers: observers)
     }
 
-    /// Calls `action` once when another client waits for the name, at once if one waits already, and never after the
+    /// Calls `action` once when another client waits for the name, also if one waits already, and never after the
     /// lease has ended.
     ///
     /// For work that can yield: finish the current step, release the lock, and acquire it again behind the others.
-    /// Stores that do not know of waiters never call it (``StoreCapabilities/signalsContention``). With a server the
-    /// call may come up to a third of the time to live after the other client began to wait. In a pool, only as many
+    /// All stores of this package support it (``StoreCapabilities/signalsContention``). In files and on ZooKeeper the
+    /// call comes after about 0.1 s. On other servers it may take a third of the time to live. In a pool, only as many
     /// holders are called as the waiters need.
     ///
     /// - Parameter action: Called on any thread: return quickly.
     public func onContention(_ action: @escaping @Sendable () -> Void) {
         onListening?()
-        signals.contention?.listen { [weak record, clock = keeper.clock] in
+        let notify: @Sendable () -> Void = { [weak record, clock = keeper.clock] in
             guard let record, record.state(at: clock.now).isValid else { return }
             action()
+        }
+        if let signal = signals.contention {
+            signal.listen(notify)
+        } else if keeper.capabilities.signalsContention {
+            ContentionWatch.start(record, keeper, action: notify)
         }
     }
 }

@@ -18,6 +18,8 @@ public struct LockStatus: Hashable, Sendable {
         public var wantedCount: Int?
         /// The resources that a waiter of a pool can use; `nil` if its list is unknown.
         public var wantedResources: [String]?
+        /// `false` for a request that does not wait, and is in the queue only until it has seen the holder.
+        package var mayWait = true
 
         /// Describes a participant.
         public init(

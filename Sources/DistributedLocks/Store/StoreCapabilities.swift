@@ -38,7 +38,8 @@ public struct StoreCapabilities: Hashable, Sendable {
     public var signalsLoss: Bool
     /// Whether the store supports deferred release, ``LockStore/release(_:after:)``.
     public var releasesLater: Bool
-    /// Whether the store reports to a holder that another claim waits for the name.
+    /// Whether the store reports to a holder that another claim waits for the name: by the ``ContentionSignal`` of
+    /// its grant, or, without one, by a ``ChangeSignal`` that a new waiter raises too.
     public var signalsContention: Bool
     /// Whether ``LockStore/detach(_:)`` works: a lease lasts for its time to live without a process, and any store
     /// object can renew and release it.

@@ -58,6 +58,13 @@ struct LockQueue: Sendable {
             // Other programs do not write down how many permits there are.
             case .permit, nil: .permit(of: claim.text.permits ?? max(1, holders.count))
             }
-        return LockStatus.Participant(holder: claim.text.holder, mode: mode, owner: claim.text.owner, token: token)
+        var participant = LockStatus.Participant(
+            holder: claim.text.holder,
+            mode: mode,
+            owner: claim.text.owner,
+            token: token
+        )
+        if token == nil { participant.mayWait = !claim.text.isAsking }
+        return participant
     }
 }

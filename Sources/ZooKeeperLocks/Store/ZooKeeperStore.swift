@@ -111,6 +111,7 @@ public final class ZooKeeperStore: LockStore {
             listsNames: true,
             forcesRelease: true,
             signalsLoss: true,
+            signalsContention: true,
             keepsNotes: true,
             changesModes: configuration.recipe.modes.isSuperset(of: [.exclusive, .shared]),
             signalsChanges: true,

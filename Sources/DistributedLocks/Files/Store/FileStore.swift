@@ -91,6 +91,7 @@ public final class FileStore: LockStore {
             forcesRelease: true,
             signalsLoss: true,
             releasesLater: true,
+            signalsContention: true,
             keepsNotes: true,
             changesModes: true,
             signalsChanges: true
