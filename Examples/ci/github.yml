@@ -1,5 +1,6 @@
 # .github/workflows/deploy.yml: one deployment at a time, and never an older one after a newer.
 # Each workflow counts its own runs, so give each a lock name of its own.
+# The count can start again when the workflow is renamed. All runs are then skipped, until one has --reset-sequence.
 name: deploy
 on:
   push:

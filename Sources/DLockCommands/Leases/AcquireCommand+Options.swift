@@ -31,7 +31,10 @@ extension AcquireCommand {
             transform: PoolArguments.readList
         )
         var oneOf: [[String]] = []
-        @Option(help: ArgumentHelp(RunOption.count.help, valueName: "number"))
+        @Option(
+            help: ArgumentHelp(RunOption.count.help, valueName: "number"),
+            transform: { try RunOption.number($0) as Int }
+        )
         var count: Int?
         @Option(help: ArgumentHelp(RunOption.pick.help, valueName: "rule"), transform: PoolArguments.readPick)
         var pick: ResourcePick?

@@ -49,14 +49,18 @@ struct AcquireCommand: AsyncParsableCommand {
     func run() async throws {
         let signals = try SignalSource.started()
         if !waiting.quiet { NameArgument.warn(of: [lock.name] + kind.also) }
-        let opened = try store.openStore(quiet: waiting.quiet) { configuration in
+        let choice = try store.choice
+        let outerHolds = SurroundingHolds(.inherited).locks(in: choice.store.url)
+        let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: pool.isGiven, quiet: waiting.quiet)
+        let opened = try store.openStore(choice, quiet: waiting.quiet) { configuration in
+            nesting.configure(&configuration)
             // This process ends at once, and others would look for it in vain.
             configuration.holder.processID = nil
             configuration.holder.label = reporting.label
         }
         let service = opened.service
         try service.checkDetaching()
-        let (leases, signal) = await signals.interrupting { try await acquire(in: opened) }
+        let (leases, signal) = await signals.interrupting { try await acquire(in: opened, nesting) }
         if let signal {
             // The locks may have been granted in the meantime.
             if let leases = try? leases.get() { await giveBack(leases, service) }
@@ -68,7 +72,7 @@ struct AcquireCommand: AsyncParsableCommand {
         } catch let error as LockError where error.isConflict {
             waiting.giveUp(error)
         } catch let error as SupersededError {
-            if !waiting.quiet { Console.error(error.description) }
+            if !waiting.quiet { Console.error(error.textWithAdvice) }
             await service.close()
             throw ExitCode(order.exitCode ?? DLockExit.conflict)
         }
@@ -76,13 +80,14 @@ struct AcquireCommand: AsyncParsableCommand {
     }
 
     /// The leases, in the order of the command line.
-    private func acquire(in opened: OpenedStore) async throws -> [DetachedLease] {
+    private func acquire(in opened: OpenedStore, _ nesting: NestingWarnings) async throws -> [DetachedLease] {
         let service = opened.service
         let names = try ([lock.name] + kind.also).map(NameArgument.lockName)
         try service.check(ttl: ttl)
         // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
         let options = LockOptions(ttl: min(ttl, LockConfiguration().ttl), goesNext: kind.next)
         if !waiting.quiet { pool.warn(names: names) }
+        if kind.isExclusive, !waiting.noWait { await nesting.warn(ofWaitingFor: names, in: service) }
         let heir = LockHeir()
         defer { heir.dismiss() }
         let appoint = appointing(heir, store: opened.storeForRelease)
@@ -109,9 +114,10 @@ struct AcquireCommand: AsyncParsableCommand {
         let (locks, line) = (try pool.locks(name, service, options: options), WaitingLine(isEnabled: !waiting.quiet))
         return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { onQueued in
             let limit = service.waitLimit(timeout: waiting.timeout)
-            return try await locks.acquire(
-                count: pool.count ?? 1,
+            return try await pool.acquire(
+                locks,
                 limit,
+                quiet: waiting.quiet,
                 onQueued: { onQueued(name, $0) },
                 beforeWaiting: appoint
             )

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DistributedLocks
+import Synchronization
 
 /// `--one-of`, `--count` and `--pick`, of `dlock run` and `dlock acquire`. Bad values throw `ValidationError`.
 struct PoolArguments: Sendable {
@@ -45,6 +46,22 @@ struct PoolArguments: Sendable {
         try PoolLocks(service, name, resources: resources, pick: pick ?? .first, options: options)
     }
 
+    /// Waits for the resources.
+    func acquire(
+        _ locks: PoolLocks,
+        _ limit: WaitLimit,
+        quiet: Bool,
+        onQueued: @escaping @Sendable (Contention) -> Void,
+        beforeWaiting: @escaping @Sendable (LeaseGroup) async -> Void
+    ) async throws -> LeaseGroup {
+        let mayWarn = Atomic(!quiet)
+        let queued: @Sendable (Contention) -> Void = { contention in
+            if mayWarn.exchange(false, ordering: .relaxed) { warnOfLongList(locks) }
+            onQueued(contention)
+        }
+        return try await locks.acquire(count: count ?? 1, limit, onQueued: queued, beforeWaiting: beforeWaiting)
+    }
+
     /// Warns of a list in another notation, and of resources that are locked by their own names.
     func warn(names: [LockName]) {
         if let resource = resources.first(where: looksLikeList) {
@@ -62,11 +79,34 @@ struct PoolArguments: Sendable {
         }
     }
 
+    /// Warns of a waiter that keeps all resources from later waiters.
+    private func warnOfLongList(_ locks: PoolLocks) {
+        guard !locks.publishesList(count: count ?? 1) else { return }
+        Console.error(
+            """
+            warning: the list of --one-of is too long to publish, so later waiters cannot pass this one, even for other \
+            resources; use shorter names
+            """
+        )
+    }
+
     func looksLikeList(_ resource: String) -> Bool {
-        let range = resource.split { $0 == "-" }.map { Int($0) }
-        if range.count == 2, let first = range[0], let last = range[1], first < last { return true }
-        let hasTwoDots = zip(resource, resource.dropFirst()).contains { $0 == "." && $1 == "." }
-        return hasTwoDots || Placeholder.occurs(in: resource) || resource.first.map { "[{(\"'".contains($0) } == true
-            || resources.count == 1 && resource.contains { " ;|".contains($0) }
+        if Self.isRange(resource) || Placeholder.occurs(in: resource) { return true }
+        if let first = resource.first, "[{(\"'#".contains(first) { return true }
+        // Full-width and ideographic commas.
+        if resource.contains(where: { "\u{FF0C}\u{3001}".contains($0) }) { return true }
+        if zip(resource, resource.dropFirst()).contains(where: { $0 == "." && $1 == "." }) { return true }
+        return resources.count == 1 && resource.contains { " ;|".contains($0) }
+    }
+
+    /// `0-3`, `gpu0-gpu3` or `gpu[0-3]`, also with an en dash or an em dash.
+    private static func isRange(_ resource: String) -> Bool {
+        let inBrackets = resource.drop { $0 != "[" }.dropFirst().prefix { $0 != "]" }
+        let range = inBrackets.isEmpty ? resource[...] : inBrackets
+        let bounds = range.split { "-\u{2013}\u{2014}".contains($0) }
+        guard bounds.count == 2 else { return false }
+        let stem = bounds[0].prefix { !$0.isNumber }
+        let numbers = bounds.filter { $0.hasPrefix(stem) }.compactMap { Int($0.dropFirst(stem.count)) }
+        return numbers.count == 2 && numbers[0] < numbers[1]
     }
 }

@@ -26,6 +26,7 @@ extension JSONValue {
             "wanted_count": participant.wantedCount.map { .integer(Int64($0)) },
             "wanted_resources": participant.wantedResources.map { .array($0.map(JSONValue.string)) },
             "goes_next": participant.holder.goesNext ? .boolean(true) : nil,
+            "paused": participant.holder.isPaused ? .boolean(true) : nil,
             "owner": participant.owner.map { .string($0.description) },
             "token": participant.token.map { .unsigned($0.rawValue) },
             "remaining_seconds": participant.remaining.map(Self.seconds),

@@ -12,9 +12,22 @@ struct ShownLease {
     static func all(of leases: [DetachedLease]) -> [ShownLease] {
         let resources = HeldResource.all(in: leases)
         let entries = Set(resources.map(\.entry))
+        let byLease = Dictionary(resources.map { ($0.lease, $0) }) { first, _ in first }
         return leases.filter { !entries.contains($0) }.map { lease in
-            let held = resources.first { $0.lease == lease }
+            let held = byLease[lease]
             return ShownLease(lease: lease, resource: held?.name, entry: held?.entry)
+        }
+    }
+
+    /// Warns of the lease of a resource without that of its entry.
+    static func warnOfHalves(in leases: [DetachedLease]) {
+        for shown in all(of: leases) where shown.entry == nil {
+            guard let pool = PoolLocks.pool(of: shown.name) else { continue }
+            let text = """
+                warning: a reservation of resource \(pool.resource) of "\(pool.name)" has two words, and the second is \
+                missing; pass the whole line that 'dlock acquire --one-of' printed
+                """
+            Console.error(printable(text))
         }
     }
 }

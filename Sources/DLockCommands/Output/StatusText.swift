@@ -30,8 +30,28 @@ struct StatusText {
                 end: "\(wish(of: waiter))\(urgency), \(place == 0 ? "next" : "\(place) ahead")"
             )
         }
-        return ["\(name): \(state)"] + holders + waiters
+        return ["\(name): \(state)"] + holders + waiters + advice(status)
     }
+
+    /// A paused waiter of a pool keeps free resources from later waiters.
+    private func advice(_ status: LockStatus) -> [String] {
+        // A command that is cut is of no use.
+        guard columns == nil else { return [] }
+        let paused = status.waiters.filter { $0.wantedCount != nil && $0.holder.isPaused }
+        return paused.compactMap { waiter in
+            guard let owner = waiter.owner, let pid = waiter.holder.processID else { return nil }
+            return
+                "  pid \(pid) holds up later waiters; continue it, or run: dlock release --force --owner \(owner) \(word(status.name))"
+        }
+    }
+
+    /// A name to paste into a shell.
+    private func word(_ name: LockName) -> String {
+        let isPlain = name.text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) }
+        return isPlain && !name.text.hasPrefix("-") ? name.text : "-- NAME"
+    }
+
+    private func pause(of holder: Holder) -> String { holder.isPaused ? ", paused" : "" }
 
     /// The last run of work that runs once in a slot:
     /// `last run for v42, by web-3 (pid 8123) at 2026-12-22 14:05; exit code 0 after 75 s`.
@@ -62,7 +82,7 @@ struct StatusText {
 
     /// A holder, and how long it has held the lock: `web-3 (pid 8123) for 12 s`.
     func holder(_ holder: Holder) -> String {
-        printable(holder.description) + age(holder.timeHeld(at: now))
+        printable(holder.description) + age(holder.timeHeld(at: now)) + pause(of: holder)
     }
 
     /// What the waiter of a pool needs: `, wants 2 of 0,1,2,3`.
@@ -93,7 +113,7 @@ struct StatusText {
         let mode = participant.mode == .shared && participant.resource == nil ? ", shared" : ""
         let token = participant.token.map { ", token \($0)" } ?? ""
         let remaining = participant.holder.guardedBy == nil ? participant.remaining : nil
-        let rest = (remaining.map { ", lease ends in \($0.ageText)" } ?? "") + end
+        let rest = (remaining.map { ", lease ends in \($0.ageText)" } ?? "") + pause(of: participant.holder) + end
         let whole = [start, holder, age, mode, token, rest].joined()
         guard let columns, whole.width > columns else { return whole }
         let facts = age + mode + rest

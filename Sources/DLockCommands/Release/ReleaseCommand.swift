@@ -71,6 +71,7 @@ struct ReleaseCommand: AsyncParsableCommand {
         // Not in `validate`: the parser reports a misspelt option, which may look like a name, only after that.
         let leases = force ? [] : try readLeases()
         guard force || !leases.isEmpty else { return }
+        ShownLease.warnOfHalves(in: leases)
         try SignalSource.obeyDefaults()
         let service = try force ? store.openForLooking() : store.openForLease()
         let limit = retryFor.map(service.outages.limit(after:)) ?? service.outages.requestLimit
@@ -107,9 +108,9 @@ struct ReleaseCommand: AsyncParsableCommand {
             try await Self.take(target.name, from: target.holder, service, limit)
         } then: { target, result in
             switch result {
-            case .success(let (holders, isWaiter)):
-                report(target.name, holders, isWaiter: isWaiter)
-                if holders.isEmpty { refusals.append(Refusal.notHeld(target.name)) }
+            case .success(let removal):
+                report(target.name, removal)
+                if removal.holders.isEmpty { refusals.append(Refusal.notHeld(target.name)) }
             case .failure(let refusal as Refusal): refusals.append(refusal)
             case .failure(let error): errors.append(naming(target.name, error, among: names.count))
             }
@@ -123,7 +124,7 @@ struct ReleaseCommand: AsyncParsableCommand {
         from holder: HolderCondition,
         _ service: LockService,
         _ limit: WaitLimit
-    ) async throws -> (holders: [Holder], isWaiter: Bool) {
+    ) async throws -> LockService.Removal {
         try await service.outages.retrying(name, holder == .any ? .none : limit) { mayBeReleased in
             do {
                 let removed = try await service.remove(holder, from: name)
@@ -146,15 +147,16 @@ struct ReleaseCommand: AsyncParsableCommand {
         return owner.isEmpty ? .any : .owner(owner[index])
     }
 
-    private func report(_ name: LockName, _ holders: [Holder], isWaiter: Bool) {
+    private func report(_ name: LockName, _ removal: LockService.Removal) {
         let now = WallClock.system.now
-        if json { return Console.line(JSONValue(released: holders, of: name, now: now).document) }
-        for holder in holders {
-            guard !isWaiter else {
+        if json { return Console.line(JSONValue(released: removal.holders, of: name, now: now).document) }
+        for (holder, resource) in zip(removal.holders, removal.resources) {
+            guard !removal.isWaiter else {
                 return Console.line("removed \(holder) from the queue of \"\(printable(name.text))\"")
             }
             let age = holder.timeHeld(at: now).map { ", which had held it for \($0.ageText)" } ?? ""
-            Console.line("took \"\(printable(name.text))\" from \(printable(holder.description))\(age)")
+            let part = resource.map { "resource \(printable($0)) of " } ?? ""
+            Console.line("took \(part)\"\(printable(name.text))\" from \(printable(holder.description))\(age)")
         }
     }
 

@@ -4,14 +4,8 @@ import DistributedLocks
 extension CommandRunner {
     /// Warns of a `dlock` that waits for a lock that is held around it: it waits for its own parent.
     func warnOfNesting() async {
-        guard request.leases.isEmpty, !request.pool.isGiven, !request.shared, request.permits == nil, !request.noWait,
-            !request.quiet
-        else { return }
-        let outer = surroundings.locks(in: storeURL)
-        for name in Set(outer.map(\.name)).intersection([name] + request.also).sorted() {
-            guard await statusAtHand(of: name)?.isHeld(by: outer) == true else { continue }
-            Console.error("an enclosing dlock holds \"\(name)\"; waiting for it to end")
-        }
+        guard request.leases.isEmpty, !request.shared, request.permits == nil, !request.noWait else { return }
+        await nesting.warn(ofWaitingFor: [name] + request.also, in: service)
     }
 
     /// Prints an error, unless it is a conflict that the user expects. Returns the exit code.
@@ -30,7 +24,7 @@ extension CommandRunner {
     func alerts(of name: LockName, knownHolders: [Holder] = []) async -> Bool {
         guard let limit = request.alertAfter else { return false }
         var holders = knownHolders
-        if holders.isEmpty { holders = await statusAtHand(of: name)?.holders.map(\.holder) ?? [] }
+        if holders.isEmpty { holders = await service.statusForMessage(of: name)?.holders.map(\.holder) ?? [] }
         guard let alert = HolderAlert(name, holders: holders, limit: limit, at: clock.wallClock.now) else {
             return false
         }
@@ -42,14 +36,17 @@ extension CommandRunner {
     /// has ended, and the lock is free when its lease ends.
     private func leaseEnd(of name: LockName) async -> String {
         let usual = request.ttl ?? LockConfiguration().ttl
-        guard let remaining = await statusAtHand(of: name)?.holders.compactMap(\.remaining).max(), remaining > usual
+        guard let remaining = await service.statusForMessage(of: name)?.holders.compactMap(\.remaining).max(),
+            remaining > usual
         else { return "" }
         return "; its lease ends in \(remaining.shortText)"
     }
+}
 
+extension LockService {
     /// A status that only a message needs; `nil` if the store does not tell it within 5 s.
-    private func statusAtHand(of name: LockName) async -> LockStatus? {
-        let asking = Task { [service] in try await service.status(of: name) }
+    func statusForMessage(of name: LockName) async -> LockStatus? {
+        let asking = Task { try await status(of: name) }
         let limit = Task { [clock] in
             try await clock.sleep(for: .seconds(5))
             asking.cancel()

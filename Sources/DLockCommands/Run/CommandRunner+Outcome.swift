@@ -16,6 +16,9 @@ extension CommandRunner {
             // The only error after a launch.
             if let error = error as? OnceMarkError {
                 warn(ofRecord: await recorder?.end(error.exitCode == DLockExit.lost ? .lost : .ended(code: 0)))
+            } else if let error = error as? ChildLaunchError, request.sequence.number != nil {
+                // Its number stays stored, so the history has to show what supersedes the others.
+                warn(ofRecord: await recorder?.end(.ended(code: error.exitCode)))
             } else {
                 warn(ofRecord: await recorder?.discard())
             }

@@ -25,6 +25,7 @@ struct CommandRunner {
     let marker: OnceMarker?
     let storeURL: String
     let surroundings = SurroundingHolds(.inherited)
+    let nesting: NestingWarnings
     let heir = LockHeir()
     /// Only of `dlock lead`.
     let candidacy: Candidacy?
@@ -42,29 +43,13 @@ struct CommandRunner {
         }
         if !request.leases.isEmpty { try request.checkStoreOfLease() }
         let outerHolds = surroundings.locks(in: choice.store.url)
+        let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: request.pool.isGiven, quiet: request.quiet)
+        self.nesting = nesting
         opened = try request.openStore(choice, quiet: request.quiet) { configuration in
             configuration.holder.label = request.holderLabel
             if let ttl = request.ttl { configuration.ttl = ttl }
             configuration.releaseTimeout = Self.silentWait
-            configuration.outerHolds = outerHolds
-            if !request.quiet {
-                configuration.onDeadlock = { name, deadlock in
-                    guard !request.pool.isGiven || deadlock.name != name else {
-                        return Console.error(
-                            """
-                            a deadlock: this dlock waits for the pool \"\(name)\" inside a dlock that holds it, and cannot \
-                            be served before a holder gives up; instead of nesting, request all resources at once, with --count
-                            """
-                        )
-                    }
-                    Console.error(
-                        """
-                        a deadlock: this dlock waits for \"\(name)\", whose holder \(deadlock.holder) waits for \"\(deadlock.name)\", \
-                        which an enclosing dlock holds
-                        """
-                    )
-                }
-            }
+            nesting.configure(&configuration)
         }
         service = opened.service
         storeURL = choice.store.url
@@ -95,7 +80,7 @@ struct CommandRunner {
         } catch let error as LockError {
             end = .exited(await report(error))
         } catch let error as SupersededError {
-            if !request.quiet { Console.error(error.description) }
+            if !request.quiet { Console.error(error.textWithAdvice) }
             end = .exited(request.sequence.exitCode ?? 0)
         } catch let error as ChildLaunchError {
             Console.error(request.explain(error))
@@ -150,9 +135,10 @@ struct CommandRunner {
                 return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
             case .pool(let pool):
                 let limit = service.waitLimit(timeout: timeout)
-                return try await pool.acquire(
-                    count: request.pool.count ?? 1,
+                return try await request.pool.acquire(
+                    pool,
                     limit,
+                    quiet: request.quiet,
                     onQueued: { onQueued(name, $0) },
                     beforeWaiting: appoint
                 )

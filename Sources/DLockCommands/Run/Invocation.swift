@@ -113,6 +113,7 @@ struct Invocation: StoreNaming, Sendable {
             try warnOfDefaultStore()
             try warnOfVolatileFolder()
         }
+        ShownLease.warnOfHalves(in: leases)
         if leases.isEmpty { pool.warn(names: [name] + also) }
         if pool.isGiven, try choice.isDefault {
             Console.error(

@@ -229,8 +229,8 @@ extension RunOption {
         help: "Run this line with the shell in SHELL, or /bin/sh. Can also follow the name."
     ) { $1.shellLine = $0 }
 
-    private static func number<Number: FixedWidthInteger>(_ text: String) throws -> Number {
-        guard let number = Number(text) else { throw ValidationError("it must be a number") }
+    static func number<Number: FixedWidthInteger>(_ text: String) throws -> Number {
+        guard let number = Number(text.withoutUnseenEnds) else { throw ValidationError("it must be a number") }
         return number
     }
 }

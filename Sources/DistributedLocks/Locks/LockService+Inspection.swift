@@ -56,10 +56,22 @@ extension LockService {
         try await remove(condition, from: name).holders
     }
 
-    /// The same, and whether it has removed a waiter.
-    package func remove(_ condition: HolderCondition, from name: LockName) async throws -> (
-        holders: [Holder], isWaiter: Bool
-    ) {
+    /// What a forced release has removed.
+    package struct Removal: Sendable {
+        package let holders: [Holder]
+        /// For each holder its resource, if it had one.
+        package let resources: [String?]
+        package let isWaiter: Bool
+
+        fileprivate init(_ stored: [Holder], isWaiter: Bool = false) {
+            holders = stored.map(\.withOwnLabel)
+            resources = stored.map { PoolEntry(of: $0)?.resource.text }
+            self.isWaiter = isWaiter
+        }
+    }
+
+    /// The same as ``forceRelease(_:from:)``, with details.
+    package func remove(_ condition: HolderCondition, from name: LockName) async throws -> Removal {
         guard store.capabilities.forcesRelease else {
             throw LockError.unsupported(store: store.label, feature: "forced release")
         }
@@ -68,15 +80,15 @@ extension LockService {
         var refusal: LockError?
         do {
             let holders = try await store.forceReleaseIncludingPool(name, from: condition)
-            guard holders.isEmpty else { return (holders, false) }
+            guard holders.isEmpty else { return Removal(holders) }
         } catch LockError.busy(let name, let contention) {
             refusal = .busy(name, contention.observed(at: configuration.wallClock.now))
         }
         if refusal == nil || condition != .any, let waiter = try await store.removePoolWaiter(of: name, condition) {
-            return ([waiter], true)
+            return Removal([waiter], isWaiter: true)
         }
         if let refusal { throw refusal }
-        return ([], false)
+        return Removal([])
     }
 
     /// Forces the release of a name, and hands it to the next waiters.

@@ -40,7 +40,7 @@ extension LockStore {
         }
         // A waiter passes through the pool's name at the end of a drain, and is no holder for that.
         let isPart = PoolLayout(ofQueue: name) != nil || PoolLayout(ofPart: name) != nil
-        return holders.filter { isPart || PoolTicket(of: $0) == nil }.map(\.withOwnLabel)
+        return holders.filter { isPart || PoolTicket(of: $0) == nil }
     }
 
     /// Removes a waiter of a pool, with all that it holds: the one with an owner, or the first one.
@@ -60,7 +60,7 @@ extension LockStore {
                 try await remove(.owner(owner), from: status.name)
             }
         }
-        var holder = waiter.holder.withOwnLabel
+        var holder = waiter.holder
         holder.heldSince = nil
         return holder
     }

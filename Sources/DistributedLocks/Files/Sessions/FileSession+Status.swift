@@ -26,7 +26,7 @@ extension FileSession {
         var (names, users) = ([UInt32: String](), [OwnerID?: String]())
         for mark in marks {
             guard let user = peers.user(of: mark.tag.session) else { continue }
-            names[user] = names[user] ?? SystemUser(id: user)?.name ?? "\(user)"
+            names[user] = names[user] ?? Self.userName(user)
             users[mark.owner] = names[user]
         }
         var status = status
@@ -59,14 +59,22 @@ extension FileSession {
     /// messages after it, and no session watches for its end. They find the file busy until the change is done, and
     /// look again.
     func removeHolders(of name: LockName, meantBy condition: HolderCondition) throws(LockError) -> Section<[Holder]> {
-        try attempt(name, creating: false) { queue, step throws(LockError) in
+        var users: [UInt32?] = []
+        let section = try attempt(name, creating: false) { queue, step throws(LockError) -> [Holder] in
             try pruneAll(&queue, &step)
             try queue.walk(queue.allPositions) { _, mark in
                 if mark.tag.session != id { deliver(.review, mark) }
                 // The holders, and the first waiter.
                 return mark.token != nil
             }
-            return try queue.removeHolders(meantBy: condition, of: name, step.context, &step.news).map(\.holder)
+            let removed = try queue.removeHolders(meantBy: condition, of: name, step.context, &step.news)
+            if directory.group != nil { users = removed.map { peers.user(of: $0.tag.session) } }
+            return removed.map(\.holder)
         }
+        guard case .done(var holders) = section else { return section }
+        for (index, user) in users.enumerated() { holders[index].user = user.map(Self.userName) }
+        return .done(holders)
     }
+
+    private static func userName(_ id: UInt32) -> String { SystemUser(id: id)?.name ?? "\(id)" }
 }
