@@ -68,7 +68,7 @@ package struct OutagePolicy: Sendable {
 
     /// Whether a request that has failed without waiting may succeed if it waits.
     func isWorthWaiting(after error: any Error) -> Bool {
-        (error as? LockError).map { $0.isConflict || isOutage($0) } ?? false
+        (error as? LockError).map { $0.isConflict || isOutage($0) || $0.isAboutBusyFile } ?? false
     }
 
     /// Sends an idempotent request until the store answers it.

@@ -6,7 +6,7 @@ struct PoolSearch: Sendable {
     /// After this time a holder that was asked to yield no longer counts, and another one is asked.
     private static let yieldTimeout = Duration.seconds(120)
 
-    private let list: [ResourceName]
+    private var list: [ResourceName]
     private let count: Int
     private var entries: [ResourceName: (entry: PoolEntry, owner: OwnerID?)] = [:]
     private var open: [ResourceName] = []
@@ -37,6 +37,13 @@ struct PoolSearch: Sendable {
     }
 
     mutating func wasBusy(_ resource: ResourceName) { hidden.insert(resource) }
+
+    /// Gives up on a resource that cannot be locked. Returns whether enough others are left.
+    mutating func exclude(_ resource: ResourceName) -> Bool {
+        list.removeAll { $0 == resource }
+        open.removeAll { $0 == resource }
+        return list.count >= count
+    }
 
     /// The resources to try.
     var candidates: [ResourceName] { open.filter { entries[$0] == nil && !hidden.contains($0) && asked[$0] == nil } }

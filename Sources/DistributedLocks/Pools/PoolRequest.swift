@@ -1,3 +1,5 @@
+import Logging
+
 /// One request for resources of a pool, with one place in its queue.
 ///
 /// Only the locks of the resources and the entries are needed for safety. The rest gives the order.
@@ -86,15 +88,21 @@ struct PoolRequest: Sendable {
     /// - Returns: Those that it could not get.
     func take(from candidates: [ResourceName], into held: inout Resources) async throws -> [ResourceName] {
         var (untried, busy) = (candidates.filter { held[$0] == nil }[...], [ResourceName]())
+        var damage: LockError?
         while held.count < count, held.count + untried.count >= count, let resource = untried.popFirst() {
             do {
                 held[resource] = try await service.acquirePart(lock(of: resource), as: newOwner(), .none)
             } catch LockError.busy {
                 busy.append(resource)
+            } catch let error as LockError where error.isAboutDamagedFile {
+                service.configuration.logger.warning("Skipping a resource of a pool: \(error)")
+                busy.append(resource)
+                damage = error
             } catch  where rest != .none && service.outages.isWorthWaiting(after: error) {
                 return busy + [resource]
             }
         }
+        if let damage, held.count < count, rest == .none { throw damage }
         return busy
     }
 

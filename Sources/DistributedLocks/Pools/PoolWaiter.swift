@@ -135,7 +135,7 @@ extension PoolWaiter {
             failures = 0
             return true
         } catch let error as LockError where error.isTemporary && !isLast {
-            if !service.outages.isOutage(error) { failures += 1 }
+            if !service.outages.isWorthWaiting(after: error) { failures += 1 }
             guard failures <= Self.mostFailures else { throw error }
             follower.forget()
             return false
@@ -174,6 +174,11 @@ extension PoolWaiter {
     /// Takes all resources, or none.
     private mutating func take() async throws -> LeaseGroup? {
         for (resource, pending) in request.inOrder(awaited) {
+            if case .failure(let error as LockError) = pending.result, error.isAboutDamagedFile {
+                guard search.exclude(resource) else { throw error }
+                awaited[resource] = nil
+                continue
+            }
             guard let lease = try pending.result?.get() else { continue }
             search.wasGranted(resource, lease.storeToken)
             if await service.isAwaitedByNext(lease) {

@@ -16,6 +16,11 @@ package struct FolderDiagnosis {
         why: "The locks of a killed process are free at once, but its work may be half done."
     )
 
+    private static let lockFiles = Finding.Check(
+        "lock-files",
+        why: "A lock with a damaged file cannot be acquired. A pool skips such a resource."
+    )
+
     private let configuration: FileStoreConfiguration
     private let checkup: Checkup
 
@@ -42,20 +47,18 @@ package struct FolderDiagnosis {
         }
         let local = Self.fileSystem.ok("it is local")
         let sessions = try? Descriptor.open(LockDirectory.sessionsName, in: directory, O_RDONLY | O_DIRECTORY)
-        return [found, local, await trial(in: place)] + (exists ? [leftovers(in: sessions, Peers.isAlive(_:in:))] : [])
+        var findings = [found, local, await trial(in: place)]
+        if exists { findings.append(leftovers(in: sessions, Peers.isAlive(_:in:))) }
+        // Opening a folder that has not been used would change it.
+        if exists, sessions != nil, let used = try? openStoreDirectory() { findings += damage(in: used) }
+        return findings
     }
 
     private func run(for group: String) async -> [Finding] {
-        let (path, probe) = (configuration.directory, configuration.fileSystemProbe)
+        let path = configuration.directory
         let directory: LockDirectory
         do throws(LockError) {
-            directory = try LockDirectory(
-                path: path,
-                group: group,
-                label: "file://" + path,
-                random: checkup.random,
-                probe: probe
-            )
+            directory = try openStoreDirectory()
         } catch {
             return [Self.folder.unfit("\(error)", remedy: "Fix the folder, or name another one.")]
         }
@@ -76,7 +79,39 @@ package struct FolderDiagnosis {
             Self.fileSystem.ok("it is local"),
             await trial(of: checkup.scratchName(), configuration),
             leftovers(in: directory.sessions) { id, _ in Peers(directory: directory) {}.isAlive(id) },
-        ]
+        ] + damage(in: directory)
+    }
+
+    private func openStoreDirectory() throws(LockError) -> LockDirectory {
+        try LockDirectory(
+            path: configuration.directory,
+            group: configuration.group,
+            label: "file://" + configuration.directory,
+            random: checkup.random,
+            probe: configuration.fileSystemProbe
+        )
+    }
+
+    /// A finding if a lock file is damaged.
+    private func damage(in directory: LockDirectory) -> [Finding] {
+        let fileNames = (try? directory.locks.entries()) ?? []
+        let damaged = fileNames.filter { $0.hasSuffix(LockFileName.suffix) && isDamaged($0, in: directory) }
+        guard let first = damaged.min() else { return [] }
+        let text = "damaged files: \(damaged.count), such as \(excerpt(directory.path(ofLock: first)))"
+        let remedy = "End the programs that hold or wait for that lock, then remove the file."
+        return [Self.lockFiles.unfit(text, remedy: remedy)]
+    }
+
+    private func isDamaged(_ fileName: String, in directory: LockDirectory) -> Bool {
+        do throws(LockError) {
+            let file = try LockFile.open(fileName: fileName, in: directory)
+            _ = try file?.attempt(isAlive: { _ in true }) { queue, _ throws(LockError) in
+                try queue.marks(in: queue.allPositions).count
+            }
+            return false
+        } catch {
+            return error.isAboutDamagedFile
+        }
     }
 
     private func sharing(of directory: LockDirectory, by group: String) -> Finding {

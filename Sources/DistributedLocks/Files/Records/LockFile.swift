@@ -246,7 +246,7 @@ extension LockFile: FileQueue.Pages {
     }
 
     func damaged() -> LockError {
-        failure("is damaged; end the programs that hold or wait for this lock, then remove the file")
+        failure(LockError.damagedFileText)
     }
 
     /// An error that begins with the path of the file.

@@ -76,10 +76,10 @@ extension FileStore {
     /// The error for a file whose guard stays locked.
     func stopped(_ name: LockName, _ session: FileSession) -> LockError {
         let path = excerpt(session.directory.path(ofLock: LockFileName.encode(name)))
-        return .storeFailed(
+        return LockError.storeFailed(
             store: label,
             reason:
                 "\(path) stays locked; a process seems to be stopped in the middle of changing it (see fuser \(path))"
-        )
+        ).caused(by: LockError.busyFile)
     }
 }
