@@ -1,3 +1,5 @@
+import Synchronization
+
 extension LeaseGroup {
     /// Leaves all locks held without this process, or none; see ``Lease/detach()``.
     ///
@@ -16,16 +18,17 @@ extension LeaseGroup {
             let call: BodyForm.Call = ttl == nil || ttl == lease.record.ttl ? .detach : .detachWithNewTTL
             if lease.state.isValid, let refusal = lease.record.refusal(of: call) { throw refusal }
         }
-        var begun = 0
+        let begunCount = Atomic(0)
         do {
-            var validities: [Grant.Validity] = []
-            for lease in leases {
-                try lease.keeper.beginDetaching(lease.record)
-                begun += 1
-                let validity = try await LeaseGroup(leases: Array(leases[begun...])).whileHeld {
-                    try await lease.keeper.restart(lease.record, ttl: ttl ?? lease.record.ttl)
+            // A lease that is being detached reports no loss here; its restart does.
+            let validities = try await whileHeld {
+                var validities: [Grant.Validity] = []
+                for lease in leases {
+                    try lease.keeper.beginDetaching(lease.record)
+                    begunCount.add(1, ordering: .relaxed)
+                    validities.append(try await lease.keeper.restart(lease.record, ttl: ttl ?? lease.record.ttl))
                 }
-                validities.append(validity)
+                return validities
             }
             try Task.checkCancellation()
             // The first may have expired while the last waited for the store.
@@ -36,6 +39,7 @@ extension LeaseGroup {
                 try part[0].keeper.leaveInStore(part.map(\.record.claim))
             }
         } catch {
+            let begun = begunCount.load(ordering: .relaxed)
             await LeaseGroup(leases: leases[begun...].filter { $0.state.isValid && !$0.record.hasBody }).release()
             for lease in leases[..<begun] {
                 await lease.keeper.abortDetaching(lease.record, ttl: ttl ?? lease.record.ttl)

@@ -5,6 +5,8 @@
 struct PoolSearch: Sendable {
     /// After this time a holder that was asked to yield no longer counts, and another one is asked.
     private static let yieldTimeout = Duration.seconds(120)
+    /// A waiter follows the locks of at most so many resources one by one.
+    private static let longestFollowedList = 16
 
     private var list: [ResourceName]
     private let count: Int
@@ -47,6 +49,14 @@ struct PoolSearch: Sendable {
 
     /// The resources to try.
     var candidates: [ResourceName] { open.filter { entries[$0] == nil && !hidden.contains($0) && asked[$0] == nil } }
+
+    /// The resources of the list and the tokens of their holders, if following their locks is cheaper than following
+    /// the entries: the waiter needs a holder to leave, and most entries are for other resources. Otherwise empty.
+    var locksToFollow: [(resource: ResourceName, token: FencingToken?)] {
+        guard list.count <= Self.longestFollowedList, list.count * 4 <= entries.count else { return [] }
+        guard list.count(where: { entries[$0] == nil }) < count else { return [] }
+        return list.map { ($0, entries[$0]?.entry.token) }
+    }
 
     /// Whether the departure of earlier waiters alone could serve this one.
     func isHeldUp(offers: [PoolEntry]) -> Bool {

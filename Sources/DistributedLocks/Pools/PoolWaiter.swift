@@ -7,7 +7,7 @@ struct PoolWaiter {
     private static let pauses = PollInterval(.milliseconds(10) ... .seconds(1), factor: 2)
     /// For stores without signals.
     private static let polls = PollInterval.fixed(.milliseconds(250))
-    /// How many reads in a row may fail, apart from an outage. A file stays locked while its writer is paused.
+    /// How many reads in a row may fail, apart from an outage and a paused writer.
     private static let mostFailures = 10
 
     private let request: PoolRequest
@@ -18,8 +18,7 @@ struct PoolWaiter {
     private var held: PoolRequest.Resources = [:]
     private var search: PoolSearch
     private let follower: StatusFollower
-    private var earlier: [LockStatus.Participant] = []
-    private var offers: [PoolEntry]?
+    private var reader: PoolReader
     private var contention = Contention()
     private var pause = pauses
     private var failures = 0
@@ -29,6 +28,7 @@ struct PoolWaiter {
 
     private var service: LockService { request.service }
     private var pool: PoolLocks { request.pool }
+    private var offers: [PoolEntry]? { reader.offers }
     private var leases: [Lease] { [turn.lease, lane?.lease].compactMap(\.self) }
     /// A waiter that has lost its lane, or cannot have one, watches too.
     private var isWatching: Bool { turn.result != nil || lane.map { $0.result != nil } ?? true }
@@ -37,6 +37,7 @@ struct PoolWaiter {
         self.request = request
         search = PoolSearch(request.count, of: request.preferredOrder())
         follower = StatusFollower(request.service, polls: Self.polls)
+        reader = PoolReader(request, follower)
         let queue = request.service.lock(request.pool.queueName, options: request.ticketOptions)
         turn = PendingLease(queue, as: request.ticket, request.limit, onChange: follower.waker)
     }
@@ -119,19 +120,11 @@ extension PoolWaiter {
     /// - Returns: `false` if the store has failed, and may recover.
     private mutating func read(isLast: Bool) async throws -> Bool {
         do {
-            // The queue first: a waiter has its entries before it leaves.
-            let queued = turn.lease == nil ? try await service.store.status(of: pool.queueName).participants : []
-            let ahead = Array(queued.prefix { $0.owner != request.ticket })
-            if isLast || ahead.map(\.owner) != earlier.map(\.owner) {
-                follower.forget()
-                pause.reset()
-            }
-            earlier = ahead
-            let holders = try await follower.status(of: .claims(pool.name))
-            search.update(holders, earlier: earlier.map(\.poolTicket))
-            contention = Contention(holders: holders.holders.map(\.holder), ahead: earlier.count)
-            if service.signalsContention { offers = try await readOffers() }
-            if search.isHeldUp(offers: offers ?? []) { try await passLane() }
+            let formerCount = reader.earlier.count
+            try await reader.update(&search, isFirst: turn.lease != nil, isLast: isLast)
+            if reader.earlier.count != formerCount { pause.reset() }
+            contention = Contention(holders: reader.entries.holders.map(\.holder), ahead: reader.earlier.count)
+            if search.isHeldUp(offers: offers ?? []), reader.queueDue == nil { try await passLane() }
             failures = 0
             return true
         } catch let error as LockError where error.isTemporary && !isLast {
@@ -142,22 +135,13 @@ extension PoolWaiter {
         }
     }
 
-    private mutating func readOffers() async throws -> [PoolEntry] {
-        do {
-            return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
-        } catch LockError.denied {
-            // An access list may name only the locks of 0.2.0.
-            return []
-        }
-    }
-
     /// Two waiters that arrive together can enter the queue and the lane in different orders. Then the later one leaves
     /// the lane, and watches without it.
     private mutating func passLane() async throws {
         guard let own = lane, let lease = own.lease else { return }
         let list = PoolTicket(of: lease.holder)?.list.map(Set.init)
         let similar = Set(
-            earlier.dropFirst().filter { $0.poolTicket.list.map(Set.init) == list }.compactMap(\.owner?.low)
+            reader.earlier.dropFirst().filter { $0.poolTicket.list.map(Set.init) == list }.compactMap(\.owner?.low)
         )
         guard !similar.isEmpty else { return }
         guard try await service.store.status(of: lease.name).waiters.contains(where: { $0.isInside(similar) }) else {
@@ -210,9 +194,9 @@ extension PoolWaiter {
 
     private mutating func waitForDrain() async throws {
         await reportLeases()
-        let reader = service.readWriteLock(pool.name, options: request.ticketOptions).read
+        let passage = service.readWriteLock(pool.name, options: request.ticketOptions).read
         try await LeaseGroup(leases: [turn.lease].compactMap(\.self)).whileHeld { [request] in
-            _ = try await request.service.acquirePart(reader, as: request.newOwner(), request.rest, request.onQueued)
+            _ = try await request.service.acquirePart(passage, as: request.newOwner(), request.rest, request.onQueued)
                 .release()
         }
         hasWaitedForDrain = true

@@ -62,7 +62,10 @@ package struct SequencedRequest: Sendable {
                 throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
             }
             do {
-                let higher = try await leases.whileHeld { [passed] in try await begin(ignoring: passed) }
+                let mayWait = rest.map { $0 > .zero } ?? true
+                let higher = try await leases.whileHeld { [passed] in
+                    try await begin(ignoring: passed, mayWait: mayWait)
+                }
                 if let loss = leases.lossError { throw loss }
                 guard let higher else { return leases }
                 passed.append(higher)
@@ -90,19 +93,34 @@ package struct SequencedRequest: Sendable {
     }
 
     /// Stores the number, or returns the waiter to step aside for.
-    private func begin(ignoring passed: [Waiter]) async throws -> Waiter? {
+    private func begin(ignoring passed: [Waiter], mayWait: Bool) async throws -> Waiter? {
+        func isHigher(_ waiter: Waiter) -> Bool { waiter.number > number && !passed.contains { $0 == waiter } }
+
+        // A stale hint would fail a request that cannot queue again.
+        let hint = policy == .newestOnly && mayWait ? try? await WaiterHint(hintNote.read()) : nil
+        var newHint: WaiterHint?
         var higher: Waiter?
         try await note.update { note in
             let stored = policy == .reset ? 0 : try SequenceNote(note.bytes).number(of: main) ?? 0
             if stored > number, canBeSuperseded { throw superseded(by: stored) }
-            if policy == .newestOnly {
-                higher = try await waiters().filter { waiter in
-                    waiter.number > number && !passed.contains { $0 == waiter }
-                }.max { $0.number < $1.number }
+            if let hint, hint.started == stored, isHigher((hint.number, hint.owner)) {
+                higher = (hint.number, hint.owner)
+            } else if policy == .newestOnly {
+                let waiters = try await waiters()
+                higher = waiters.filter(isHigher).max { $0.number < $1.number }
+                if waiters.count >= WaiterHint.shortestQueue, let higher, let owner = higher.owner {
+                    newHint = WaiterHint(started: stored, number: higher.number, owner: owner)
+                }
             }
             return higher == nil ? SequenceNote.bytes(of: max(stored, number)) : nil
         }
+        // It only saves work, and an access list may not allow its name.
+        if let newHint { try? await hintNote.update { _ in newHint.bytes } }
         return higher
+    }
+
+    private var hintNote: SideNote {
+        get throws(LockError) { try SideNote("newest", of: main.name, service) }
     }
 
     private func waiters() async throws -> [Waiter] {

@@ -54,6 +54,11 @@ package final class StatusFollower: Sendable {
     package func forget() {
         state.withLock { $0.readings = [:] }
     }
+
+    /// Stops following one subject.
+    func forget(_ subject: StatusSubject) {
+        state.withLock { $0.readings[subject] = nil }
+    }
 }
 
 // MARK: - Reading

@@ -1,0 +1,129 @@
+/// Reads the state of a pool for one waiter, and no more of it than that waiter needs.
+///
+/// Each lane has a reader. If all of them read all tickets and entries at each change, the cost would be quadratic.
+struct PoolReader {
+    /// For each earlier waiter that can use its resources, a waiter puts off reading the queue by this time. One of
+    /// those will most likely take them first.
+    private static let delayPerRival = Duration.milliseconds(10)
+    private static let longestDelay = Duration.seconds(1)
+    /// So few rivals cause no delay.
+    private static let fewRivals = 4
+
+    private let request: PoolRequest
+    private let follower: StatusFollower
+    private var hasReadQueue = false
+    /// When to read the queue, while the waiter is held up by earlier ones.
+    private(set) var queueDue: LeaseClock.Instant?
+    /// The locks of resources that it follows instead of the entries.
+    private var followed: [StatusSubject] = []
+
+    /// The waiters ahead. Some of them may have left.
+    private(set) var earlier: [LockStatus.Participant] = []
+    private var tickets: [PoolTicket] = []
+    /// Those of them that have had an entry, and so are no rivals.
+    private var served: Set<OwnerID?> = []
+    private(set) var entries: LockStatus
+    /// `nil` if the store does not report waiters to holders.
+    private(set) var offers: [PoolEntry]?
+
+    private var service: LockService { request.service }
+    private var pool: PoolLocks { request.pool }
+
+    init(_ request: PoolRequest, _ follower: StatusFollower) {
+        self.request = request
+        self.follower = follower
+        entries = LockStatus(name: request.pool.name)
+    }
+
+    /// Updates a search.
+    ///
+    /// - Parameters:
+    ///   - search: The search of the waiter.
+    ///   - isFirst: Whether the waiter holds the queue.
+    ///   - isLast: Whether it is about to give up. Then all is read again.
+    /// - Throws: The errors of the store.
+    mutating func update(_ search: inout PoolSearch, isFirst: Bool, isLast: Bool) async throws {
+        if isLast { follower.forget() }
+        let needsQueue = isFirst || isLast || !hasReadQueue
+        if needsQueue { try await readQueue(isFirst: isFirst) }
+        try await readEntries(&search)
+        if service.signalsContention { offers = try await readOffers() }
+        if !needsQueue, isQueueDue(search) {
+            try await readQueue(isFirst: false)
+            try await readEntries(&search)
+        }
+        if try await followLocks(of: search) { follower.forget(.claims(pool.name)) }
+    }
+
+    private mutating func isQueueDue(_ search: PoolSearch) -> Bool {
+        // A waiter that was away can have returned to an earlier place.
+        if search.candidates.count >= request.count { return true }
+        guard search.isHeldUp(offers: offers ?? []) else {
+            queueDue = nil
+            return false
+        }
+        let delay = min(Self.delayPerRival * max(0, rivals - Self.fewRivals), Self.longestDelay)
+        let now = service.clock.now
+        let due = queueDue ?? now.advanced(by: delay)
+        queueDue = due
+        return due <= now
+    }
+
+    private var rivals: Int {
+        zip(earlier, tickets).count { waiter, ticket in
+            let overlaps = ticket.list?.contains { pool.places[$0] != nil } ?? true
+            return overlaps && !served.contains(waiter.owner)
+        }
+    }
+
+    private mutating func readQueue(isFirst: Bool) async throws {
+        let queued = isFirst ? [] : try await service.store.status(of: pool.queueName).participants
+        let ahead = Array(queued.prefix { $0.owner != request.ticket })
+        hasReadQueue = true
+        queueDue = nil
+        guard ahead.map(\.owner) != earlier.map(\.owner) else { return }
+        earlier = ahead
+        tickets = ahead.map(\.poolTicket)
+        served = []
+        // A waiter has its entries before it leaves, so they have to be read after the queue.
+        follower.forget()
+    }
+
+    private mutating func readEntries(_ search: inout PoolSearch) async throws {
+        let isUnchanged = followed.isEmpty ? false : try await followLocks(of: search)
+        if !isUnchanged { entries = try await follower.status(of: .claims(pool.name)) }
+        let inside = Set(entries.holders.compactMap(\.owner?.high))
+        for owner in earlier.compactMap(\.owner) where inside.contains(owner.low) { served.insert(owner) }
+        search.update(entries, earlier: tickets)
+    }
+
+    private func readOffers() async throws -> [PoolEntry] {
+        do {
+            return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
+        } catch LockError.denied {
+            // An access list may name only the locks of 0.2.0.
+            return []
+        }
+    }
+
+    /// Follows the ``PoolSearch/locksToFollow``, if there are some and they agree with the entries.
+    private mutating func followLocks(of search: PoolSearch) async throws -> Bool {
+        let expected = search.locksToFollow
+        let subjects = try expected.map { StatusSubject.claims(try pool.layout.lock(of: $0.resource)) }
+        follow(subjects)
+        for (subject, lock) in zip(subjects, expected) {
+            // After an error the entries tell the same.
+            let status = try? await follower.status(of: subject)
+            guard let status, status.holders.first?.token == lock.token else {
+                follow([])
+                break
+            }
+        }
+        return !followed.isEmpty
+    }
+
+    private mutating func follow(_ subjects: [StatusSubject]) {
+        for subject in followed where !subjects.contains(subject) { follower.forget(subject) }
+        followed = subjects
+    }
+}
