@@ -72,7 +72,7 @@ struct AcquireCommand: AsyncParsableCommand {
         } catch let error as LockError where error.isConflict {
             waiting.giveUp(error)
         } catch let error as SupersededError {
-            if !waiting.quiet { Console.error(error.textWithAdvice) }
+            if !waiting.quiet { error.report() }
             await service.close()
             throw ExitCode(order.exitCode ?? DLockExit.conflict)
         }

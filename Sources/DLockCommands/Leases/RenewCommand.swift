@@ -29,6 +29,7 @@ struct RenewCommand: AsyncParsableCommand {
     func run() async throws {
         try SignalSource.obeyDefaults()
         let service = try store.openForLease()
+        ShownLease.warnOfHalves(in: given.leases)
         let failures = await Batch.ask(store, about: given.leases, { [ttl] in try await service.renew($0, ttl: ttl) })
         await service.close()
         try Batch.finish(failures.map(\.error))

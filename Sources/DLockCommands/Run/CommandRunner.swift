@@ -80,7 +80,7 @@ struct CommandRunner {
         } catch let error as LockError {
             end = .exited(await report(error))
         } catch let error as SupersededError {
-            if !request.quiet { Console.error(error.textWithAdvice) }
+            if !request.quiet { error.report() }
             end = .exited(request.sequence.exitCode ?? 0)
         } catch let error as ChildLaunchError {
             Console.error(request.explain(error))

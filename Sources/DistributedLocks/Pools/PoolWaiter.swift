@@ -94,7 +94,8 @@ struct PoolWaiter {
             await report()
             if !polls { pause.reset() }
             let nextPoll = polls ? service.clock.now.advanced(by: pause.next()) : nil
-            try await follower.waitForChange(until: request.limit.deadline, nextPoll)
+            let queueDue = reader.queueDue.flatMap { $0 > service.clock.now ? $0 : nil }
+            try await follower.waitForChange(until: request.limit.deadline, nextPoll, queueDue)
         }
     }
 
