@@ -12,6 +12,7 @@ package struct BodyChecker: Sendable {
     private var runs: [(slot: String, time: ClosedRange<Int64>)] = []
     private var starts: [(number: UInt64, isRerun: Bool, time: ClosedRange<Int64>)] = []
     private var turns: [WorkloadEvent.PoolTurn] = []
+    private var wrongOrders: [(text: String, names: [String], time: ClosedRange<Int64>)] = []
     private var dataLosses: [ClosedRange<Int64>] = []
     private var noteLosses: [ClosedRange<Int64>] = []
     /// The violations that the processes have seen themselves.
@@ -30,6 +31,7 @@ package struct BodyChecker: Sendable {
         case .lost(let name, let time): losses.append((name, time))
         case .ran(let slot, let time): runs.append((slot, time))
         case .started(let number, let isRerun, let time): starts.append((number, isRerun, time))
+        case .misordered(let text, let names, let time): wrongOrders.append((text, names, time))
         case .served(let turn): turns.append(turn)
         case .dataLost(let time):
             dataLosses.append(time)
@@ -42,7 +44,7 @@ package struct BodyChecker: Sendable {
 
     package var violations: [String] {
         let unexplained = losses.filter { loss in !forces(of: loss.name).contains { $0.overlaps(loss.time) } }
-        return reported + overlaps + overtakings + repeatedRuns + rollbacks
+        return [reported, overlaps, overtakings, unexplainedOrders, repeatedRuns, rollbacks].flatMap(\.self)
             + unexplained.map { "\($0.name) is lost without a cause" }
     }
 
@@ -68,6 +70,13 @@ package struct BodyChecker: Sendable {
             return turns.filter { queued < $0.time.lowerBound && $0.entry < first.entry }
                 .filter { $0.got.contains(where: first.list.contains) }.map { "\($0) has overtaken \(first)" }
         }
+    }
+
+    private var unexplainedOrders: [String] {
+        let unexplained = wrongOrders.filter { wrong in
+            !wrong.names.flatMap(forces(of:)).contains { $0.overlaps(wrong.time) }
+        }
+        return unexplained.map(\.text)
     }
 
     private static func conflict(_ holds: [Hold]) -> Bool {

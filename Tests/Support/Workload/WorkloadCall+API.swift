@@ -9,6 +9,7 @@ extension WorkloadCall {
 
     func perform() async throws {
         guard draw(6) > 0 else { return try await operate() }
+        if idEnds(in: "26"), canCheckNext { return try await checkNext() }
         switch kind {
         case .readWrite where hasReaders: try await readAndWrite()
         case .semaphore where capabilities.modes.contains(.permit):
@@ -47,6 +48,7 @@ extension WorkloadCall {
         case 1: try await lock.withLockIfAvailable { try await self.lastBody([$0]) }
         case 2:
             let lease = try await lock.acquire(timeout: timeout)
+            if idEnds(in: "135") { lease.onContention {} }
             // After an error the lease is dropped, which releases it.
             try await body([lease], .unscoped)
             await lease.release()

@@ -5,6 +5,8 @@ extension WorkloadCall {
     func usePool() async throws {
         let list = Array(random.shuffled(["0", "1", "2"]).prefix(1 + Int(draw(3))))
         let count = draw(3) == 0 ? 1 + Int(draw(UInt64(list.count))) : 1
+        var options = self.options
+        if list.count > 1 { options.goesNext = false }
         let pool = try service.pool("gpu", of: list, options: options).picking(draw(2) == 0 ? .first : .random)
         switch draw(12) {
         case 0, 1: try await hold(service.lock("gpu"))

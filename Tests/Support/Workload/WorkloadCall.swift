@@ -55,10 +55,15 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
 
     package var description: String { "call \(id) (\(kind), timeout \(timeout?.description ?? "none"))" }
 
-    /// Every third call ends its wait on graceful shutdown.
+    /// Every third call ends its wait on graceful shutdown, and every fifth goes next.
     var options: LockOptions {
-        LockOptions(cancelsWaitOnShutdown: id.last.map("147".contains) ?? false)
+        let canGoNext =
+            workload.capabilities.supportsNext || kind == .pool && workload.capabilities.modes.contains(.shared)
+        return LockOptions(cancelsWaitOnShutdown: idEnds(in: "147"), goesNext: canGoNext && idEnds(in: "37"))
     }
+
+    /// A choice without a random number, so that recorded seeds keep their runs.
+    func idEnds(in digits: String) -> Bool { id.last.map(digits.contains) ?? false }
 
     var service: LockService { workload.service }
 

@@ -46,6 +46,8 @@ package enum WorkloadEvent: Codable, Sendable {
     case forced(id: String, names: [String], ClosedRange<Int64>)
     /// A call on a healthy store has lost a name. Only a forced release explains that.
     case lost(name: String, ClosedRange<Int64>)
+    /// Waiters were served in the wrong order. Only a forced release of one of these names explains that.
+    case misordered(String, names: [String], ClosedRange<Int64>)
     /// A job that runs at most once in a slot has started, at the end of this time.
     case ran(slot: String, ClosedRange<Int64>)
     /// Work with a sequence number has started, at the end of this time.

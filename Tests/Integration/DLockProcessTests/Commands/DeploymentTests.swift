@@ -31,7 +31,7 @@ import Testing
                 try await first.release()
                 for (number, run) in zip(numbers, runs) {
                     let end = try await run.finished()
-                    let isSkipped = end.errors.hasSuffix("skipped sequence \(number) of \"\(name)\": superseded by 5\n")
+                    let isSkipped = end.errors.contains("skipped sequence \(number) of \"\(name)\": superseded by 5\n")
                     #expect(end.exitCode == 0 && isSkipped == end.output.isEmpty, "\(end)")
                     #expect(isSkipped != expected.contains(number))
                 }

@@ -67,6 +67,9 @@ import Testing
                 runs[2].signal(SIGCONT)
                 return false
             }
+            let status = try await tool.run("status", "gpu").output
+            #expect(status.components(separatedBy: ", paused").count == 2, "\(status)")
+            #expect(status.contains("dlock release --force --owner \(owner) gpu\n"), "\(status)")
             #expect(try await tool.run("release", "--force", "--owner", owner, "gpu").output.hasPrefix("removed "))
             try await runs[3].waitForOutput("gpu 1 ")
             runs[2].signal(SIGCONT)
@@ -98,7 +101,7 @@ import Testing
         }
     }
 
-    @Test(arguments: TestedStore.withDetachedLeases)
+    @Test(arguments: TestedStore.allCases)
     func `One waiter makes one holder yield`(_ store: TestedStore) async throws {
         try await store.with { tool in
             let script = "trap exit USR1; echo up; while :; do sleep 0.2; done"

@@ -162,11 +162,7 @@ import Testing
         #expect(try await tool.status("x").held == false)
     }
 
-    @Test func `--yield-signal on a store that cannot know of waiters is pointed out, and so is no signal`()
-        async throws
-    {
-        let deaf = try await tool.run("run", "--yield-signal", "USR1", "x", "--", "echo", "ran")
-        #expect(deaf.exitCode == 0 && deaf.output == "ran\n" && deaf.errors.contains("--yield-signal USR1"))
+    @Test func `--yield-signal refuses a signal that cannot be handled`() async throws {
         let wrong = try await tool.run("run", "--yield-signal", "KILL", "x", "--", "echo", "ran")
         #expect(wrong.exitCode == 64 && wrong.output == "" && wrong.errors.contains("USR1"))
     }

@@ -54,6 +54,26 @@ import Testing
         #expect(try await clients[1].line.list().isEmpty)
     }
 
+    @Test func `In a long queue only the first and the highest number read the queue`() async throws {
+        var tasks: [Task<UInt64?, any Error>] = []
+        for number in 1...12 as ClosedRange<UInt64> { tasks.append(try await deploy(number, .newestOnly)) }
+        let reads = clients[0].line.callCount(of: .status)
+        await pass(200)
+        try #require(started.all == [1, 12])
+        #expect(clients[0].line.callCount(of: .status) - reads == 2)
+        for task in tasks { _ = try await task.value }
+    }
+
+    @Test(arguments: [nil, .zero] as [Duration?])
+    func `A hint about a waiter that has gone stops no request`(timeout: Duration?) async throws {
+        let hint = WaiterHint(started: 0, number: 9, owner: OwnerID(high: 1, low: 2))
+        try await SideNote("newest", of: LockName("nightly"), clients[1].service).update { _ in hint.bytes }
+        let task = try await deploy(3, .newestOnly, timeout: timeout)
+        await pass(100)
+        try #require(started.all == [3])
+        #expect(try await task.value == nil)
+    }
+
     @Test func `A lower number does not wait for the end of a higher one`() async throws {
         let (five, three) = (try await deploy(5), try await deploy(3))
         let status = try await clients[1].service.status(of: "nightly")

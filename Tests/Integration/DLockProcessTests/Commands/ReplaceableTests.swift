@@ -1,0 +1,51 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// `--replaceable`.
+@Suite(.timeLimit(.minutes(3))) struct ReplaceableTests {
+    private func start(_ tool: CommandLineTool, _ script: String, _ options: String...) throws -> RunningProcess {
+        try tool.start(["run", "--replaceable"] + options + ["preview", "sh", "-c", script])
+    }
+
+    @Test(arguments: TestedStore.allCases)
+    func `A new run ends the former one, and starts after that has gone`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            let script = "trap 'echo stopping; read line; exit 3' TERM; echo up; while :; do sleep 0.2; done"
+            let former = try start(tool, script, "--kill-after=never")
+            try await former.waitForOutput("up")
+            #expect(try await tool.run("run", "--no-wait", "preview", "true").exitCode == 75)
+            #expect(try await tool.status("preview").held)
+            #expect(former.output == "up\n")
+
+            let new = try start(tool, "echo up; read line")
+            try await former.waitForOutput("stopping")
+            #expect(try await tool.status("preview").waiters.count == 1)
+            former.send()
+            let end = try await former.finished()
+            #expect(end.exitCode == 3 && end.errors.contains("another client waits"), "\(end)")
+            try await new.waitForOutput("up")
+            try await new.release()
+        }
+    }
+
+    @Test(arguments: ["--exclusive", "--shared", "--one-of=a"], ["", "trap '' TERM;"])
+    func `A command without a handler ends, and one that ignores TERM is killed`(option: String, trap: String)
+        async throws
+    {
+        let tool = CommandLineTool()
+        let former = try start(tool, "\(trap) echo $$; exec sleep 300", option, "-k", trap.isEmpty ? "never" : "100ms")
+        try await former.waitForOutput("\n")
+        let wish = option == "--shared" ? "--exclusive" : option
+        #expect(try await tool.run("run", wish, "preview", "sh", "-c", "! kill -0 \(former.output)").exitCode == 0)
+        _ = try await former.finished()
+    }
+
+    @Test(arguments: ["--permits=2", "--sequence=1", "--slot=v1", "--yield-signal=USR1"])
+    func `Options with which the wrong waiter could end the command are refused`(_ option: String) async throws {
+        let finished = try await start(CommandLineTool(), "true", option).finished()
+        #expect(finished.exitCode == 64 && finished.errors.contains("--replaceable"), "\(finished)")
+    }
+}

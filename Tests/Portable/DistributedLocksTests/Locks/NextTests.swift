@@ -1,0 +1,50 @@
+import DistributedLocksTesting
+import Foundation
+import Testing
+
+@testable import DistributedLocks
+
+/// `LockOptions.goesNext`. The random workload checks the order in all modes.
+@Suite struct NextTests {
+    private let clock = ManualClock()
+    private let locks: LockService
+
+    init() { locks = LockService(MemoryStore(clock: clock.leaseClock), configuration: .testing()) }
+
+    @Test func `A reader that goes next joins the readers, past a waiting writer`() async throws {
+        let lock = try locks.readWriteLock("a")
+        let reader = try await lock.read.acquire()
+        let writer = Task { try await lock.write.withLock { $0.fencingToken } }
+        await clock.advance(by: .zero)
+
+        let urgent = try locks.readWriteLock("a", options: LockOptions(goesNext: true)).read
+        let next = Task { try await urgent.withLock { $0.fencingToken } }
+        await clock.advance(by: .zero)
+        #expect(try await locks.status(of: "a").waiters.count == 1)
+        await reader.release()
+        let first = try await next.value
+        #expect(try await writer.value > first)
+    }
+
+    @Test(arguments: [nil, "fix", "a,b"] as [String?], [false, true])
+    func `A status shows it apart from the label and the sequence`(label: String?, hasSequence: Bool) async throws {
+        let lock = try locks.lock("a", options: LockOptions(label: label, goesNext: true))
+        let lease = try await hasSequence ? lock.acquire(sequence: 7) : lock.acquire()
+        let status = try await locks.status(of: "a")
+        let holder = try #require(status.holders.first?.holder)
+        #expect(holder.goesNext)
+        #expect(holder.label == label)
+        #expect(holder.sequence == (hasSequence ? 7 : nil))
+        #expect(try JSONDecoder().decode(LockStatus.self, from: JSONEncoder().encode(status)) == status)
+        await lease.release()
+    }
+
+    @Test func `The longest label is cut for the mark, and a longer one is refused`() async throws {
+        var options = LockOptions(label: String(repeating: "é", count: 512), goesNext: true)
+        let label = try await locks.lock("a", options: options).withLock { $0.holder.label }
+        #expect(label == String(repeating: "é", count: 506))
+        options.label?.append("x")
+        let tooLong = try locks.lock("a", options: options)
+        await #expect(throws: LockError.self) { try await tooLong.acquire() }
+    }
+}

@@ -1,0 +1,38 @@
+import DistributedLocksTesting
+import Testing
+
+@testable import DistributedLocks
+
+extension PoolTests {
+    @Test func `A request that goes next takes a free resource that a larger request waits for`() async throws {
+        let holder = try await request([0])
+        let large = try await request([0, 1], count: 2)
+        let urgent = try locks.pool("gpu", of: [1], options: LockOptions(goesNext: true))
+        #expect(try await urgent.withResourceIfAvailable { gpu, _ in gpu } == 1)
+        let next = try await request([1], options: LockOptions(goesNext: true))
+        #expect(grants.all == [0, 1])
+        await end(holder, large, next)
+        #expect(try await store.list().isEmpty)
+    }
+
+    @Test func `A request that goes next waits for a drain, and is the first after it`() async throws {
+        let drain = try await locks.lock("gpu").acquire()
+        let ordinary = try await request([0])
+        let next = try await request([0], options: LockOptions(label: "repair", goesNext: true))
+        #expect(grants.all == [])
+        await drain.release()
+        await clock.advance(by: .zero)
+        #expect(try await locks.status(of: "gpu").holders.map(\.holder.label) == ["repair"])
+        await end(ordinary, next)
+    }
+
+    @Test func `A request that goes next leaves nothing after its timeout`() async throws {
+        let holder = try await request([0])
+        let next = try await request([0], timeout: .seconds(1), options: LockOptions(goesNext: true))
+        await clock.advance(by: .seconds(1))
+        let error = await #expect(throws: LockError.self) { try await next.value }
+        #expect(error?.isConflict == true)
+        await end(holder)
+        #expect(try await store.list().isEmpty)
+    }
+}
