@@ -3,8 +3,8 @@ import ServiceLifecycle
 import ServiceLifecycleTestKit
 import Testing
 
-/// The Swift code of the articles is here once more, line by line; a test compares the two.
-@Suite struct ArticleTests {
+/// The Swift code of the guides is here once more, line by line; a test compares the two.
+@Suite struct GuideTests {
     private struct NoLease: Error {}
 
     private struct Client {
@@ -23,6 +23,7 @@ import Testing
     private func train(on gpus: [Int], tokens: [FencingToken]) async throws {
         #expect(Set(gpus).count == 2 && tokens.count == 2)
     }
+    private func ship(_ order: Int, _ token: FencingToken) async throws { #expect(order == 42) }
     private func upload() async throws {}
     private func refresh(_ catalog: String, _ token: FencingToken) async throws {}
     private func publish(_ catalog: String) async throws {}
@@ -60,6 +61,11 @@ import Testing
         try await scheduler.lead { leadership in
             try await runScheduler(term: leadership.term)
         }
+        for await leader in scheduler.leaders {
+            client.connect(to: leader?.value)
+            #expect(leader == nil)
+            break
+        }
         try await testGracefulShutdown { trigger in
             trigger.triggerGracefulShutdown()
             do {
@@ -70,21 +76,17 @@ import Testing
                 // A service that throws would cancel the rest of its group.
             }
         }
-        for await leader in scheduler.leaders {
-            client.connect(to: leader?.value)
-            #expect(leader == nil)
-            break
-        }
     }
 
     @Test func `Work runs once in its period`() async throws {
+        try await locks.lock("report").once(each: .day) { _ in try await sendReport() }
         let result = try await locks.lock("nightly").once(per: .seconds(86_400)) { _ in try await runNightlyJob() }
         switch result {
         case .ran: print("done")
         case .alreadyDone(let run): print(run.isUnderWay ? "still running: \(run)" : "done by \(run)")
         case .busy(let contention): print("still running: \(contention.holders)")
         }
-        try await locks.lock("report").once(each: .month, zone: "Europe/Berlin") { _ in try await sendReport() }
+        try await locks.lock("monthly").once(each: .month, zone: "Europe/Berlin") { _ in try await sendReport() }
         guard case .ran = result else {
             Issue.record("\(result)")
             return
@@ -107,6 +109,9 @@ import Testing
     }
 
     @Test func `A writer goes on as a reader, and a reader as the writer`() async throws {
+        let lock = try locks.readWriteLock("catalog")
+        try await lock.withReadLock { _ in try await publish(catalog) }
+        try await lock.withWriteLock { lease in try await refresh(catalog, lease.fencingToken) }
         try await locks.readWriteLock("catalog").withWriteLock { lease in
             try await refresh(catalog, lease.fencingToken)
             try await lease.downgrade()
@@ -121,14 +126,25 @@ import Testing
 
     @Test func `A deployment is recorded`() async throws {
         do {
-            try await locks.lock("deploy").withLock(sequence: 412, policy: .newestOnly) { lease in
-                try await locks.record(lease) { try await upload() }
-            }
+            try await locks.lock("deploy").withLock(sequence: 412) { _ in try await upload() }
         } catch let skipped as SupersededError {
             print("pipeline \(skipped.supersededBy) deploys instead")
         }
+        try await locks.lock("deploy").withLock { lease in
+            try await locks.record(lease) { try await upload() }
+        }
         let outcomes = try await locks.history(of: "deploy").map(\.outcome)
         #expect(outcomes == [.ended(code: 0)])
+    }
+
+    @Test func `A write gets the fencing token`() async throws {
+        try await locks.lock("orders/42").withLock { lease in
+            try await ship(42, lease.fencingToken)
+        }
+        let order = 42
+        try await locks.lock("orders/\(order)").withLock(timeout: .seconds(2)) { lease in
+            try await ship(order, lease.fencingToken)
+        }
     }
 
     @Test func `Tokens go on above those of another store`() async throws {
@@ -141,11 +157,10 @@ import Testing
     }
 
     @Test(arguments: [
-        "SeveralLocks", "Elections", "OncePerPeriod", "WorkInSteps", "ReadersAndWriters", "FencingTokens",
-        "ResourcePools", "Deployments",
+        "elections", "fencing", "jobs", "pipelines", "pools", "readers-and-writers", "sequences", "servers",
+        "several-locks",
     ])
-    func `An article has the code of these tests`(_ name: String) throws {
-        let folder = "Sources/DistributedLocks/DistributedLocks.docc/Articles"
-        #expect(try DocumentedCode.compare("\(folder)/\(name).md", with: #filePath) > 2)
+    func `A guide has the code of these tests`(_ name: String) throws {
+        #expect(try DocumentedCode.compare("docs/guides/\(name).md", with: #filePath) > 2)
     }
 }
