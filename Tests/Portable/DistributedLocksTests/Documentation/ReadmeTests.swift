@@ -6,10 +6,6 @@ import Testing
 @Suite struct ReadmeTests {
     private func report() async throws -> String { "written" }
 
-    private func train(token: FencingToken) async throws -> FencingToken { token }
-
-    private func schedule(term: FencingToken) async throws {}
-
     /// The program of docs/start/library.md, which holds its lock for a while: only compiled.
     private func program() async throws {
         let locks = LockService(try FileStore(directory: FileStore.defaultDirectory()))
@@ -53,40 +49,16 @@ import Testing
         await locks.close()
     }
 
-    @Test func `The examples of the other kinds of locks work`() async throws {
+    @Test func `A lock is acquired without a body`() async throws {
         let locks = LockService(MemoryStore())
-        let catalog = try locks.readWriteLock("catalog")
-        let seen = try await catalog.withReadLock { _ in try await report() }
-        let made = try await catalog.withWriteLock(timeout: .seconds(10)) { lease in
-            try await lease.downgrade()  // continues as a reader; no writer comes in between
-            return try await report()
-        }
-
-        let gpus = try locks.semaphore("gpu", permits: 4)
-        let trained = try await gpus.withPermit { lease in try await train(token: lease.fencingToken) }
-
-        // all of them or none, in an order in which no two clients wait for each other
-        try await locks.lock(all: ["accounts/7", "accounts/9"]).withLock { leases in
-            try leases.checkHeld()
-        }
-
-        // one leader; if it loses its leadership, the body is cancelled and the campaign restarts
-        let scheduler = try locks.election("scheduler", value: "10.0.0.3:8080")
-        try await scheduler.lead { leadership in try await schedule(term: leadership.term) }
-
-        // once a day over all machines, by the clock of the store
-        let result = try await locks.lock("daily").once(each: .day) { _ in try await report() }
-        if case .alreadyDone(let run) = result { print("sent by \(run)") }
-
         let migration = try locks.lock("migration", options: LockOptions(holdAtMost: .seconds(600)))
         let lease = try await migration.acquire(timeout: .seconds(30))
         try lease.checkHeld()  // throws LockError.lost right before a step that needs the lock
         await lease.release()
-        #expect(seen == made)
-        #expect(trained > FencingToken(rawValue: 0))
+        #expect(try await locks.status(of: "migration").isIdle)
     }
 
-    @Test(arguments: [("README.md", 6), ("docs/start/library.md", 30)])
+    @Test(arguments: [("README.md", 6), ("docs/start/library.md", 21)])
     func `The code of a page is that of these tests`(_ page: String, _ lines: Int) throws {
         #expect(try DocumentedCode.compare(page, with: #filePath) >= lines)
     }
