@@ -1,7 +1,7 @@
 import Logging
 
 extension LockService {
-    /// Runs `body`, and records it in the history of the lease's lock; see <doc:Deployments>.
+    /// Runs `body`, and records it in the history of the lease's lock; see docs/guides/sequences.md.
     ///
     /// A record that cannot be written is logged as a warning. The start and the end each wait for the store for at
     /// most 5 s, also in a cancelled task. Inside `withLock` that time is part of its body, so a loss then is still

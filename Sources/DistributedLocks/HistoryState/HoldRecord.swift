@@ -1,4 +1,4 @@
-/// One entry in the history of a lock; see <doc:Deployments>. Long texts are shortened, and end in `…`.
+/// One entry in the history of a lock; see docs/guides/sequences.md. Long texts are shortened, and end in `…`.
 public struct HoldRecord: Hashable, Sendable {
     /// How the work has ended.
     public enum Outcome: Hashable, Sendable {

@@ -9,7 +9,7 @@ import Synchronization
 /// ```
 ///
 /// Waiters are served in order, and a later one may take what no earlier one can use. Clients may have different
-/// lists: no two holders ever have the same resource. See <doc:ResourcePools>.
+/// lists: no two holders ever have the same resource. See docs/guides/pools.md.
 public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Sendable {
     /// The resources that this client can use. Clients identify them by their `description`.
     public let resources: [Resource]

@@ -1,5 +1,5 @@
 extension DistributedLock {
-    /// Runs `body` while holding the lock, unless a higher number has started; see <doc:Deployments>.
+    /// Runs `body` while holding the lock, unless a higher number has started; see docs/guides/sequences.md.
     ///
     /// The number is stored before the body starts, and stays if the body fails. The lock is never re-entrant here.
     ///

@@ -1,4 +1,4 @@
-/// When a request with a sequence number runs; see <doc:Deployments>.
+/// When a request with a sequence number runs; see docs/guides/sequences.md.
 public enum SequencePolicy: Hashable, Sendable {
     /// Unless a higher number has started. An equal number runs again.
     case inOrder
