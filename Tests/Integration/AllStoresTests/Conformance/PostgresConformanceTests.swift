@@ -12,7 +12,8 @@ import Testing
         uniqueKeysWithValues: PostgresKind.allCases.map { ($0, Once<TestSchema>()) }
     )
 
-    @Test(arguments: PostgresKind.allCases, StoreConformance.checks)
+    /// The server of the system runs behind PgBouncer, below.
+    @Test(arguments: sized([.postgres18], soak: PostgresKind.allCases), StoreConformance.checks)
     func conforms(_ kind: PostgresKind, _ check: ConformanceCheck) async throws {
         try await withSchema(kind, for: check) { try await run(check, $0, through: $0.server, $1) }
     }

@@ -7,7 +7,8 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct RedisConformanceTests {
-    @Test(arguments: ServerKind.allCases, StoreConformance.checks)
+    /// The oldest and the newest server. `ManagedRedisConformanceTests` runs on that of the system.
+    @Test(arguments: sized([.redis6, .valkey9], soak: ServerKind.allCases), StoreConformance.checks)
     func conforms(_ kind: ServerKind, _ check: ConformanceCheck) async throws {
         let clock = check.name.hasPrefix("late.clock") ? try await blocking { try FakeClock() } : nil
         try await TestRedisServer.with(kind, TestRedisServer.Options(clock: clock)) { server in

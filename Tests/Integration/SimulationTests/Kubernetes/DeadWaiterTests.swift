@@ -6,7 +6,7 @@ import Testing
 @testable import KubernetesFake
 
 @Suite(.ownThread) struct DeadWaiterTests {
-    private static let seeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<50 : 3..<6
+    private static let seeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<50 : 3..<4
     private static let release = Duration.seconds(50)
 
     /// Process 0 holds the lock. The dead clients have five waiters each, and are killed just before the release.

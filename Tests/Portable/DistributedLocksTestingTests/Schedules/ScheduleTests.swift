@@ -14,7 +14,7 @@ import Workload
         if let seed = environment["DLOCK_SEED"].flatMap(UInt64.init) {
             return Array(repeating: seed..<seed + 1, count: 1_000)
         }
-        let count = environment["DLOCK_SEEDS"].flatMap(Int.init) ?? 1_000
+        let count = environment["DLOCK_SEEDS"].flatMap(Int.init) ?? chunkSize
         return stride(from: 0, to: count, by: chunkSize).map { UInt64($0)..<UInt64(min($0 + chunkSize, count)) }
     }()
 

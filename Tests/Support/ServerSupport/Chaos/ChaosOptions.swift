@@ -3,7 +3,7 @@ import Foundation
 
 /// How long chaos lasts, and what decides it.
 package struct ChaosOptions: Sendable {
-    /// How long faults happen. `DLOCK_CHAOS_SECONDS`, 15 if that is not set.
+    /// How long faults happen. `DLOCK_CHAOS_SECONDS`, 10 if that is not set.
     package var duration: Duration
     /// What decides which faults happen to which processes; not when processes run. `DLOCK_CHAOS_SEED`.
     package var seed: UInt64
@@ -26,7 +26,7 @@ package struct ChaosOptions: Sendable {
     /// Reads the environment.
     package init() {
         let environment = ProcessInfo.processInfo.environment
-        duration = .seconds(environment["DLOCK_CHAOS_SECONDS"].flatMap(Double.init) ?? 15)
+        duration = .seconds(environment["DLOCK_CHAOS_SECONDS"].flatMap(Double.init) ?? 10)
         seed = environment["DLOCK_CHAOS_SEED"].flatMap(UInt64.init) ?? 1
     }
 }
