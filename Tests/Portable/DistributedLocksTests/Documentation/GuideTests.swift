@@ -24,6 +24,13 @@ import Testing
         #expect(Set(gpus).count == 2 && tokens.count == 2)
     }
     private func ship(_ order: Int, _ token: FencingToken) async throws { #expect(order == 42) }
+    private func repair(_ gpu: Int) async throws { #expect(gpu == 2) }
+    /// Starts the next run, and serves until it is cancelled.
+    private func servePreview() async throws {
+        Task { try await locks.lock("preview").withLock { _ in } }
+        try await Task.sleep(for: .seconds(600))
+        Issue.record("the preview was not replaced")
+    }
     private func upload() async throws {}
     private func refresh(_ catalog: String, _ token: FencingToken) async throws {}
     private func publish(_ catalog: String) async throws {}
@@ -147,6 +154,21 @@ import Testing
         }
     }
 
+    @Test func `A repair goes next, and a preview is replaced`() async throws {
+        let urgent = LockOptions(goesNext: true)
+        try await locks.pool("gpu", of: [2], options: urgent).withResource { gpu, _ in try await repair(gpu) }
+        try await locks.lock("preview").withLock { lease in
+            try await withThrowingTaskGroup { group in
+                let (waiters, report) = AsyncStream<Void>.makeStream()
+                lease.onContention { report.finish() }
+                group.addTask { try await servePreview() }
+                group.addTask { for await _ in waiters {} }
+                try await group.next()
+                group.cancelAll()
+            }
+        }
+    }
+
     @Test func `Tokens go on above those of another store`() async throws {
         let (store, highestFence) = (MemoryStore(), UInt64(1_790_000_000_000_000))
         var configuration = LockConfiguration()
@@ -158,7 +180,7 @@ import Testing
 
     @Test(arguments: [
         "elections", "fencing", "jobs", "pipelines", "pools", "readers-and-writers", "sequences", "servers",
-        "several-locks",
+        "several-locks", "urgent-work",
     ])
     func `A guide has the code of these tests`(_ name: String) throws {
         #expect(try DocumentedCode.compare("docs/guides/\(name).md", with: #filePath) > 2)
