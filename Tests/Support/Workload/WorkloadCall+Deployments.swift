@@ -5,6 +5,8 @@ extension WorkloadCall {
         // The numbers rise with time, and arrive out of order.
         let number = UInt64(max(0, asked) / Int64(workload.settings.lease / .nanoseconds(4))) + draw(12)
         let policy = [SequencePolicy.inOrder, .inOrder, .newestOnly, .newestOnly, .rerun][Int(draw(5))]
+        var options = self.options
+        if policy == .newestOnly { options.goesNext = false }
         let group = try service.lock(all: draw(3) == 0 ? ["backend", "release"] : ["release"], options: options)
         try await group.withLock(sequence: number, of: "release", policy: policy, timeout: timeout) { [self] held in
             let time = asked...workload.now()

@@ -127,7 +127,7 @@ import Testing
     @Test func `A pool with only waiters is not free`() async throws {
         let (repair, waiter) = (try await tool.hold("gpu:pool:0"), try request(tool, "0", "job"))
         try await tool.waitUntil("gpu", waiters: 1)
-        #expect(repair.errors.contains("use --one-of 0 gpu"))
+        #expect(repair.errors.contains("use --next --one-of 0 gpu"))
         #expect(try await tool.run("status", "gpu").output.hasPrefix("gpu: 0 resources taken, 1 waiting\n"))
         #expect(try await tool.run("wait", "--no-wait", "gpu").exitCode == 75)
         let watch = try tool.start("watch", "--json", "--changes=2", "gpu")

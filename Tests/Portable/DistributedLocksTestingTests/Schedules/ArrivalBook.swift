@@ -6,6 +6,7 @@ import DistributedLocks
 actor ArrivalBook: LockStore {
     struct Arrival: Sendable {
         let claim: LockClaim
+        let goesNext: Bool
         var token: FencingToken?
     }
 
@@ -23,7 +24,7 @@ actor ArrivalBook: LockStore {
     func acquire(_ request: LockRequest) async throws -> Acquisition {
         let name = request.claim.name
         let place = arrivals[name, default: []].count
-        arrivals[name, default: []].append(Arrival(claim: request.claim))
+        arrivals[name, default: []].append(Arrival(claim: request.claim, goesNext: request.holder.goesNext))
         let acquisition = try await base.acquire(request)
         if case .granted(let grant) = acquisition { arrivals[name]?[place].token = grant.token }
         return acquisition
@@ -61,13 +62,20 @@ actor ArrivalBook: LockStore {
     }
 
     /// First come, first served, with growing tokens: granted requests have tokens in the order of their arrival.
+    /// Only one that goes next may pass another, and only an ordinary one.
     ///
     /// - Returns: The fault; `nil` if there is none.
     func disorder() -> String? {
         for (name, arrivals) in arrivals {
-            let tokens = arrivals.compactMap(\.token)
-            if !zip(tokens, tokens.dropFirst()).allSatisfy(<) {
-                return "\(name): in order of arrival, tokens are \(tokens)"
+            var highest = FencingToken(rawValue: 0)
+            var highestOfNext = highest
+            for arrival in arrivals {
+                guard let token = arrival.token else { continue }
+                guard token > (arrival.goesNext ? highestOfNext : highest) else {
+                    return "\(name): in order of arrival, tokens are \(arrivals.compactMap(\.token))"
+                }
+                highest = max(highest, token)
+                if arrival.goesNext { highestOfNext = token }
             }
         }
         return nil
