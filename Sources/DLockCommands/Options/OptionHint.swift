@@ -10,6 +10,8 @@ enum OptionHint {
         case ("--once", "run"): "use --once-each PERIOD, --once-per DURATION or --slot TEXT"
         case ("--verbose", "run"), ("--verbose", "lead"), ("-v", "run"), ("-v", "lead"):
             "'dlock status' and 'dlock watch' show holders and waiters"
+        case ("--replace", "run"): "start each run with --replaceable; the next one then ends it"
+        case ("--one-of", "release"): "name the holder of one resource with --token, from 'dlock status'"
         case ("-f", "release"): "a forced release needs --force, written in full"
         default: nil
         }

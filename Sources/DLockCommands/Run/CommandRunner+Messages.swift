@@ -24,12 +24,20 @@ extension CommandRunner {
     func alerts(of name: LockName, knownHolders: [Holder] = []) async -> Bool {
         guard let limit = request.alertAfter else { return false }
         var holders = knownHolders
-        if holders.isEmpty { holders = await service.statusForMessage(of: name)?.holders.map(\.holder) ?? [] }
+        if holders.isEmpty || request.pool.isGiven, let status = await service.statusForMessage(of: name) {
+            holders = status.holders.filter(isInTheWay).map(\.holder)
+        }
         guard let alert = HolderAlert(name, holders: holders, limit: limit, at: clock.wallClock.now) else {
             return false
         }
         Console.error(alert.description)
         return true
+    }
+
+    /// `false` for the holder of a resource that this run has not asked for.
+    private func isInTheWay(_ holder: LockStatus.Participant) -> Bool {
+        guard request.pool.isGiven, let resource = holder.resource else { return true }
+        return request.pool.resources.contains(resource)
     }
 
     /// Says when the lease of a holder ends, if it is longer than usual: after `--hold-at-least` the holder's process

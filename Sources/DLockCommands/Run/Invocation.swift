@@ -190,6 +190,7 @@ struct Invocation: StoreNaming, Sendable {
     private func checkReplaceable() throws {
         guard isReplaceable else { return }
         if yieldSignal != nil { throw ValidationError("--replaceable and --yield-signal contradict each other") }
+        if holdAtLeast != nil { throw ValidationError("--replaceable and --hold-at-least contradict each other") }
         if permits != nil {
             throw ValidationError(
                 "--replaceable cannot be combined with --permits: one waiter would end all holders; use --one-of"

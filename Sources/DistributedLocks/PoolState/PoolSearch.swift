@@ -5,10 +5,12 @@
 struct PoolSearch: Sendable {
     /// After this time a holder that was asked to yield no longer counts, and another one is asked.
     private static let yieldTimeout = Duration.seconds(120)
+    /// How long a resource with a damaged file is skipped. An operator may have removed the file by then.
+    private static let damageTimeout = Duration.seconds(5)
     /// A waiter follows the locks of at most so many resources one by one.
     private static let longestFollowedList = 16
 
-    private var list: [ResourceName]
+    private let list: [ResourceName]
     private let count: Int
     private var entries: [ResourceName: (entry: PoolEntry, owner: OwnerID?)] = [:]
     private var open: [ResourceName] = []
@@ -18,6 +20,9 @@ struct PoolSearch: Sendable {
     private var asked: [ResourceName: (token: FencingToken, time: LeaseClock.Instant)] = [:]
     /// The last token that this waiter had of a resource. Older entries are stale.
     private var lastTokens: [ResourceName: FencingToken] = [:]
+    private var damaged: Set<ResourceName> = []
+    /// When to try the damaged resources again.
+    private(set) var damageRetry: LeaseClock.Instant?
 
     /// `list` is in the order of preference.
     init(_ count: Int, of list: [ResourceName]) { (self.count, self.list) = (count, list) }
@@ -40,15 +45,27 @@ struct PoolSearch: Sendable {
 
     mutating func wasBusy(_ resource: ResourceName) { hidden.insert(resource) }
 
-    /// Gives up on a resource that cannot be locked. Returns whether enough others are left.
-    mutating func exclude(_ resource: ResourceName) -> Bool {
-        list.removeAll { $0 == resource }
-        open.removeAll { $0 == resource }
-        return list.count >= count
+    /// Skips a resource for a while. Returns whether enough others are left.
+    mutating func wasDamaged(_ resource: ResourceName, at now: LeaseClock.Instant) -> Bool {
+        damaged.insert(resource)
+        hidden.remove(resource)
+        asked[resource] = nil
+        damageRetry = now.advanced(by: Self.damageTimeout)
+        return list.count - damaged.count >= count
+    }
+
+    mutating func retryDamaged(at now: LeaseClock.Instant) {
+        guard let due = damageRetry, due <= now else { return }
+        damaged = []
+        damageRetry = nil
     }
 
     /// The resources to try.
-    var candidates: [ResourceName] { open.filter { entries[$0] == nil && !hidden.contains($0) && asked[$0] == nil } }
+    var candidates: [ResourceName] {
+        sound.filter { entries[$0] == nil && !hidden.contains($0) && asked[$0] == nil }
+    }
+
+    private var sound: [ResourceName] { damaged.isEmpty ? open : open.filter { !damaged.contains($0) } }
 
     /// The resources of the list and the tokens of their holders, if following their locks is cheaper than following
     /// the entries: the waiter needs a holder to leave, and most entries are for other resources. Otherwise empty.
@@ -70,7 +87,7 @@ struct PoolSearch: Sendable {
     mutating func toQueueFor(offers: [PoolEntry]?, at now: LeaseClock.Instant) -> [ResourceName] {
         guard open.count >= count else { return [] }
         let offered = valid(offers ?? [])
-        let yielding = open.filter { offered.contains($0) && asked[$0] == nil }
+        let yielding = sound.filter { offered.contains($0) && asked[$0] == nil }
         let missing = count - candidates.count - asked.values.count { $0.time.duration(to: now) < Self.yieldTimeout }
         if missing > 0, candidates.count + asked.count + yielding.count >= count {
             // A holder of several resources yields all of them. The largest come first, so that few yield.
@@ -78,7 +95,7 @@ struct PoolSearch: Sendable {
             let chosen = holders.last { $0.count >= missing } ?? holders.flatMap(\.self)
             for resource in chosen.prefix(missing) { asked[resource] = entries[resource].map { ($0.entry.token, now) } }
         }
-        return open.filter {
+        return sound.filter {
             hidden.contains($0) || asked[$0] != nil || offers != nil && entries[$0]?.entry.makesOffers == false
         }
     }

@@ -40,7 +40,7 @@ extension PoolTicket {
         let published = hasRoomForList(limit: limit) ? list ?? [] : []
         let names = published.map(\.text).joined(separator: ",")
         let text = "\(start)\(names),,\(label ?? "")".cut(to: limit)
-        return goesNext ? NextLabel.text(text, limit: limit) : text
+        return goesNext ? NextLabel.text(text, limit: limit) : NextLabel.escaping(text)
     }
 
     func hasRoomForList(limit: Int) -> Bool {

@@ -14,8 +14,8 @@ struct PoolReader {
     private var hasReadQueue = false
     /// When to read the queue, while the waiter is held up by earlier ones.
     private(set) var queueDue: LeaseClock.Instant?
-    /// The locks of resources that it follows instead of the entries.
-    private var followed: [StatusSubject] = []
+    /// The locks of resources that it follows instead of the entries, with the tokens that the entries had.
+    private var followed: [(lock: StatusSubject, token: FencingToken?)] = []
 
     /// The waiters ahead. Some of them may have left.
     private(set) var earlier: [LockStatus.Participant] = []
@@ -52,7 +52,7 @@ struct PoolReader {
             try await readQueue(isFirst: false)
             try await readEntries(&search)
         }
-        if try await followLocks(of: search) { follower.forget(.claims(pool.name)) }
+        try await startFollowingLocks(of: search)
     }
 
     private mutating func isQueueDue(_ search: PoolSearch) -> Bool {
@@ -90,8 +90,8 @@ struct PoolReader {
     }
 
     private mutating func readEntries(_ search: inout PoolSearch) async throws {
-        let isUnchanged = followed.isEmpty ? false : try await followLocks(of: search)
-        if !isUnchanged { entries = try await follower.status(of: .claims(pool.name)) }
+        await stopFollowingLocksIfChanged()
+        if followed.isEmpty { entries = try await follower.status(of: .claims(pool.name)) }
         let inside = Set(entries.holders.compactMap(\.owner?.high))
         for owner in earlier.compactMap(\.owner) where inside.contains(owner.low) { served.insert(owner) }
         search.update(entries, earlier: tickets)
@@ -106,24 +106,22 @@ struct PoolReader {
         }
     }
 
-    /// Follows the ``PoolSearch/locksToFollow``, if there are some and they agree with the entries.
-    private mutating func followLocks(of search: PoolSearch) async throws -> Bool {
-        let expected = search.locksToFollow
-        let subjects = try expected.map { StatusSubject.claims(try pool.layout.lock(of: $0.resource)) }
-        follow(subjects)
-        for (subject, lock) in zip(subjects, expected) {
-            // After an error the entries tell the same.
-            let status = try? await follower.status(of: subject)
-            guard let status, status.holders.first?.token == lock.token else {
-                follow([])
-                break
-            }
-        }
-        return !followed.isEmpty
+    /// Follows the ``PoolSearch/locksToFollow`` instead of the entries, if both agree.
+    private mutating func startFollowingLocks(of search: PoolSearch) async throws {
+        guard followed.isEmpty else { return }
+        let layout = pool.layout
+        followed = try search.locksToFollow.map { (.claims(try layout.lock(of: $0.resource)), $0.token) }
+        await stopFollowingLocksIfChanged()
+        if !followed.isEmpty { follower.forget(.claims(pool.name)) }
     }
 
-    private mutating func follow(_ subjects: [StatusSubject]) {
-        for subject in followed where !subjects.contains(subject) { follower.forget(subject) }
-        followed = subjects
+    /// An error counts as a change, since the entries tell the same.
+    private mutating func stopFollowingLocksIfChanged() async {
+        for (lock, token) in followed {
+            if let status = try? await follower.status(of: lock), status.holders.first?.token == token { continue }
+            for (lock, _) in followed { follower.forget(lock) }
+            followed = []
+            return
+        }
     }
 }

@@ -10,6 +10,7 @@ extension PoolRequest {
         let queue = service.lock(pool.queueName, options: ticketOptions)
         let turn = PendingLease(queue, as: ticket, limit, onChange: changes.waker)
         var pending = [turn]
+        var leases = LeaseGroup(leases: [])
         do {
             try await turn.place()
             _ = try turn.result?.get()
@@ -20,11 +21,12 @@ extension PoolRequest {
 
             // Behind a drain it keeps the resource, and so stays ahead.
             let others = [turn.lease].compactMap(\.self)
-            let leases = try await enter([resource: lease], holding: others, waitsForDrain: true)
+            leases = try await enter([resource: lease], holding: others, waitsForDrain: true)
+            try await confirm(lease)
             await PendingLease.withdraw([turn])
             return leases
         } catch {
-            await PendingLease.withdraw(pending)
+            await PendingLease.withdraw(pending, and: leases.leases)
             throw error
         }
     }

@@ -106,6 +106,14 @@ struct PoolRequest: Sendable {
         return busy
     }
 
+    /// Checks a resource that it has queued for. A paused waiter can have been granted it and then removed, and reads
+    /// the grant before the loss.
+    func confirm(_ lease: Lease) async throws(LockError) {
+        guard service.capabilities.lifetime.expires else { return }
+        let answers = await service.store.renew([RenewalRequest(claim: lease.record.claim, ttl: lease.record.ttl)])
+        if case .refused(let reason) = answers.first { throw .lost(lease.name, reason) }
+    }
+
     /// Adds the entries of resources. An exclusive claim on the pool's name, a drain, makes this wait or fail.
     func enter(_ held: Resources, holding others: [Lease], waitsForDrain: Bool) async throws -> LeaseGroup {
         let resources = inOrder(held).map(\.value)

@@ -95,7 +95,8 @@ struct PoolWaiter {
             if !polls { pause.reset() }
             let nextPoll = polls ? service.clock.now.advanced(by: pause.next()) : nil
             let queueDue = reader.queueDue.flatMap { $0 > service.clock.now ? $0 : nil }
-            try await follower.waitForChange(until: request.limit.deadline, nextPoll, queueDue)
+            try await follower.waitForChange(until: request.limit.deadline, nextPoll, queueDue, search.damageRetry)
+            search.retryDamaged(at: service.clock.now)
         }
     }
 
@@ -160,7 +161,7 @@ extension PoolWaiter {
     private mutating func take() async throws -> LeaseGroup? {
         for (resource, pending) in request.inOrder(awaited) {
             if case .failure(let error as LockError) = pending.result, error.isAboutDamagedFile {
-                guard search.exclude(resource) else { throw error }
+                guard search.wasDamaged(resource, at: service.clock.now) else { throw error }
                 awaited[resource] = nil
                 continue
             }
@@ -170,7 +171,9 @@ extension PoolWaiter {
                 awaited[resource] = nil
                 await PendingLease.withdraw([pending])
             } else if held.count < request.count, search.candidates.contains(resource) {
-                (held[resource], awaited[resource]) = (lease, nil)
+                try await request.confirm(lease)
+                held[resource] = lease
+                awaited[resource] = nil
             }
         }
         // It would be in its own way at a lock that it queues for.

@@ -15,6 +15,11 @@ enum NextLabel {
         return label.cut(to: limit - length) + suffix
     }
 
+    /// Keeps the end of a label from being read as the mark, at the same length.
+    static func escaping(_ label: String) -> String {
+        label.hasSuffix(suffix) ? label.dropLast(word.count) + "dlock_next" : label
+    }
+
     /// Moves the mark from the label to ``Holder/goesNext``.
     static func decode(_ holder: Holder) -> Holder {
         guard let label = holder.label else { return holder }

@@ -44,6 +44,14 @@ import Testing
         #expect(try await skip(tool, after: "1ms", [option, "--no-wait"]).exitCode == 0)
     }
 
+    @Test func `In a pool, only the holders of its own resources count`() async throws {
+        let tool = CommandLineTool()
+        let repair = try await tool.hold("job", "--one-of=b", "--label", "repair")
+        let holder = try await tool.hold("job", "--one-of=a", "--label", "stuck")
+        try await expectAlert(tool, "--one-of=a", "--no-wait")
+        for run in [repair, holder] { try await run.release() }
+    }
+
     @Test func `A run that never gives up is refused`() async throws {
         let finished = try await skip(CommandLineTool(), after: "1h", [])
         #expect(finished.exitCode == 64)

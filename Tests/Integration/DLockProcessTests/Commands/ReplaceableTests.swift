@@ -43,7 +43,7 @@ import Testing
         _ = try await former.finished()
     }
 
-    @Test(arguments: ["--permits=2", "--sequence=1", "--slot=v1", "--yield-signal=USR1"])
+    @Test(arguments: ["--permits=2", "--sequence=1", "--slot=v1", "--yield-signal=USR1", "--hold-at-least=1s"])
     func `Options with which the wrong waiter could end the command are refused`(_ option: String) async throws {
         let finished = try await start(CommandLineTool(), "true", option).finished()
         #expect(finished.exitCode == 64 && finished.errors.contains("--replaceable"), "\(finished)")

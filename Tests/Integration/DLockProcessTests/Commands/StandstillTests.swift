@@ -60,7 +60,8 @@ import Testing
 
         let waiter = try tool.request("gpu", ["--one-of=0,1"])
         try await waiter.waitForErrors("waiting")
-        for run in [holder, waiter] { try await run.release() }
+        try #require(try await tool.shell(#"rm "${DLOCK_STORE#file://}"/locks/*pool*0.lock"#).exitCode == 0)
+        for run in [waiter, holder] { try await run.release() }
     }
 
     @Test func `A waiter of a pool outlasts a writer that is stopped`() async throws {

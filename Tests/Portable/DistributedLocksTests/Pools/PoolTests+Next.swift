@@ -26,6 +26,29 @@ extension PoolTests {
         await end(ordinary, next)
     }
 
+    @Test func `A request that goes next starts no work under a grant that was taken from it meanwhile`() async throws {
+        let (line, paused) = client()
+        let holder = try await request([0])
+        let next = try await request([0], on: paused, options: LockOptions(goesNext: true))
+        try line.inject(.stalledRequest, into: .renew)
+        await end(holder)
+        _ = try await locks.forceRelease("gpu:pool:0")
+        let other = try await locks.lock("gpu:pool:0").acquire()
+        line.resume()
+        await clock.advance(by: .zero)
+        #expect(grants.all == [0])
+        await other.release()
+        await clock.advance(by: .zero)
+        #expect(grants.all == [0, 0])
+        await end(next)
+    }
+
+    @Test func `A label that looks like the mark keeps its ticket ordinary`() {
+        let list = [ResourceName("0".utf8)]
+        let text = PoolTicket(list: list, label: "dlock-next").text(limit: 256)
+        #expect(PoolTicket(of: Holder(label: text)) == PoolTicket(list: list, label: "dlock_next"))
+    }
+
     @Test func `A request that goes next leaves nothing after its timeout`() async throws {
         let holder = try await request([0])
         let next = try await request([0], timeout: .seconds(1), options: LockOptions(goesNext: true))

@@ -49,9 +49,7 @@ final class ZooKeeperProcess: StoreProcess {
 
     override var possessions: [String: Int] {
         // The watch of a follower, such as an election's observer or a pool's waiter, stays until the next change.
-        let watches = watchedPaths.filter {
-            !$0.contains("/leader") && !$0.hasSuffix("/gpu") && !$0.contains("/followed")
-        }
+        let watches = watchedPaths.filter { !store.observed.contains($0) }
         return [
             "claims": store.claimCount, "reserved bytes": store.reservedBytes, "requests": pendingCount,
             "watches \(watches)": watches.count,
