@@ -135,7 +135,7 @@ extension RedisConditions {
         configuration.replicaTimeout = .milliseconds(500)
         self.servers = servers
         self.configuration = configuration
-        (processes, latency, clockError) = (3, .milliseconds(1), 0)
+        (processes, latency, clockError) = (scene.processes, .milliseconds(1), 0)
         (storm, troubles) = (scene.duration, scene.troubles)
         leaseTime = .seconds(4)
         // Requests that were cut are repeated on the next connection.

@@ -57,6 +57,7 @@ enum RedisFlaw: String, CaseIterable {
     /// seed.
     var firstSeed: UInt64 {
         switch self {
+        case .unconditionalRelease, .heartbeatForOther: 1
         case .lateDeadline, .noRestartGrace: 2
         case .mixedAnswers: 4
         case .slowClock, .keepsForEver: 5

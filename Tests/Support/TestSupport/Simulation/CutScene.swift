@@ -35,6 +35,15 @@ public enum CutScene: String, CaseIterable, Sendable {
     /// For how long users act.
     package var duration: Duration { self == .longHold ? .seconds(12) : .seconds(4) }
 
+    /// How many processes take part.
+    package var processes: Int {
+        switch self {
+        case .uncontended: 1
+        case .handOver, .cancellation, .forcedRelease, .closingWaiter, .status: 3
+        default: 2
+        }
+    }
+
     /// How many requests are granted if nothing is cut.
     package var grants: Int {
         switch self {

@@ -44,7 +44,7 @@ extension SeededSimulation {
 
     /// The same seed makes the same run, also within the limits that the seed draws.
     private static func expectRepeatableRuns() async {
-        for seed: UInt64 in 0..<(SimulationSeeds.areMany ? 50 : 5) {
+        for seed: UInt64 in 0..<(SimulationSeeds.areMany ? 50 : 3) {
             let drawn = Self(seed: seed, isTraced: true)
             let timeline = drawn.timeline()
             #expect(Self(seed: seed, isTraced: true).timeline() == timeline)

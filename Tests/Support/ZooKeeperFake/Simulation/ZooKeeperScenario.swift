@@ -93,7 +93,7 @@ extension ZooKeeperScenario {
             ensemble.tick = .milliseconds(500)
             return ensemble
         }()
-        (processes, latency, clockError) = (3, .milliseconds(1), 0)
+        (processes, latency, clockError) = (scene.processes, .milliseconds(1), 0)
         // Without a cut, the last two seconds have only the pings of idle sessions.
         (storm, troubles) = (scene.duration - .seconds(SimulationSeeds.areMany ? 0 : 2), scene.troubles)
     }
