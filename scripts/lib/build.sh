@@ -12,7 +12,7 @@ test_build=$PWD/.build/tests
 # The program with all tests, which `build_debug --build-tests` makes.
 test_bundle=$test_build/debug/swift-distributed-locksPackageTests.xctest
 
-# with_fast_allocator COMMAND...: runs a compiler with mimalloc, if it is installed. Tests use the system's allocator.
+# with_fast_allocator COMMAND...: runs a compiler with mimalloc, if it is installed.
 with_fast_allocator() {
     local library
     library=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so.2

@@ -50,6 +50,9 @@ CONCURRENT = tuple(
 IN_NO_PART = ("Support", *integration("AllStoresTests/Soak"))
 """The one test of the first is for `swift test`; scripts/versions and scripts/chaos run the second."""
 
+FAST_ALLOCATOR = pathlib.Path(f"/usr/lib/{os.uname().machine}-linux-gnu/libmimalloc.so.2")
+"""For the simulations, if it is installed. All other tests use the allocator that users have."""
+
 IS_SOAK = "DLOCK_SOAK" in os.environ
 SILENCE_LIMIT = 86_400 if IS_SOAK else 600
 """For how many seconds no test of a part may begin or end. A limit for the whole part would end it on a slow machine."""
@@ -187,6 +190,8 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     command += ["chrt", "--idle", "0"] if part.only_computes else []
     command += [bundle, "--testing-library", "swift-testing", *selection(part)]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
+    if part.only_computes and FAST_ALLOCATOR.exists():
+        environment |= {"LD_PRELOAD": str(FAST_ALLOCATOR), "MIMALLOC_LARGE_OS_PAGES": "1"}
     if part.has_one_thread:
         environment["DLOCK_ONE_THREAD"] = "1"
     # A single simulation test computes for minutes.

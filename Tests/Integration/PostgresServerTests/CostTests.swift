@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    @Test(arguments: PostgresKind.allCases)
+    @Test(arguments: PostgresKind.forSlowTests)
     func `Further clients add nothing to pg_stat_statements`(_ kind: PostgresKind) async throws {
         try await TestPostgres.with(kind, .init(settings: ["shared_preload_libraries = pg_stat_statements"])) {
             server in

@@ -10,7 +10,7 @@ import Testing
 @Suite struct FailoverTests {
     private static let long = LockOptions(ttl: .seconds(60))
 
-    @Test(arguments: PostgresKind.allCases)
+    @Test(arguments: PostgresKind.forSlowTests)
     func `A crash keeps the last grant, and the client repeats the last release`(_ kind: PostgresKind) async throws {
         // Only a commit that waits for the disk gets there in time.
         let settings = ["synchronous_commit = off", "wal_writer_delay = 10s", "wal_writer_flush_after = 1GB"]
@@ -49,7 +49,7 @@ import Testing
         }
     }
 
-    @Test(arguments: PostgresKind.allCases)
+    @Test(arguments: PostgresKind.forSlowTests)
     func `A failover to a synchronous standby keeps holders and waiters`(_ kind: PostgresKind) async throws {
         try await withPair(kind, isSynchronous: true) { primary, standby, _ in
             await expectError("unreachable", saying: "read-only", "name the primary") {

@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test(arguments: PostgresKind.allCases)
+    @Test(arguments: PostgresKind.forSlowTests)
     func `More waiters than connections leave room, and keep their order`(_ kind: PostgresKind) async throws {
         let schema = try await TestSchema.new(kind)
         try await withQueue(of: 14, schema, at: url(schema, connections: 10)) {

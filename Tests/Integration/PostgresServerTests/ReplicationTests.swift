@@ -44,7 +44,7 @@ import Testing
         try await target.waitFor(order, from: "SELECT max(id) FROM orders")
     }
 
-    @Test(arguments: PostgresKind.allCases)
+    @Test(arguments: PostgresKind.forSlowTests)
     func `The schema is installed only after its subscriber has it`(_ kind: PostgresKind) async throws {
         try await withPair(kind) { source, target in
             try await subscribe(target, to: source)

@@ -76,7 +76,7 @@ import Testing
     }
 
     /// The copy has the holder's token, and a lease that has ended since. So only the mark of the tables tells.
-    @Test(arguments: PostgresKind.allCases)
+    @Test(arguments: PostgresKind.forSlowTests)
     func `A waiter waits out the lease when a copy replaces the database`(_ kind: PostgresKind) async throws {
         try await TestPostgres.with(kind) { server in
             let schema = server.schema

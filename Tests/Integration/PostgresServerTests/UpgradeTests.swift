@@ -33,7 +33,7 @@ import Testing
         return rows.map { $0.replacingOccurrences(of: schema.name, with: "dlock") }
     }
 
-    @Test(arguments: PostgresKind.allCases, [1, 3])
+    @Test(arguments: PostgresKind.forSlowTests, [1, 3])
     func `Concurrent upgrades by an administrator give what the owner would install`(_ kind: PostgresKind, from: Int)
         async throws
     {
@@ -93,7 +93,7 @@ import Testing
         }
     }
 
-    @Test(arguments: PostgresKind.allCases, [1, 3])
+    @Test(arguments: PostgresKind.forSlowTests, [1, 3])
     func `A holder, its open guard and its waiters last through an upgrade`(_ kind: PostgresKind, from: Int)
         async throws
     {

@@ -7,7 +7,7 @@ import Testing
 /// Simulations are worth something only if mistakes are found.
 @Suite(.serialized, .ownThread) struct ZooKeeperFlawTests {
     @Test(arguments: ZooKeeperFlaw.allCases)
-    func `Each flaw is found, and the run can be repeated`(_ flaw: ZooKeeperFlaw) async throws {
+    func `Each flaw is found`(_ flaw: ZooKeeperFlaw) async throws {
         let found = await ZooKeeperSimulation.first(of: flaw.firstSeed..<flaw.firstSeed + 1_000, with: flaw) {
             simulation in
             !flaw.showsInTheEnd || simulation.conditions.leaseTime <= .milliseconds(1_500)
@@ -20,6 +20,8 @@ import Testing
             #expect(sound.violation == nil, "the liveness limit is too short")
             return
         }
+        // The next test repeats one run in any case.
+        guard SimulationSeeds.areMany else { return }
         #expect(ZooKeeperSimulation.failure(in: failed.executedRun, flaw)?.violation == failed.violation)
     }
 

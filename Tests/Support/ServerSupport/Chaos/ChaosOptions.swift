@@ -7,8 +7,8 @@ package struct ChaosOptions: Sendable {
     package var duration: Duration
     /// What decides which faults happen to which processes; not when processes run. `DLOCK_CHAOS_SEED`.
     package var seed: UInt64
-    /// How many processes of this library take part.
-    package var processes = 12
+    /// How many processes of this library take part: 12, or 6 in a run of the default length.
+    package var processes: Int
     /// How many users each of them has.
     package var users = 2
     /// The names of the exclusive locks.
@@ -27,6 +27,7 @@ package struct ChaosOptions: Sendable {
     package init() {
         let environment = ProcessInfo.processInfo.environment
         duration = .seconds(environment["DLOCK_CHAOS_SECONDS"].flatMap(Double.init) ?? 10)
+        processes = environment["DLOCK_CHAOS_SECONDS"] == nil ? 6 : 12
         seed = environment["DLOCK_CHAOS_SEED"].flatMap(UInt64.init) ?? 1
     }
 }

@@ -9,6 +9,9 @@ enum PostgresKind: String, CaseIterable, Sendable {
     /// From conda-forge.
     case postgres18
 
+    /// The version of the system; all with `--soak`.
+    static let forSlowTests = sized([.system], soak: allCases)
+
     /// The programs, and a cluster to copy. It has the superuser `admin`, and `app`, who owns the database `shop`.
     struct Installation: Sendable {
         let programs: String

@@ -35,6 +35,15 @@ public enum CutScene: String, CaseIterable, Sendable {
     /// For how long users act.
     package var duration: Duration { self == .longHold ? .seconds(12) : .seconds(4) }
 
+    /// Whether a cut is made. Without `DLOCK_SEEDS`, a scene with several users cuts each request at only one moment.
+    /// That differs from scene to scene, and they have most requests in common.
+    func includes(_ cut: SimulatedCut) -> Bool {
+        if SimulationSeeds.areMany || self == .uncontended { return true }
+        let moments = SimulatedCut.Moment.allCases
+        let offset = Self.allCases.prefix { $0 != self }.count
+        return cut.moment == moments[(cut.request + offset) % moments.count]
+    }
+
     /// How many processes take part.
     package var processes: Int {
         switch self {

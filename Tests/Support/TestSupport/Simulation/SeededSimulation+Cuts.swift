@@ -17,6 +17,7 @@ extension SeededSimulation {
         let report = CutSweep(reach: SimulationSeeds.areMany && flaw == nil ? 3 : 0).run { cuts in
             // One failure is enough to show a flaw.
             if let found { return found }
+            if flaw == nil, !cuts.allSatisfy(scene.includes) { return CutSweep.Outcome(requests: 0, violation: nil) }
             let simulation = tell(cuts)
             let requests = min(simulation.servers.cuts.requests, lastRequest)
             let outcome = CutSweep.Outcome(requests: requests, violation: simulation.violation)
