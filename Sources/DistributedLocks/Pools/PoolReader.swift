@@ -2,6 +2,13 @@
 ///
 /// Each lane has a reader. If all of them read all tickets and entries at each change, the cost would be quadratic.
 struct PoolReader {
+    private struct FollowedLock {
+        let resource: ResourceName
+        let subject: StatusSubject
+        /// That of its holder, as ``PoolReader/entries`` has it.
+        var token: FencingToken?
+    }
+
     /// For each earlier waiter that can use its resources, a waiter puts off reading the queue by this time. One of
     /// those will most likely take them first.
     private static let delayPerRival = Duration.milliseconds(10)
@@ -14,8 +21,8 @@ struct PoolReader {
     private var hasReadQueue = false
     /// When to read the queue, while the waiter is held up by earlier ones.
     private(set) var queueDue: LeaseClock.Instant?
-    /// The locks of resources that it follows instead of the entries, with the tokens that the entries had.
-    private var followed: [(lock: StatusSubject, token: FencingToken?)] = []
+    /// The locks that it follows instead of the entries.
+    private var followed: [FollowedLock] = []
 
     /// The waiters ahead. Some of them may have left.
     private(set) var earlier: [LockStatus.Participant] = []
@@ -90,7 +97,7 @@ struct PoolReader {
     }
 
     private mutating func readEntries(_ search: inout PoolSearch) async throws {
-        await stopFollowingLocksIfChanged()
+        await readFollowedLocks()
         if followed.isEmpty { entries = try await follower.status(of: .claims(pool.name)) }
         let inside = Set(entries.holders.compactMap(\.owner?.high))
         for owner in earlier.compactMap(\.owner) where inside.contains(owner.low) { served.insert(owner) }
@@ -110,18 +117,40 @@ struct PoolReader {
     private mutating func startFollowingLocks(of search: PoolSearch) async throws {
         guard followed.isEmpty else { return }
         let layout = pool.layout
-        followed = try search.locksToFollow.map { (.claims(try layout.lock(of: $0.resource)), $0.token) }
-        await stopFollowingLocksIfChanged()
+        followed = try search.locksToFollow.map { resource, token in
+            FollowedLock(resource: resource, subject: .claims(try layout.lock(of: resource)), token: token)
+        }
+        for lock in followed {
+            let status = try? await follower.status(of: lock.subject)
+            guard let status, status.holders.first?.token == lock.token else { return stopFollowingLocks() }
+        }
         if !followed.isEmpty { follower.forget(.claims(pool.name)) }
     }
 
-    /// An error counts as a change, since the entries tell the same.
-    private mutating func stopFollowingLocksIfChanged() async {
-        for (lock, token) in followed {
-            if let status = try? await follower.status(of: lock), status.holders.first?.token == token { continue }
-            for (lock, _) in followed { follower.forget(lock) }
-            followed = []
-            return
+    /// Derives the entries from the locks, while these only become free or pass to earlier waiters. Another holder may
+    /// have no entry. After that, and after an error, the entries have to be read again.
+    private mutating func readFollowedLocks() async {
+        for (index, lock) in followed.enumerated() {
+            guard let status = try? await follower.status(of: lock.subject) else { return stopFollowingLocks() }
+            let holder = status.holders.first
+            if holder?.token == lock.token { continue }
+            if let holder, !holder.isInside(Set(earlier.compactMap(\.owner?.low))) { return stopFollowingLocks() }
+            followed[index].token = holder?.token
+            setEntry(of: lock.resource, from: holder)
         }
+    }
+
+    private mutating func setEntry(of resource: ResourceName, from holder: LockStatus.Participant?) {
+        entries.holders.removeAll { $0.poolEntry?.resource == resource }
+        guard var claim = holder, let token = claim.token else { return }
+        let entry = PoolEntry(resource: resource, token: token, label: claim.holder.decoded.label)
+        claim.mode = .shared
+        claim.holder.label = entry.text(limit: service.capabilities.maximumLabelLength)
+        entries.holders.append(claim)
+    }
+
+    private mutating func stopFollowingLocks() {
+        for lock in followed { follower.forget(lock.subject) }
+        followed = []
     }
 }

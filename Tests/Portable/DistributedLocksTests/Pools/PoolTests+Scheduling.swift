@@ -13,8 +13,11 @@ extension PoolTests {
         var got: [Int] = []
     }
 
-    @Test(arguments: 0..<12 as Range<UInt64>)
-    func `After each arrival and departure, the pool is as the rule says`(seed: UInt64) async throws {
+    @Test(arguments: 0..<12 as Range<UInt64>, [false, true])
+    func `After each arrival and departure, the pool is as the rule says`(seed: UInt64, isLarge: Bool) async throws {
+        // Beside many other entries, waiters follow the locks of their resources.
+        let others =
+            isLarge ? [try await request(Array(10..<22), count: 12, options: LockOptions(ttl: .seconds(3_600)))] : []
         var (random, jobs) = (SeededGenerator(seed: seed), [Job]())
         let lists = (0..<4).map { _ in
             Array([0, 1, 2, 3].shuffled(using: &random).prefix(.random(in: 1...3, using: &random)))
@@ -43,9 +46,9 @@ extension PoolTests {
                 closed.formUnion(got.isEmpty ? job.list : got)
             }
             #expect(status.waiters.map(\.holder.label) == jobs.filter(\.got.isEmpty).map(\.label))
-            #expect(try await locks.list() == (jobs.isEmpty ? [] : [status]))
+            #expect(try await locks.list() == (jobs.isEmpty && !isLarge ? [] : [status]))
         }
-        await end(jobs.map(\.task))
+        await end(jobs.map(\.task) + others)
         #expect(try await store.list().isEmpty)
     }
 
