@@ -75,6 +75,9 @@ struct PoolSearch: Sendable {
         return list.map { ($0, entries[$0]?.entry.token) }
     }
 
+    /// Whether a client of 0.2.0 holds one of its resources. The first waiter for that has to queue for it.
+    var hasHolderWithoutOffers: Bool { list.contains { entries[$0]?.entry.makesOffers == false } }
+
     /// Whether the departure of earlier waiters alone could serve this one.
     func isHeldUp(offers: [PoolEntry]) -> Bool {
         let offered = valid(offers)

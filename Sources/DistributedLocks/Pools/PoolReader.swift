@@ -54,10 +54,12 @@ struct PoolReader {
         let needsQueue = isFirst || isLast || !hasReadQueue
         if needsQueue { try await readQueue(isFirst: isFirst) }
         try await readEntries(&search)
-        if service.signalsContention { offers = try await readOffers() }
+        offers = try await readOffers()
         if !needsQueue, isQueueDue(search) {
             try await readQueue(isFirst: false)
             try await readEntries(&search)
+            // A change of the queue has made the follower forget them too.
+            offers = try await readOffers()
         }
         try await startFollowingLocks(of: search)
     }
@@ -65,6 +67,7 @@ struct PoolReader {
     private mutating func isQueueDue(_ search: PoolSearch) -> Bool {
         // A waiter that was away can have returned to an earlier place.
         if search.candidates.count >= request.count { return true }
+        if search.hasHolderWithoutOffers { return true }
         guard search.isHeldUp(offers: offers ?? []) else {
             queueDue = nil
             return false
@@ -104,7 +107,8 @@ struct PoolReader {
         search.update(entries, earlier: tickets)
     }
 
-    private func readOffers() async throws -> [PoolEntry] {
+    private func readOffers() async throws -> [PoolEntry]? {
+        guard service.signalsContention else { return nil }
         do {
             return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
         } catch LockError.denied {
@@ -134,10 +138,15 @@ struct PoolReader {
             guard let status = try? await follower.status(of: lock.subject) else { return stopFollowingLocks() }
             let holder = status.holders.first
             if holder?.token == lock.token { continue }
-            if let holder, !holder.isInside(Set(earlier.compactMap(\.owner?.low))) { return stopFollowingLocks() }
+            if let holder, !holder.isInside(ticketsWithLists) { return stopFollowingLocks() }
             followed[index].token = holder?.token
             setEntry(of: lock.resource, from: holder)
         }
+    }
+
+    /// The lower halves of their owners. A waiter without a list may be of 0.2.0, whose entry differs.
+    private var ticketsWithLists: Set<UInt64> {
+        Set(zip(earlier, tickets).compactMap { waiter, ticket in ticket.list == nil ? nil : waiter.owner?.low })
     }
 
     private mutating func setEntry(of resource: ResourceName, from holder: LockStatus.Participant?) {

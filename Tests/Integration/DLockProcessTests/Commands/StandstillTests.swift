@@ -73,6 +73,7 @@ import Testing
         let waiter = try tool.request("gpu", ["--one-of=1"])
         // Longer than ten failed reads with their pauses.
         try await Task.sleep(for: .seconds(20))
+        #expect(waiter.output == "")
         for run in [writer, waiter, holder] { try await run.release() }
     }
 }

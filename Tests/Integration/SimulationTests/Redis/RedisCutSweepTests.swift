@@ -4,7 +4,7 @@ import Testing
 
 @testable import RedisFake
 
-/// Every command is cut, in every scene; with `DLOCK_SEEDS` also twice, the second time within the next few commands.
+/// Every command is cut, in every scene, until it is idle. With `DLOCK_SEEDS` also after that, and twice.
 @Suite(.ownThread) struct RedisCutSweepTests {
     /// The scenes, and those with a replica that has to confirm; without `DLOCK_SEEDS` only one of these.
     private static let cases: [(CutScene, Int)] =

@@ -6,8 +6,7 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// Every request of the protocol is cut, in every scene; with `DLOCK_SEEDS` also twice, the second time within the next
-/// few requests.
+/// Every request is cut, until the scene is idle. With `DLOCK_SEEDS` also after that, and twice.
 @Suite(.ownThread) struct ZooKeeperCutSweepTests {
     /// A protocol of the store. The only permit of a semaphore is a lock by another protocol.
     enum Way: CaseIterable {

@@ -20,6 +20,25 @@ extension PoolTests {
         await end(tasks)
     }
 
+    @Test func `A waiter sees the offer of the earlier waiter that has got its resource`() async throws {
+        let holders = [try await request([0]), try await request([1])]
+        let first = try await request([1])
+        let asked = Recorder<Void>()
+        let earlier = Task {
+            try await locks.pool("gpu", of: [0, 1]).withResource { _, lease in
+                try await clock.sleep(for: .seconds(1))
+                lease.onContention { asked.add(()) }
+                try await clock.sleep(for: .seconds(1_000))
+            }
+        }
+        await clock.advance(by: .zero)
+        let waiter = try await request([0])
+        await end(holders[0])
+        await clock.advance(by: .seconds(2))
+        #expect(asked.count == 1)
+        await end(holders[1], first, earlier, waiter)
+    }
+
     @Test func `A waiter is served although many rivals ahead of it have left unseen`() async throws {
         var tasks = [try await request([0]), try await request(Array(1...12), count: 12), try await request([1])]
         var rivals: [Task<Void, any Error>] = []

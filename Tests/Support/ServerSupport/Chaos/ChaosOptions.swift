@@ -1,13 +1,14 @@
 package import DistributedLocks
 import Foundation
+import TestSupport
 
 /// How long chaos lasts, and what decides it.
 package struct ChaosOptions: Sendable {
-    /// How long faults happen. `DLOCK_CHAOS_SECONDS`, 10 if that is not set.
+    /// How long faults happen. `DLOCK_CHAOS_SECONDS`, or else 10; with `--soak` 15.
     package var duration: Duration
     /// What decides which faults happen to which processes; not when processes run. `DLOCK_CHAOS_SEED`.
     package var seed: UInt64
-    /// How many processes of this library take part: 12, or 6 in a run of the default length.
+    /// How many processes of this library take part: 6, or 12 with `--soak` or `DLOCK_CHAOS_SECONDS`.
     package var processes: Int
     /// How many users each of them has.
     package var users = 2
@@ -26,8 +27,8 @@ package struct ChaosOptions: Sendable {
     /// Reads the environment.
     package init() {
         let environment = ProcessInfo.processInfo.environment
-        duration = .seconds(environment["DLOCK_CHAOS_SECONDS"].flatMap(Double.init) ?? 10)
-        processes = environment["DLOCK_CHAOS_SECONDS"] == nil ? 6 : 12
+        duration = .seconds(environment["DLOCK_CHAOS_SECONDS"].flatMap(Double.init) ?? sized(10, soak: 15))
+        processes = environment["DLOCK_CHAOS_SECONDS"] == nil ? sized(6, soak: 12) : 12
         seed = environment["DLOCK_CHAOS_SEED"].flatMap(UInt64.init) ?? 1
     }
 }
