@@ -23,9 +23,6 @@ final class ObservedNodes: Sendable {
         }
     }
 
-    /// Whether the node has a watch that has not fired.
-    func contains(_ path: String) -> Bool { watches.withLock { $0[Array(path.utf8)] != nil } }
-
     private func changed(_ node: [UInt8]) {
         watches.withLock { $0[node] = nil }
         observers.raise(node)

@@ -49,7 +49,10 @@ final class ZooKeeperProcess: StoreProcess {
 
     override var possessions: [String: Int] {
         // The watch of a follower, such as an election's observer or a pool's waiter, stays until the next change.
-        let watches = watchedPaths.filter { !store.observed.contains($0) }
+        let watches = watchedPaths.filter { path in
+            let isOfPool = path.hasSuffix("/gpu") || path.hasSuffix("/gpu:pool:,yield")
+            return !isOfPool && !path.contains("/leader") && !path.contains("/followed")
+        }
         return [
             "claims": store.claimCount, "reserved bytes": store.reservedBytes, "requests": pendingCount,
             "watches \(watches)": watches.count,
