@@ -4,12 +4,30 @@ import Testing
 
 @testable import DistributedLocks
 
-/// `LockOptions.goesNext`. The random workload checks the order in all modes.
+/// `LockOptions.goesNext`.
 @Suite struct NextTests {
     private let clock = ManualClock()
     private let locks: LockService
 
     init() { locks = LockService(MemoryStore(clock: clock.leaseClock), configuration: .testing()) }
+
+    @Test(arguments: [LockMode.exclusive, .shared, .permit(of: 2)], [["a"], ["a", "b"]])
+    func `They are served first, and in order`(mode: LockMode, names: [String]) async throws {
+        let holder = try await locks.lock("a").acquire()
+        var waiters: [Task<FencingToken, any Error>] = []
+        for goesNext in [false, true, false, true] {
+            let options = LockOptions(goesNext: goesNext)
+            let group = try LockGroup(
+                names.map { DistributedLock(service: locks, name: try LockName($0), mode: mode, options: options) }
+            )
+            waiters.append(Task { try await group.withLock { $0.leases[0].fencingToken } })
+            await clock.advance(by: .zero)
+        }
+        await holder.release()
+        var tokens: [FencingToken] = []
+        for index in [1, 3, 0, 2] { tokens.append(try await waiters[index].value) }
+        #expect(tokens == tokens.sorted())
+    }
 
     @Test func `A reader that goes next joins the readers, past a waiting writer`() async throws {
         let lock = try locks.readWriteLock("a")
