@@ -8,6 +8,7 @@ public final class ChangeSignal: Sendable {
     private let latch = Latch<Void>()
     private let declined = Atomic(false)
     private let onRaise: (@Sendable () -> Void)?
+    private let cleanups = Mutex<[@Sendable () -> Void]>([])
 
     /// Whether the reader also wants to know when a lease becomes shorter. A store may raise it more often for that.
     package let coversLeases: Bool
@@ -22,6 +23,15 @@ public final class ChangeSignal: Sendable {
     init(coversLeases: Bool, onRaise: @escaping @Sendable () -> Void) {
         self.coversLeases = coversLeases
         self.onRaise = onRaise
+    }
+
+    deinit {
+        for cleanup in cleanups.withLock({ $0 }) { cleanup() }
+    }
+
+    /// Calls `cleanup` when the reader has dropped the signal. It may run on any thread, and must return at once.
+    package func onDrop(_ cleanup: @escaping @Sendable () -> Void) {
+        cleanups.withLock { $0.append(cleanup) }
     }
 
     /// Reports that the holders may have changed, or that the store can no longer notice it. May be called from

@@ -34,7 +34,9 @@ extension ZooKeeperStore {
     private func children(of path: String, raising signal: ChangeSignal, until deadline: LeaseClock.Instant)
         async throws -> [String]?
     {
-        let watch = observed.add(signal, for: path)
+        let watch = Watch { [weak signal] _ in signal?.raise() }
+        // Otherwise each new connection would set it again, until the node changes.
+        signal.onDrop { [weak client] in client?.forget(watch, at: [path]) }
         let children = try await client.send([(.getChildren(path: path, watch: true), watch)], until: deadline)
         switch try children.first?.get().result {
         case .success(.children(let nodes)): return nodes

@@ -35,7 +35,6 @@ public final class ZooKeeperStore: LockStore {
     let logger: Logger
     /// Whether the servers can only be asked about one node at a time, as those before 3.6.
     let asksSingly = Atomic<Bool>(false)
-    let observed = ObservedNodes()
 
     /// Makes a store; connects when it is first used.
     ///

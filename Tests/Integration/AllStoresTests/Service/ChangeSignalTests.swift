@@ -1,10 +1,10 @@
 import LockStores
 import TestSupport
 import Testing
-import ZooKeeperLocks
 
 @testable import DistributedLocks
 @testable import ServerSupport
+@testable import ZooKeeperLocks
 
 /// What the waiters of a pool rely on. Their own timer would hide a missing signal.
 @Suite(.timeLimit(.minutes(10))) struct ChangeSignalTests {
@@ -32,6 +32,21 @@ import ZooKeeperLocks
     @Test func `So it does with the semaphore of kazoo`() async throws {
         let target = ZooKeeperUnderTest(server: try await SharedZooKeeper.server(), recipe: .kazooSemaphore)
         try await expectSignalsOfPermits(at: target.url(for: ClientOptions()))
+    }
+
+    @Test func `On ZooKeeper a dropped signal takes its watch along, and no other`() async throws {
+        try await TestedStore.zookeeper.withURL { url in
+            let store = try ZooKeeperStore(url)
+            try await closing(all: [LockService(store), try LockService(url: url)]) { services in
+                let kept = ChangeSignal()
+                _ = try await store.status(of: LockName("job"), raising: kept)
+                for name in ["job", "other"] { _ = try await store.status(of: LockName(name), raising: ChangeSignal()) }
+                #expect(try await store.client.watchCount() == 1)
+
+                try await services[1].lock("job").withLock { _ in }
+                try await waitUntil("the signal", within: .seconds(50)) { kept.isRaised }
+            }
+        }
     }
 
     private func expectSignalsOfPermits(at url: String) async throws {

@@ -48,11 +48,7 @@ final class ZooKeeperProcess: StoreProcess {
     }
 
     override var possessions: [String: Int] {
-        // The watch of a follower, such as an election's observer or a pool's waiter, stays until the next change.
-        let watches = watchedPaths.filter { path in
-            let isOfPool = path.hasSuffix("/gpu") || path.hasSuffix("/gpu:pool:,yield")
-            return !isOfPool && !path.contains("/leader") && !path.contains("/followed")
-        }
+        let watches = watchedPaths
         return [
             "claims": store.claimCount, "reserved bytes": store.reservedBytes, "requests": pendingCount,
             "watches \(watches)": watches.count,
