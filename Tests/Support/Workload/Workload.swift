@@ -16,6 +16,8 @@ package final class Workload: Sendable {
         package var cancellationDelay: Duration
         /// Whether the servers and the network have no faults, and answer quickly.
         package var isHealthy = false
+        /// Whether no waiter can lose its place, even if ``isHealthy`` is not promised.
+        var keepsPlaces = false
         /// The threads of a simulation. There nothing can happen between two statements.
         package var executor: (any TaskExecutor)?
 
@@ -24,6 +26,12 @@ package final class Workload: Sendable {
             (self.lease, cancellationDelay) = (lease, lease * 20)
             guard var random = seed.map(SeededGenerator.init) else { return }
             kinds = Array(kinds.shuffled(using: &random).prefix(Int.random(in: 1...4, using: &random)))
+        }
+
+        /// For a store in which waiters keep their places: calls of one kind, whose order is checked.
+        package mutating func checkOrder(of kind: WorkloadCall.Kind) {
+            kinds = [kind]
+            keepsPlaces = true
         }
     }
 

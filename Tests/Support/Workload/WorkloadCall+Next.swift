@@ -32,7 +32,11 @@ extension WorkloadCall {
 
         let expected = goNext.indices.filter { goNext[$0] } + goNext.indices.filter { !goNext[$0] }
         // An outage can cost a place.
-        guard served != expected, workload.settings.isHealthy else { return }
+        guard workload.settings.isHealthy || workload.settings.keepsPlaces else { return }
+        if served == expected {
+            if served != served.sorted() { workload.record(.ended(kind, outcome: "went next")) }
+            return
+        }
         let text = "\(self): waiters that go next, \(goNext), were served in the order \(served)"
         workload.record(.misordered(text, names: kind.names, asked...workload.now()))
     }

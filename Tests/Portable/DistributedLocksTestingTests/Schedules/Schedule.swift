@@ -24,12 +24,15 @@ final class Schedule {
     private var generator: SeededGenerator
     private let expires: Bool
     private let isFaulty: Bool
+    private let orderedKind: WorkloadCall.Kind?
 
-    init(seed: UInt64) throws {
+    /// With `orderedKind` there are no faults, and many calls of that kind. So their order can be checked.
+    init(seed: UInt64, orderOf orderedKind: WorkloadCall.Kind? = nil) throws {
         self.seed = seed
+        self.orderedKind = orderedKind
         generator = SeededGenerator(seed: seed)
-        expires = seed % 2 == 0
-        isFaulty = seed % 3 == 0
+        expires = orderedKind == nil && seed % 2 == 0
+        isFaulty = orderedKind == nil && seed % 3 == 0
         names = try ["a", "b"].map { try LockName($0) }
         let lifetime: StoreCapabilities.Lifetime = expires ? .expiring(.seconds(1)...(.seconds(60))) : .process
         book = ArrivalBook(MemoryStore(clock: clock.leaseClock, lifetime: lifetime))
@@ -38,13 +41,17 @@ final class Schedule {
 
     func run() async throws {
         for _ in 0..<Int.random(in: 20...40, using: &generator) {
-            let step = Step.random(from: &generator, expires: expires)
+            let step = nextStep()
             history.append(step)
             try await take(step)
             for _ in 0..<Int.random(in: 0..<4, using: &generator) { await Task.yield() }
             try await checkInvariants()
         }
         try await finish()
+    }
+
+    private func nextStep() -> Step {
+        orderedKind == nil ? .random(from: &generator, expires: expires) : .withoutFaults(from: &generator)
     }
 
     private func makeParticipant() -> Participant {
@@ -64,6 +71,7 @@ final class Schedule {
         configuration.random = RandomSource(SeededGenerator(seed: generator.next()))
         let service = LockService(line, configuration: configuration)
         var settings = Workload.Settings(lease: Self.ttl, focus: seed)
+        if let orderedKind { settings.checkOrder(of: orderedKind) }
         // The clock does not wait for tasks. A body that is never cancelled shows as a call that does not end.
         settings.cancellationDelay = .seconds(1_000_000)
         let workload = Workload(

@@ -7,11 +7,12 @@ import Workload
 /// tasks run differs from time to time.
 @Suite struct ScheduleTests {
     private static let chunkSize = 500
+    private static let chosenSeed = ProcessInfo.processInfo.environment["DLOCK_SEED"].flatMap(UInt64.init)
 
     /// Leases expire in schedules with an even seed.
     static let chunks: [Range<UInt64>] = {
         let environment = ProcessInfo.processInfo.environment
-        if let seed = environment["DLOCK_SEED"].flatMap(UInt64.init) {
+        if let seed = chosenSeed {
             return Array(repeating: seed..<seed + 1, count: 1_000)
         }
         let count = environment["DLOCK_SEEDS"].flatMap(Int.init) ?? chunkSize
@@ -27,6 +28,20 @@ import Workload
     @Test(.serialized, arguments: chunks.indices)
     func `Random schedules with lasting claims keep the invariants`(chunk: Int) async throws {
         try await run(Self.chunks[chunk], expires: false)
+    }
+
+    /// A search goes on until several waiters have passed others.
+    @Test(.serialized, arguments: [WorkloadCall.Kind.lock, .readWrite, .semaphore, .group, .pool])
+    func `Amid random calls, waiters that go next are served first`(_ kind: WorkloadCall.Kind) async throws {
+        if let seed = Self.chosenSeed { return try await Schedule(seed: seed, orderOf: kind).run() }
+        let wanted = min(5 * Self.chunks.count, 200)
+        var seen = 0
+        for seed in UInt64(0)..<20_000 where seen < wanted {
+            let schedule = try Schedule(seed: seed, orderOf: kind)
+            try await schedule.run()
+            for case .ended(_, "went next") in schedule.events.all { seen += 1 }
+        }
+        #expect(seen >= wanted)
     }
 
     private func run(_ seeds: Range<UInt64>, expires: Bool) async throws {

@@ -37,6 +37,15 @@ enum Step: Sendable {
         }
     }
 
+    static func withoutFaults(from generator: inout SeededGenerator) -> Step {
+        func number(_ range: Range<Int>) -> Int { Int.random(in: range, using: &generator) }
+        switch number(0..<4) {
+        case 0: return .call(service: number(0..<2), seed: generator.next())
+        case 1: return .pause(number(0..<40))
+        default: return .advance(.milliseconds(number(0..<4_000)))
+        }
+    }
+
     private static func acquire(from generator: inout SeededGenerator) -> Step {
         func number(_ range: Range<Int>) -> Int { Int.random(in: range, using: &generator) }
         let modes: [LockMode] = [.exclusive, .exclusive, .exclusive, .shared, .shared, .permit(of: 2), .permit(of: 2)]
