@@ -33,7 +33,7 @@ extension LeaseKeeper {
         guard store.capabilities.detachesLeases else {
             throw .unsupported(
                 store: store.label,
-                feature: "leases without a process: its locks end with the client that holds them"
+                feature: "leases without a process: use Redis, PostgreSQL or Kubernetes for those"
             )
         }
         if let ttl { try check(ttl: ttl) }

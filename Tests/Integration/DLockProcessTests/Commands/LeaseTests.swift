@@ -74,7 +74,7 @@ import Testing
         #expect(refused.exitCode == 64)
         #expect(
             refused.errors.hasSuffix(
-                "does not support leases without a process: its locks end with the client that holds them\n"
+                "does not support leases without a process: use Redis, PostgreSQL or Kubernetes for those\n"
             )
         )
         #expect(try await tool.run("list").output == "")

@@ -72,7 +72,7 @@ import Testing
         let error = await #expect(throws: LockError.self) { try await lease.detach() }
         #expect(
             error?.description
-                == "scripted: does not support leases without a process: its locks end with the client that holds them"
+                == "scripted: does not support leases without a process: use Redis, PostgreSQL or Kubernetes for those"
         )
         #expect(lease.state == .held)
         await lease.release()
