@@ -34,6 +34,7 @@ extension ClusterTests {
             _ = try await other.store.forceRelease(lease.name, from: .any)
             try await waitUntil("the loss") { lease.loss == .revoked }
             try await waiter.turn(after: lease)
+            try await locks.election("a", value: "here").lead { #expect($0.term > lease.fencingToken) }
         }
         let after = try await namespace.cluster.admin(.get, namespace.leases + "/a")["metadata"]
         #expect(
