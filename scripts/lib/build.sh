@@ -95,10 +95,20 @@ build_debug() {
         # SwiftPM needs an index to discover tests, but none of C++ or of the system's modules.
         --disable-index-store -Xswiftc -index-ignore-system-modules
         -Xswiftc -index-store-path -Xswiftc "$(swift build --scratch-path "$test_build" --show-bin-path)/index/store"
+        # For NoBacktraces.swift.
+        -Xlinker --export-dynamic-symbol=backtrace
     )
     # Debug information takes time to write and to link.
     [ -n "${DLOCK_DEBUG_INFO:-}" ] || options+=(-debug-info-format none)
-    build_with_checks "$test_build" "${options[@]}" "$@"
+
+    # The driver would look for its resources and its scanner beside that script.
+    local resources
+    resources=$(swift_resources)
+    options+=(-Xswiftc -driver-use-frontend-path -Xswiftc "$PWD/scripts/lib/test-frontend.sh")
+    options+=(-Xswiftc -resource-dir -Xswiftc "$resources")
+    SWIFT_DRIVER_SWIFTSCAN_LIB=$resources/host/lib_InternalSwiftScan.so \
+        DLOCK_SWIFT_FRONTEND=$resources/../../bin/swift-frontend \
+        build_with_checks "$test_build" "${options[@]}" "$@"
 }
 
 # precompile_headers FOLDER OPTION...: writes FOLDER/std.pch. The 500 C++ files of BoringSSL spend much of their time in

@@ -73,7 +73,10 @@ struct CommandLineTool: Sendable {
         try await TestSupport.waitUntil(wanted, within: .seconds(120)) {
             let status = try await status(name)
             let seen = (status.holders.count, status.waiters.count)
-            return seen == (holders ?? seen.0, waiters ?? seen.1)
+            if seen == (holders ?? seen.0, waiters ?? seen.1) { return true }
+            // Each check starts a process, which competes with those that the test waits for.
+            try await Task.sleep(for: .milliseconds(100))
+            return false
         }
     }
 

@@ -62,7 +62,7 @@ final class TestCluster: TestServer {
         let client = "http://\(etcd.address)"
         let peer = "http://127.0.0.1:\(etcd.tlsPort ?? 0)"
         try etcd.process.launch([
-            "env", "-i", Self.program("etcd"), "--data-dir=\(etcd.process.dataFolder)",
+            "env", "-i", "GOGC=400", "GOMAXPROCS=1", Self.program("etcd"), "--data-dir=\(etcd.process.dataFolder)",
             "--listen-client-urls=\(client)",
             "--advertise-client-urls=\(client)", "--listen-peer-urls=\(peer)", "--initial-advertise-peer-urls=\(peer)",
             "--initial-cluster=default=\(peer)",
@@ -82,7 +82,8 @@ final class TestCluster: TestServer {
     func apiServer(at port: Int, serving own: TestCertificates? = nil) -> [String] {
         let tls = own ?? certificates
         return [
-            "env", "-i", "GOGC=400", Self.program("kube-apiserver"), "--etcd-servers=http://\(etcd.address)",
+            "env", "-i", "GOGC=400", "GOMAXPROCS=1", Self.program("kube-apiserver"),
+            "--etcd-servers=http://\(etcd.address)",
             "--secure-port=\(port)",
             "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
             "--tls-cert-file=\(tls.server.certificate)", "--tls-private-key-file=\(tls.server.key)",

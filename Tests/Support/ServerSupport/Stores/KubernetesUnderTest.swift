@@ -13,6 +13,12 @@ import Testing
 struct KubernetesUnderTest: ServerUnderTest {
     typealias Wire = ProxiedHTTP
 
+    /// A further API server starts faster without these.
+    private static let unusedGroups = [
+        "apps/v1", "autoscaling/v1", "autoscaling/v2", "batch/v1", "certificates.k8s.io/v1", "events.k8s.io/v1",
+        "policy/v1", "resource.k8s.io/v1",
+    ]
+
     let namespace: TestNamespace
     let server: TestCluster.Part
     private let needs: ServerNeeds
@@ -38,7 +44,8 @@ struct KubernetesUnderTest: ServerUnderTest {
         // Its certificate may be a bad one, so it has a good one for another name.
         let good = try await TestCertificates.make(names: ["DNS:ready.test"])
         let second = "--tls-sni-cert-key=\(good.server.certificate),\(good.server.key)"
-        try server.process.launch(cluster.apiServer(at: port, serving: needs.tls?.certificates) + [second])
+        let groups = "--runtime-config=" + Self.unusedGroups.map { "\($0)=false" }.joined(separator: ",")
+        try server.process.launch(cluster.apiServer(at: port, serving: needs.tls?.certificates) + [second, groups])
         defer { withExtendedLifetime(good) {} }
 
         // It refuses a service account until it has read the Roles.
