@@ -5,7 +5,7 @@ enum VersionText {
     /// - Parameter commit: Its first seven hexadecimal digits as a number; 0 for none.
     /// - Returns: One or two lines.
     static func text(commit: UInt32) -> String {
-        let version = "0.3.1"
+        let version = "0.4.0"
         return commit == 0 ? version : "\(version)\ncommit \(commit.hexadecimal(digits: 7))"
     }
 }
