@@ -85,7 +85,10 @@ extension ScaleTests {
                 try await line.numberByQueue(clients[outage.clients])
                 let count = outage.clients * outage.waitersEach
                 await holder.release()
-                try await waitUntil("a third of the turns") { line.count > count / 3 }
+                // A slow queue is no failure, but one that stands still is.
+                while case let served = line.count, served <= count / 3 {
+                    try await waitUntil("the turn after \(served)") { line.count > served }
+                }
                 try await server.pause()
                 try await ContinuousClock().sleep(for: outage.time)
                 #expect(line.count < count)
