@@ -28,12 +28,18 @@ struct StatusAnswer: Sendable {
     let holders: [LockStatus.Participant]
     /// The waiters that were asked for.
     let waiters: [LockStatus.Participant]
+    /// How many places were read, with those of expired holders.
+    let holderPlaces: Int
+    /// How many places were read, with those of dead waiters and of a pause.
+    let waiterPlaces: Int
 
     /// Reads a reply; `nil` if it makes no sense.
     init?(_ reply: RESPValue) {
         guard let fields = reply.elements, fields.count == 4, let kind = fields[0].text, let mode = fields[1].text,
             let holders = fields[2].elements, let waiters = fields[3].elements, holders.count.isMultiple(of: 2)
         else { return nil }
+        holderPlaces = holders.count / 2
+        waiterPlaces = waiters.count
         let heldAs = LockMode(word: mode)
         // Without a word the server has lost it.
         let isOfNewerVersion = heldAs == nil && !mode.isEmpty

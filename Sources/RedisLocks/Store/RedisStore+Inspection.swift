@@ -93,8 +93,8 @@ extension RedisStore {
             // A lock of one holder has no second page.
             if holders.lowerBound == 0 || answer.holders.first?.mode != .exclusive { status.holders += answer.holders }
             status.waiters += answer.waiters
-            let hasMore = [(answer.holders, holders), (answer.waiters, waiters)].contains { found, places in
-                found.count >= places.count && places.upperBound < Self.maximumParticipants
+            let hasMore = [(answer.holderPlaces, holders), (answer.waiterPlaces, waiters)].contains { found, places in
+                found >= places.count && places.upperBound < Self.maximumParticipants
             }
             guard hasMore else { return status }
             holders = holders.upperBound..<holders.upperBound + holders.count

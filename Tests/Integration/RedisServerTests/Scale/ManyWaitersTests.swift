@@ -1,9 +1,9 @@
 import DistributedLocks
 import Foundation
-import TestSupport
 import Testing
 
 @testable import ServerSupport
+@testable import TestSupport
 
 extension ScaleTests {
     @Suite struct ManyWaitersTests {
@@ -30,6 +30,24 @@ extension ScaleTests {
                 #expect(1_000...1_300 ~= counts.scripts)
                 // Each has asked once, and perhaps before in a batch of at least two.
                 #expect(before.scripts + counts.scripts <= 2_800)
+            }
+        }
+
+        @Test func `A dead waiter hides no others from the status of a long queue`() async throws {
+            try await TestRedisServer.withClients(2) { server, clients in
+                let holder = try await clients[0].acquire("job", ttl: .seconds(600))
+                let line = ServingLine("job", timeout: .seconds(600))
+                try await line.rush([clients[1]], each: 520, ttl: .seconds(600))
+                // A waiter without a heartbeat, within the first page. Scripts remove one only at the front.
+                let script = """
+                    local place = redis.call('ZRANGE', KEYS[1], 9, 9, 'WITHSCORES')[2]
+                    return redis.call('ZADD', KEYS[1], place, string.rep('a', 32))
+                    """
+                try #require(try await server.command(["EVAL", script, "1", "{job}:dlock:queue"]) == .integer(1))
+
+                try await waitUntil("all waiters") { try await clients[0].status(of: "job").waiters.count == 520 }
+                await holder.release()
+                #expect(try await line.finish().count == 520)
             }
         }
 

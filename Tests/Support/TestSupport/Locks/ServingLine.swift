@@ -55,7 +55,13 @@ package final class ServingLine: Sendable {
     /// Numbers all waiters by their present places. On Redis a claim in a batch joins the queue later, ahead of others
     /// that have got their places meanwhile.
     package func numberByQueue(_ client: LockService) async throws {
-        let owners = try await client.status(of: name).waiters.compactMap(\.owner)
+        let count = state.withLock { $0.tasks.count }
+        var owners: [OwnerID] = []
+        // A long queue is read in pages, between which it can shift.
+        try await waitUntil("a status with all waiters", within: .seconds(60)) {
+            owners = try await client.status(of: name).waiters.compactMap(\.owner)
+            return owners.count >= count && Set(owners).count == owners.count
+        }
         state.withLock { $0.places = Dictionary(uniqueKeysWithValues: zip(owners, 0...)) }
     }
 
