@@ -66,7 +66,7 @@ def draw(chart: Chart) -> Picture:
         picture.text(WIDTH - 20, top + 16, "longer is better →", "soft", size=12, anchor="end")
         draw_bars(picture, rates, top + 28)
         top += 34 + len(rates) * ROW
-    machine = "one server, beside its clients on a virtual machine with two processors; all with their default settings"
+    machine = "one server that does not wait for the disk, on two cores shared with the clients; default client settings"
     picture.text(20, top + 22, f"{chart.section} {version.group(1)}, {machine}", "soft", size=12)
     return picture
 

@@ -15,7 +15,7 @@ def draw() -> Picture:
     question(picture, third, "Only a few leaders and jobs, on Kubernetes?")
     question(picture, fourth, "Must every lock survive the loss of a server?")
     answer(picture, top, "files", "file:///var/lock/app", "no server to run")
-    answer(picture, second, "PostgreSQL", "postgres://app@db1/shop", "a guard in your transaction")
+    answer(picture, second, "PostgreSQL", "postgres://app@db1:5432/shop", "a guard in your transaction")
     answer(picture, third, "Kubernetes", "kubernetes://shop", "no further server to run")
     answer(picture, fourth, "Redis or Valkey", "redis://db1", "the fastest server")
     answer(picture, bottom, "ZooKeeper", "zookeeper://zk1,zk2,zk3/locks", "three servers, of which one may fail")
