@@ -23,6 +23,7 @@ struct ConnectionRace: Sendable {
 
     struct Attempt: Sendable {
         let endpoint: Endpoint
+        let start: Instant
         var stage: Stage
     }
 
@@ -42,6 +43,10 @@ struct ConnectionRace: Sendable {
     /// The addresses that are tried again when all have failed, and how many such attempts are left.
     private var retries: [Endpoint] = []
     private var retriesLeft: Int
+    /// The addresses that failed quickly. If there are `retries`, each of these gets one more attempt first.
+    /// Otherwise one lost connection to a primary would cost all retries of its replica.
+    private var quickFailures: [Endpoint] = []
+    private var haveRetriesBegun = false
     private var failures: [ConnectionFailure] = []
     private(set) var attempts: [Int: Attempt] = [:]
     /// All addresses that have been found.
@@ -128,13 +133,10 @@ struct ConnectionRace: Sendable {
     }
 
     mutating func failed(_ attempt: Int, _ failure: ConnectionFailure, at now: Instant) -> [Effect] {
-        guard let endpoint = attempts.removeValue(forKey: attempt)?.endpoint else { return [] }
+        guard let ended = attempts.removeValue(forKey: attempt) else { return [] }
         nextStart = now
-        if failure.mayLeadElsewhere, retriesLeft > 0 {
-            retries.append(endpoint)
-            retriesLeft -= 1
-        }
-        return [note(failure.at("\(endpoint)"))] + greetReady(at: now)
+        planRetry(of: ended, after: failure, at: now)
+        return [note(failure.at("\(ended.endpoint)"))] + greetReady(at: now)
     }
 
     mutating func again(_ attempt: Int) -> [Effect] {
@@ -167,7 +169,8 @@ struct ConnectionRace: Sendable {
             let endpoint = takeNext(failures)
         else { return [] }
         number += 1
-        attempts[number] = Attempt(endpoint: endpoint, stage: .opening(until: now.advanced(by: terms.timeout)))
+        let deadline = now.advanced(by: terms.timeout)
+        attempts[number] = Attempt(endpoint: endpoint, start: now, stage: .opening(until: deadline))
         nextStart = now.advanced(by: terms.delay)
         return [.open(attempt: number, endpoint)]
     }
@@ -196,12 +199,28 @@ struct ConnectionRace: Sendable {
 
     private mutating func takeNext(_ failures: [Endpoint: Int]) -> Endpoint? {
         if let first = first.take() { return first }
-        if candidates.isEmpty, !retries.isEmpty { return retries.removeFirst() }
+        if candidates.isEmpty, !retries.isEmpty { return takeRetry() }
         let next = candidates.indices.min { one, other in
             let (one, other) = (candidates[one], candidates[other])
             return (failures[one.endpoint] ?? 0, one.rank) < (failures[other.endpoint] ?? 0, other.rank)
         }
         return next.map { candidates.remove(at: $0).endpoint }
+    }
+
+    private mutating func planRetry(of attempt: Attempt, after failure: ConnectionFailure, at now: Instant) {
+        guard retriesLeft > 0 else { return }
+        let wasQuick = now < attempt.start.advanced(by: terms.delay)
+        if failure.mayLeadElsewhere {
+            retries.append(attempt.endpoint)
+            retriesLeft -= 1
+        } else if failure.kind == .passing, wasQuick, !haveRetriesBegun {
+            quickFailures.append(attempt.endpoint)
+        }
+    }
+
+    private mutating func takeRetry() -> Endpoint {
+        haveRetriesBegun = true
+        return quickFailures.isEmpty ? retries.removeFirst() : quickFailures.removeFirst()
     }
 
     private mutating func greet(_ attempt: Int, at now: Instant) -> [Effect] {

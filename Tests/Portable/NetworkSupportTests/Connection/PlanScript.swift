@@ -90,6 +90,14 @@ struct PlanScript {
         return words(plan.failed(attempt, failure, at: instant))
     }
 
+    /// The connection opens, and leads to a replica.
+    mutating func findReplica(_ attempt: Int) -> [String] {
+        _ = open(attempt)
+        var failure = ConnectionFailure(.passing, "replica")
+        failure.mayLeadElsewhere = true
+        return words(plan.failed(attempt, failure, at: instant))
+    }
+
     mutating func again(_ attempt: Int) -> [String] { words(plan.again(attempt, at: instant)) }
 
     mutating func hurry() -> [String] { words(plan.hurry(at: instant)) }
