@@ -12,6 +12,19 @@ import Testing
     private let named = ClientOptions(hosts: "localhost:1")
     private static let stores = Scenario.missingServer.stores
 
+    /// Its attempts time out after 20 s or more. A first lock takes ten round trips on PostgreSQL, and each of
+    /// them waits for the other tests on the event loop.
+    private func patientClient(of hosts: String) -> ClientOptions {
+        ClientOptions(hosts: hosts, lease: .seconds(600), requestTimeout: .seconds(60))
+    }
+
+    /// A request that does not wait tries all addresses, and no attempt has to time out.
+    private func expectLockBeforeAnyTimeout(_ service: LockService) async throws {
+        let start = ContinuousClock.now
+        try await service.lock("job").expectFree()
+        #expect(ContinuousClock.now - start < .seconds(15))
+    }
+
     @Test(arguments: Scenario.severalAddresses.stores, BadServer.allCases)
     func `A name whose first address is no good works by the second`(_ store: TestedStore, _ bad: BadServer)
         async throws
@@ -20,17 +33,9 @@ import Testing
         try await store.withServer(store == .kubernetes ? .direct : ServerNeeds()) { target in
             let port = try Descriptors.freePort()
             let resolver = try FixedResolver("localhost", ("127.0.0.2", port), ("127.0.0.1", target.port))
-            // One attempt may take half a minute.
-            var client = named
-            client.lease = .seconds(600)
-            client.requestTimeout = .seconds(60)
+            let client = patientClient(of: "localhost:1")
             try await bad.serve(at: "127.0.0.2", port) {
-                try await target.withService(client, resolver: resolver) { service in
-                    // A request that does not wait tries each address once, and no attempt has to time out.
-                    let start = ContinuousClock.now
-                    try await service.lock("job").expectFree()
-                    #expect(ContinuousClock.now - start < .seconds(15))
-                }
+                try await target.withService(client, resolver: resolver) { try await expectLockBeforeAnyTimeout($0) }
             }
         }
     }
@@ -39,9 +44,9 @@ import Testing
     func `A URL whose first host is no good works by the second`(_ store: TestedStore, _ bad: BadServer) async throws {
         try await store.withServer { target in
             let port = try Descriptors.freePort()
-            let client = ClientOptions(hosts: "127.0.0.2:\(port),127.0.0.1:\(target.port)")
+            let client = patientClient(of: "127.0.0.2:\(port),127.0.0.1:\(target.port)")
             try await bad.serve(at: "127.0.0.2", port) {
-                try await target.withService(client) { try await $0.lock("job").expectFree() }
+                try await target.withService(client) { try await expectLockBeforeAnyTimeout($0) }
                 try await expectHandOver(of: { try target.open(client) }, after: {})
             }
         }
