@@ -71,6 +71,8 @@ struct ConnectionPlan: Sendable {
     /// When each address failed last, in the order of failures.
     private var failures: [Endpoint: Int] = [:]
     private var failureCount = 0
+    /// What the next round begins with.
+    private var slowRetry = SlowServerRetry()
 
     /// Makes a plan that rests. The names are tried in their order.
     init(names: [ServerName], terms: ConnectionTerms, random: RandomSource) {
@@ -152,6 +154,7 @@ struct ConnectionPlan: Sendable {
         for loser in losers where loser < attempt { race.attempts[loser].map { note($0.endpoint) } }
         failures[winner.endpoint] = nil
         hasRoundFailed = false
+        slowRetry = SlowServerRetry()
         phase = .connected(Connected(attempt: attempt, endpoint: winner.endpoint, since: now))
         return losers.map { .drop(attempt: $0) }
     }
@@ -166,7 +169,8 @@ struct ConnectionPlan: Sendable {
         switch phase {
         case .connecting(let race):
             guard let endpoint = race.attempts[attempt]?.endpoint else { return [] }
-            note(endpoint)
+            // In the last place, a frozen server would cost a timeout in each round.
+            if !race.slowRetry.hasStarted(endpoint) { note(endpoint) }
             return self.race(at: now) { $0.failed(attempt, failure, at: now) }
         case .connected(let connected) where connected.attempt == attempt:
             note(connected.endpoint)
@@ -213,9 +217,8 @@ struct ConnectionPlan: Sendable {
     private mutating func beginRound(at now: Instant) -> [Effect] {
         round += 1
         isHurried = false
-        phase = .connecting(
-            ConnectionRace(names: names, terms: terms, retries: hasRoundFailed ? 0 : Self.retries, at: now)
-        )
+        let retries = hasRoundFailed ? 0 : Self.retries
+        phase = .connecting(ConnectionRace(names: names, terms: terms, retries: retries, slowRetry: slowRetry, at: now))
         return names.map { .resolve($0, round: round) } + race(at: now) { _ in [] }
     }
 
@@ -228,6 +231,7 @@ struct ConnectionPlan: Sendable {
         phase = .connecting(race)
         guard let (failure, isHopeless) = race.outcome else { return effects }
         hasRoundFailed = true
+        slowRetry = race.slowRetry.forNextRound(timeout: terms.timeout, at: now)
         // Addresses that the names no longer have are forgotten.
         failures = failures.filter { race.endpoints.contains($0.key) }
         phase = .pausing(until: now.advanced(by: pause()))

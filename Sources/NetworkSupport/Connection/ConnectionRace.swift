@@ -8,7 +8,8 @@ import DistributedLocks
 /// time is up, or until another one has won.
 ///
 /// Where servers are greeted one after the other, a server that is silent for a quarter of a second gives way to the
-/// next one, for good, as soon as a connection to that one is open. A slow server without an alternative is waited for.
+/// next one, as soon as a connection to that one is open. See ``SlowServerRetry`` for what follows if all others fail.
+/// A slow server without an alternative is waited for.
 struct ConnectionRace: Sendable {
     typealias Instant = LeaseClock.Instant
     typealias Effect = ConnectionPlan.Effect
@@ -47,6 +48,7 @@ struct ConnectionRace: Sendable {
     /// Otherwise one lost connection to a primary would cost all retries of its replica.
     private var quickFailures: [Endpoint] = []
     private var haveRetriesBegun = false
+    private(set) var slowRetry: SlowServerRetry
     private var failures: [ConnectionFailure] = []
     private(set) var attempts: [Int: Attempt] = [:]
     /// All addresses that have been found.
@@ -55,8 +57,15 @@ struct ConnectionRace: Sendable {
     private var late: [Endpoint] = []
 
     /// Begins a round: all names are being looked up. `retries` is for addresses that may lead elsewhere the next time.
-    init(names: [ServerName], terms: ConnectionTerms, retries: Int = 0, at now: Instant) {
+    init(
+        names: [ServerName],
+        terms: ConnectionTerms,
+        retries: Int = 0,
+        slowRetry: SlowServerRetry = SlowServerRetry(),
+        at now: Instant
+    ) {
         retriesLeft = retries
+        self.slowRetry = slowRetry
         self.terms = terms
         resolving = names
         resolveEnd = now.advanced(by: terms.timeout)
@@ -136,7 +145,11 @@ struct ConnectionRace: Sendable {
         guard let ended = attempts.removeValue(forKey: attempt) else { return [] }
         nextStart = now
         planRetry(of: ended, after: failure, at: now)
-        return [note(failure.at("\(ended.endpoint)"))] + greetReady(at: now)
+        let failure = failure.at("\(ended.endpoint)")
+        // The round reports its last failure, and the other servers have said more than a silent one.
+        let position = slowRetry.hasStarted(ended.endpoint) ? 0 : failures.count
+        failures.insert(failure, at: position)
+        return [.attemptFailed(failure)] + greetReady(at: now)
     }
 
     mutating func again(_ attempt: Int) -> [Effect] {
@@ -176,7 +189,12 @@ struct ConnectionRace: Sendable {
     }
 
     /// Whether an address remains to be tried.
-    private var hasNext: Bool { first != nil || !candidates.isEmpty || !retries.isEmpty && attempts.isEmpty }
+    private var hasNext: Bool { first != nil || !candidates.isEmpty || isRetryDue }
+
+    private var isRetryDue: Bool {
+        guard attempts.isEmpty else { return false }
+        return slowRetry.isPlanned || !retries.isEmpty
+    }
 
     /// The attempt whose server was greeted first.
     private var greeting: (attempt: Int, yieldsAt: Instant?)? {
@@ -199,6 +217,7 @@ struct ConnectionRace: Sendable {
 
     private mutating func takeNext(_ failures: [Endpoint: Int]) -> Endpoint? {
         if let first = first.take() { return first }
+        if candidates.isEmpty, let slow = slowRetry.start() { return slow }
         if candidates.isEmpty, !retries.isEmpty { return takeRetry() }
         let next = candidates.indices.min { one, other in
             let (one, other) = (candidates[one], candidates[other])
@@ -237,6 +256,7 @@ struct ConnectionRace: Sendable {
     /// Replaces a server that is silent by the next one that has an open connection.
     private mutating func giveWay(at now: Instant) -> [Effect] {
         guard isBlocked, isSilent(at: now), firstReady != nil, let greeting else { return [] }
+        if let silent = attempts[greeting.attempt] { slowRetry.gaveWay(silent.endpoint) }
         return dropLate(greeting.attempt, after: terms.delay, at: now)
     }
 

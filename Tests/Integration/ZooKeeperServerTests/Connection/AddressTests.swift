@@ -6,6 +6,27 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct AddressTests {
+    /// A server without a quorum accepts connections and hangs up.
+    @Test func `A slow server is used although a broken one accepts connections`() async throws {
+        try await ZooKeeperUnderTest.with(ServerNeeds()) { target in
+            try await FaultProxy<ZooKeeperUnderTest.Wire>.with(ports: [target.port]) { slow in
+                slow.delay(.replies, by: .milliseconds(500))
+                let port = try Descriptors.freePort()
+                // The hosts of a URL are shuffled, but the addresses of a name keep their order.
+                let resolver = try FixedResolver("zk", ("127.0.0.1", slow.port), ("127.0.0.2", port))
+                var client = ClientOptions.patient
+                client.hosts = "zk:1"
+                try await BadServer.hangsUp.serve(at: "127.0.0.2", port) {
+                    try await target.withService(client, resolver: resolver) { service in
+                        let lease = try await service.lock("job").tryAcquire()
+                        #expect(lease != nil)
+                        await lease?.release()
+                    }
+                }
+            }
+        }
+    }
+
     @Test func `A release that waits for a server says so`() async throws {
         try await ZooKeeperUnderTest.with(ServerNeeds()) { target in
             let proxy = try StreamProxy(to: target.port)

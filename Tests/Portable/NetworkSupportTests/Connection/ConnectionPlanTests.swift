@@ -96,7 +96,7 @@ import Testing
         #expect(script.open(3) == ["greet 3"] && script.greet(3).isEmpty)
     }
 
-    @Test func `A greeted server that is silent gives way to the next one after a quarter of a second, for good`() {
+    @Test func `A greeted server that is silent gives way to the next one after a quarter of a second`() {
         var script = Script.opening("10.0.0.1", "10.0.0.2", "10.0.0.3", greetsOneByOne: true)
         #expect(script.open(1) == ["greet 1"])
         #expect(script.wake() == ["open 2 10.0.0.2"] && script.now == 250)

@@ -1,0 +1,81 @@
+import NetworkSupport
+import Testing
+
+/// Servers that gave way to another one, which then failed.
+@Suite struct SlowServerTests {
+    /// The first two servers gave way, and the third is being greeted.
+    private func greetingTheLastServer() -> PlanScript {
+        var script = PlanScript.opening("10.0.0.1", "10.0.0.2", "10.0.0.3", greetsOneByOne: true)
+        #expect(script.open(1) == ["greet 1"])
+        #expect(script.wake() == ["open 2 10.0.0.2"])
+        #expect(script.open(2) == ["drop 1", "greet 2"])
+        #expect(script.wake() == ["open 3 10.0.0.3"])
+        #expect(script.open(3) == ["drop 2", "greet 3"])
+        return script
+    }
+
+    /// The same in a later round, whose first attempt has this number.
+    private func greetLastServer(inRound round: Int, from first: Int, _ script: inout PlanScript) {
+        _ = script.wake()
+        #expect(script.resolve("a", round: round, "10.0.0.1", "10.0.0.2", "10.0.0.3") == ["open \(first) 10.0.0.1"])
+        _ = script.open(first)
+        #expect(script.wake() == ["open \(first + 1) 10.0.0.2"])
+        _ = script.open(first + 1)
+        #expect(script.wake() == ["open \(first + 2) 10.0.0.3"])
+        _ = script.open(first + 2)
+    }
+
+    /// Returns what follows when the last server fails.
+    private func failRound(_ round: Int, from first: Int, _ script: inout PlanScript) -> [String] {
+        greetLastServer(inRound: round, from: first, &script)
+        return script.fail(first + 2)
+    }
+
+    @Test func `A slow server is retried when all others have failed, and does not give way again`() {
+        var script = greetingTheLastServer()
+        #expect(script.wait(1_000).isEmpty)
+        #expect(script.fail(3) == ["open 4 10.0.0.1"])
+        #expect(script.open(4) == ["greet 4"])
+        #expect(script.wait(1_000).isEmpty)
+        #expect(script.nextWake == nil)
+        #expect(script.greet(4).isEmpty)
+    }
+
+    @Test func `The round fails after one retry, with the reason of the server that answered`() {
+        var script = greetingTheLastServer()
+        #expect(script.fail(3) == ["open 4 10.0.0.1"])
+        #expect(script.fail(4, .passing, "silent") == ["round failed: a:1 (10.0.0.3): gone"])
+    }
+
+    @Test func `Slow servers take turns, keep their order, and are not retried again for 20 timeouts`() {
+        let noRetry = ["round failed: a:1 (10.0.0.3): gone"]
+        var script = greetingTheLastServer()
+        #expect(script.fail(3) == ["open 4 10.0.0.1"])
+        _ = script.fail(4)
+        #expect(failRound(2, from: 5, &script) == ["open 8 10.0.0.2"])
+        _ = script.fail(8)
+        script.now = 38_000
+        #expect(failRound(3, from: 9, &script) == noRetry)
+        script.now = 41_000
+        #expect(failRound(4, from: 12, &script) == noRetry)
+        #expect(failRound(5, from: 15, &script) == ["open 18 10.0.0.1"])
+    }
+
+    @Test func `A new outage forgets the failed retries`() {
+        var script = greetingTheLastServer()
+        _ = script.fail(3)
+        _ = script.fail(4)
+        greetLastServer(inRound: 2, from: 5, &script)
+        _ = script.greet(7)
+        _ = script.fail(7)
+        #expect(failRound(3, from: 8, &script) == ["open 11 10.0.0.1"])
+    }
+
+    @Test func `A server that was not tried yet comes before a slow one`() {
+        var script = PlanScript.opening("10.0.0.1", "10.0.0.2", "10.0.0.3", greetsOneByOne: true)
+        _ = script.open(1)
+        _ = script.wake()
+        #expect(script.open(2) == ["drop 1", "greet 2"])
+        #expect(script.fail(2) == ["open 3 10.0.0.3"])
+    }
+}
