@@ -30,6 +30,9 @@
 /// How long after `terminate_at` the guard asks the group to end. A parent that is not stopped has done so before.
 static const int64_t terminate_delay = 250 * 1000 * 1000;
 
+/// How often the guard looks for orphans of a command that has been asked to end.
+static const int64_t orphan_interval = 50 * 1000 * 1000;
+
 // MARK: The guard's own process
 
 /// Makes a descriptor that becomes readable at the times that ``set_alarm`` sets, also when the machine was suspended then;
@@ -74,6 +77,20 @@ struct watch {
     bool has_killed;
 };
 
+/// Passes TERM on to the orphans of a command that has got it, and returns when to look again. The parent does that only after the
+/// command itself has ended, and not while it is stopped.
+static int64_t ask_orphans(struct work work) {
+    if (!atomic_load(&work.record->is_ending)) {
+        return INT64_MAX;
+    }
+    // An inner `dlock` asks its own processes, and a second TERM means "at once" to many programs.
+    if (dlock_work_has_inner_guard(work)) {
+        return dlock_clock() + orphan_interval;
+    }
+    bool has_others = dlock_work_ask_orphans(work);
+    return has_others ? dlock_clock() + orphan_interval : INT64_MAX;
+}
+
 /// Does what is due, and returns when the next thing is.
 static int64_t enforce(struct watch *watch) {
     int64_t now = dlock_clock();
@@ -88,12 +105,14 @@ static int64_t enforce(struct watch *watch) {
     }
     if (!watch->has_killed && !watch->has_terminated && terminate_at <= now) {
         watch->has_terminated = true;
-        dlock_work_terminate(watch->work);
+        dlock_work_terminate(watch->work, kill_at);
     }
     if (watch->has_killed) {
         return INT64_MAX;
     }
-    return watch->has_terminated || kill_at < terminate_at ? kill_at : terminate_at;
+    int64_t next = watch->has_terminated || kill_at < terminate_at ? kill_at : terminate_at;
+    int64_t next_look = ask_orphans(watch->work);
+    return next_look < next ? next_look : next;
 }
 
 /// Keeps the terms until the parent has died.

@@ -47,3 +47,7 @@ enum dlock_answer dlock_process_handles(pid_t pid, int signal_number) {
     bool is_blocked = dlock_signal_state_has(pid, SIGNALS_BLOCKED, signal_number) == dlock_answer_yes;
     return is_blocked ? dlock_answer_unknown : dlock_answer_no;
 }
+
+bool dlock_process_has_pending(pid_t pid, int signal_number) {
+    return dlock_signal_state_has(pid, SIGNALS_PENDING, signal_number) == dlock_answer_yes;
+}

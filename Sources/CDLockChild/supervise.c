@@ -15,7 +15,6 @@
 #include "group.h"
 #include "guard.h"
 #include "pipes.h"
-#include "signal_state.h"
 #include "system.h"
 
 /// Waits for the next change and leaves an end unreaped; returns 0 or an `errno` value.
@@ -39,6 +38,19 @@ static int next_change(pid_t pid, siginfo_t *info) {
     }
 }
 
+/// The signal of the terminal that is behind a `SIGSTOP`; that signal itself if there is none.
+///
+/// runuser and su block the signals of the terminal, and stop themselves with `SIGSTOP` when one has stopped their child.
+static int cause_of_stop(pid_t pid) {
+    const int causes[] = {SIGTSTP, SIGTTIN, SIGTTOU};
+    for (size_t i = 0; i < sizeof causes / sizeof causes[0]; i++) {
+        if (dlock_process_has_pending(pid, causes[i])) {
+            return causes[i];
+        }
+    }
+    return SIGSTOP;
+}
+
 int dlock_child_wait(pid_t pid, enum dlock_change *change, int *value) {
     siginfo_t info;
     int error = next_change(pid, &info);
@@ -54,6 +66,9 @@ int dlock_child_wait(pid_t pid, enum dlock_change *change, int *value) {
     case CLD_STOPPED:
     case CLD_TRAPPED:
         *change = dlock_change_stopped;
+        if (info.si_status == SIGSTOP) {
+            *value = cause_of_stop(pid);
+        }
         break;
     case CLD_CONTINUED:
         *change = dlock_change_continued;
@@ -75,6 +90,11 @@ static struct work work_of(const struct dlock_child *child) {
     return work;
 }
 
+static void wake_guard(const struct dlock_child *child) {
+    // If the pipe is full, more than one of these is on the way.
+    write_message(child->lifeline, "", 1);
+}
+
 /// Whether a command may end after this signal, though many have another use for it.
 static bool may_end(int signal_number) {
     return signal_number == SIGINT || signal_number == SIGHUP || signal_number == SIGQUIT;
@@ -90,7 +110,8 @@ void dlock_child_signal(const struct dlock_child *child, bool is_reaped, int sig
     } else if (dlock_group_signal(work.group, 0) == ESRCH) {
         kill(child->pid, signal_number);
     } else if (signal_number == SIGTERM) {
-        dlock_work_terminate(work);
+        dlock_work_terminate(work, atomic_load(&terms_of(child)->kill_at));
+        wake_guard(child);
     } else {
         if (may_end(signal_number)) {
             dlock_work_look(work);
@@ -111,8 +132,7 @@ void dlock_child_set_deadlines(const struct dlock_child *child, int64_t terminat
     atomic_store(&terms->terminate_at, terminate_at);
     atomic_store(&terms->kill_at, kill_at);
     if (is_sooner) {
-        // Wakes the guard. If the pipe is full, more than one of these is on the way.
-        write_message(child->lifeline, "", 1);
+        wake_guard(child);
     }
 }
 
@@ -140,5 +160,5 @@ void dlock_child_look_for_orphans(const struct dlock_child *child, const char *m
 
 bool dlock_guard_has_got(const struct dlock_child *child, int signal_number) {
     // The guard blocks all signals: what it was sent stays pending.
-    return dlock_signal_state_has(child->guard, SIGNALS_PENDING, signal_number) == dlock_answer_yes;
+    return dlock_process_has_pending(child->guard, signal_number);
 }

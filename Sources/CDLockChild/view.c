@@ -36,8 +36,9 @@ static enum sight parse(const char *text, struct process_view *view) {
     if (*next != ' ') {
         return CANNOT_SEE;
     }
-    // A process whose first thread has ended before the others looks like a zombie, and acts.
     char state = rest[2];
+    view->is_stopped = state == 'T' || state == 't';
+    // A process whose first thread has ended before the others looks like a zombie, and acts.
     return state == 'X' || state == 'x' || (state == 'Z' && threads <= 1) ? HAS_ENDED : LIVES;
 }
 

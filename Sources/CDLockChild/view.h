@@ -24,6 +24,8 @@ struct process_view {
     uint64_t start;
     /// Whether it is the guard of a `dlock`.
     bool is_guard;
+    /// Whether a signal or a debugger has stopped it.
+    bool is_stopped;
 };
 
 /// The name of guards, which is how others know them.

@@ -19,6 +19,9 @@
 /// How often to look again while each look finds more: a command that forks faster than this is killed as far as it was seen.
 enum { most_looks = 100 };
 
+/// How long to wait for the members of the group to stop, in nanoseconds: one may be stuck in the kernel.
+static const int64_t longest_stop = 500 * 1000 * 1000;
+
 enum { most_workers = sizeof ((struct work_record *)0)->workers / sizeof(struct worker) };
 
 /// How many entries of the record there are.
@@ -51,6 +54,20 @@ static void add(struct work_record *record, const struct process_view *view) {
 /// Looks at the process with this number.
 static enum sight view_number(int proc, pid_t number, struct process_view *view) {
     return dlock_view(proc, dlock_digits(number).text, view);
+}
+
+/// Whether the parent of a process is in the group.
+static bool has_parent_in_group(int proc, struct work work, const struct process_view *view, struct process_view *parent) {
+    return view_number(proc, view->parent, parent) == LIVES && parent->group == work.group.number;
+}
+
+/// Adds a member of the group after its ancestors in the group, which can have higher numbers.
+static void add_member(int proc, struct work work, const struct process_view *view) {
+    struct process_view parent;
+    if (has_parent_in_group(proc, work, view, &parent) && find(work.record, &parent) == NULL) {
+        add_member(proc, work, &parent);
+    }
+    add(work.record, view);
 }
 
 /// Whether the parent of a process belongs to the command.
@@ -91,7 +108,10 @@ static bool survey_process(int proc, const char *number, void *context) {
         return true;
     }
     bool is_member = (survey->has_group && view.group == group) || (survey->has_leader && view.number == group);
-    if (is_member || has_parent_at_work(proc, record, view.parent) ||
+    if (is_member) {
+        add_member(proc, survey->work, &view);
+        survey->has_found = true;
+    } else if (has_parent_at_work(proc, record, view.parent) ||
         (survey->mark != NULL && is_orphan(proc, number, &view, survey->mark))) {
         add(record, &view);
         survey->has_found = true;
@@ -124,11 +144,20 @@ void dlock_work_look_for_orphans(struct work work, const char *mark) {
     dlock_work_look(work);
 }
 
+/// Whether a process of the record lives.
+static bool lives(int proc, struct worker *worker, struct process_view *view) {
+    pid_t number = atomic_load(&worker->number);
+    return number != 0 && view_number(proc, number, view) == LIVES && view->start == worker->start;
+}
+
+/// Whether a process of the record lives in the group.
+static bool is_inside(int proc, struct work work, struct worker *worker, struct process_view *view) {
+    return lives(proc, worker, view) && view->group == work.group.number;
+}
+
 /// Whether a process of the record lives outside the group.
 static bool is_outside(int proc, struct work work, struct worker *worker, struct process_view *view) {
-    pid_t number = atomic_load(&worker->number);
-    if (number == 0 || view_number(proc, number, view) != LIVES || view->start != worker->start ||
-        view->group == work.group.number) {
+    if (!lives(proc, worker, view) || view->group == work.group.number) {
         return false;
     }
     if (view->is_guard) {
@@ -139,18 +168,20 @@ static bool is_outside(int proc, struct work work, struct worker *worker, struct
     return !atomic_load(&worker->is_guard);
 }
 
-/// Sends a signal to a process of the record, and never to another one that has got its number.
-static void send_to(int proc, struct worker *worker, int signal_number) {
+/// Sends a signal to a process of the record, and never to another one that has got its number. Returns whether it was sent.
+static bool send_to(int proc, struct worker *worker, int signal_number) {
     pid_t number = atomic_load(&worker->number);
     int descriptor = dlock_process_open(number);
     // Looked at once more, now that the descriptor names the process that has the number.
     struct process_view view;
-    if (view_number(proc, number, &view) == LIVES && view.start == worker->start && !view.is_guard) {
-        dlock_process_signal(descriptor, number, signal_number);
+    bool was_sent = false;
+    if (lives(proc, worker, &view) && !view.is_guard) {
+        was_sent = dlock_process_signal(descriptor, number, signal_number) == 0;
     }
     if (descriptor >= 0) {
         close(descriptor);
     }
+    return was_sent;
 }
 
 static int open_proc(void) {
@@ -173,43 +204,153 @@ static void signal_outside(struct work work, int signal_number) {
     }
 }
 
-/// Sends a signal to the processes outside the group that have no parent in the command: no other process would pass it on to them.
-///
-/// @param is_first whether to leave out processes that have been asked to end already.
-/// @return whether the signal was sent to any process.
-static bool signal_orphans(struct work work, int signal_number, bool is_first) {
-    int proc = open_proc();
-    bool has_found = false;
-    for (uint32_t i = 0; proc >= 0 && i < count_of(work.record); i++) {
-        struct worker *worker = &work.record->workers[i];
-        struct process_view view;
-        if ((is_first && atomic_load(&worker->was_asked)) || !is_outside(proc, work, worker, &view) || view.is_guard ||
-            has_parent_at_work(proc, work.record, view.parent)) {
-            continue;
-        }
-        has_found = true;
-        send_to(proc, worker, signal_number);
-        if (signal_number == SIGTERM) {
-            atomic_store(&worker->was_asked, true);
-            send_to(proc, worker, SIGCONT);
-        }
-    }
-    if (proc >= 0) {
-        close(proc);
-    }
-    return has_found;
+/// Asks a single process to end, and continues it.
+static void ask(int proc, struct worker *worker) {
+    send_to(proc, worker, SIGTERM);
+    atomic_store(&worker->asker, was_asked);
+    send_to(proc, worker, SIGCONT);
 }
 
 void dlock_work_signal_rest(struct work work, int signal_number) {
     dlock_group_signal(work.group, signal_number);
-    signal_orphans(work, signal_number, false);
+    int proc = open_proc();
+    if (proc < 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < count_of(work.record); i++) {
+        struct worker *worker = &work.record->workers[i];
+        struct process_view view;
+        if (!is_outside(proc, work, worker, &view) || has_parent_at_work(proc, work.record, view.parent)) {
+            continue;
+        }
+        if (signal_number == SIGTERM) {
+            ask(proc, worker);
+        } else {
+            send_to(proc, worker, signal_number);
+        }
+    }
+    close(proc);
 }
 
-void dlock_work_terminate(struct work work) {
-    dlock_group_signal(work.group, SIGSTOP);
+/// Asks the orphans that this process has stopped.
+static void ask_stopped_orphans(int proc, struct work work) {
+    pid_t self = getpid();
+    for (uint32_t i = 0; i < count_of(work.record); i++) {
+        struct worker *worker = &work.record->workers[i];
+        if (atomic_load(&worker->asker) == self) {
+            ask(proc, worker);
+        }
+    }
+}
+
+bool dlock_work_ask_orphans(struct work work) {
+    int proc = open_proc();
+    if (proc < 0) {
+        return false;
+    }
+    bool has_stopped = false;
+    bool has_others = false;
+    for (uint32_t i = 0; i < count_of(work.record); i++) {
+        struct worker *worker = &work.record->workers[i];
+        struct process_view view;
+        int32_t asker = atomic_load(&worker->asker);
+        if (asker != not_asked || !is_outside(proc, work, worker, &view) || view.is_guard) {
+            continue;
+        }
+        if (has_parent_at_work(proc, work.record, view.parent)) {
+            has_others = true;
+        } else if (atomic_compare_exchange_strong(&worker->asker, &asker, getpid())) {
+            // Stopped and looked at before it may end, as in ``dlock_work_terminate``.
+            send_to(proc, worker, SIGSTOP);
+            has_stopped = true;
+        }
+    }
+    if (has_stopped) {
+        dlock_work_look(work);
+        ask_stopped_orphans(proc, work);
+    }
+    close(proc);
+    // The look may have found more.
+    return has_others || has_stopped;
+}
+
+bool dlock_work_has_inner_guard(struct work work) {
+    int proc = open_proc();
+    if (proc < 0) {
+        return false;
+    }
+    bool has_found = false;
+    for (uint32_t i = 0; !has_found && i < count_of(work.record); i++) {
+        struct worker *worker = &work.record->workers[i];
+        struct process_view view;
+        has_found = atomic_load(&worker->is_guard) && lives(proc, worker, &view);
+    }
+    close(proc);
+    return has_found;
+}
+
+/// Stops the running members of the group that have no running parent in it. Returns whether there were any.
+static bool stop_next_members(int proc, struct work work) {
+    bool has_found = false;
+    for (uint32_t i = 0; i < count_of(work.record); i++) {
+        struct worker *worker = &work.record->workers[i];
+        struct process_view view;
+        if (!is_inside(proc, work, worker, &view) || view.is_stopped) {
+            continue;
+        }
+        struct process_view parent;
+        if (has_parent_in_group(proc, work, &view, &parent) && !parent.is_stopped) {
+            continue;
+        }
+        if (send_to(proc, worker, SIGSTOP)) {
+            has_found = true;
+        }
+    }
+    return has_found;
+}
+
+/// Stops the group, parents before their children, and finds out who belongs to the command. The children of a member that does
+/// not stop in time keep running.
+static void stop_members(int proc, struct work work, int64_t kill_at) {
+    find_more(work, NULL);
+    int64_t now = dlock_clock();
+    // Most of the time that is left is for the cleanup.
+    int64_t share = kill_at > now ? (kill_at - now) / 4 : 0;
+    int64_t limit = now + (share < longest_stop ? share : longest_stop);
+    do {
+        if (stop_next_members(proc, work)) {
+            poll(NULL, 0, 1);
+        } else if (!find_more(work, NULL)) {
+            return;
+        }
+    } while (dlock_clock() < limit);
     dlock_work_look(work);
+}
+
+/// Continues the members of the group whose parent is a member too, children before their parents.
+static void continue_children(int proc, struct work work) {
+    for (uint32_t i = count_of(work.record); i > 0; i--) {
+        struct worker *worker = &work.record->workers[i - 1];
+        struct process_view view;
+        struct process_view parent;
+        if (is_inside(proc, work, worker, &view) && has_parent_in_group(proc, work, &view, &parent)) {
+            send_to(proc, worker, SIGCONT);
+        }
+    }
+}
+
+void dlock_work_terminate(struct work work, int64_t kill_at) {
+    int proc = open_proc();
+    if (proc >= 0) {
+        stop_members(proc, work, kill_at);
+    }
     dlock_group_signal(work.group, SIGTERM);
+    if (proc >= 0) {
+        continue_children(proc, work);
+        close(proc);
+    }
     dlock_group_signal(work.group, SIGCONT);
+    atomic_store(&work.record->is_ending, true);
 }
 
 void dlock_work_kill(struct work work) {
@@ -238,11 +379,7 @@ static bool have_ended_outside(struct work work) {
 static bool has_ended(struct work work) {
     if (count_of(work.record) > 0) {
         dlock_work_look(work);
-        // Stopped and looked at before they may end, as in ``dlock_work_terminate``.
-        if (signal_orphans(work, SIGSTOP, true)) {
-            dlock_work_look(work);
-            signal_orphans(work, SIGTERM, true);
-        }
+        dlock_work_ask_orphans(work);
         if (!have_ended_outside(work)) {
             return false;
         }

@@ -20,20 +20,25 @@
 // The guards of inner `dlock`s belong to it, too, but get no signal: they end the inner command and give its lock back, and are
 // waited for.
 
+enum { not_asked = 0, was_asked = -1 };
+
 /// A process that belongs to the command.
 struct worker {
     /// 0 until the rest is known.
     _Atomic int32_t number;
     atomic_bool is_guard;
-    /// Whether it has been asked to end by itself, and not only as a member of the group.
-    atomic_bool was_asked;
+    /// Whether it has been asked to end by itself, and not only as a member of the group: `not_asked`, `was_asked`, or the number of
+    /// the process that is about to ask it, `dlock` or the guard.
+    _Atomic int32_t asker;
     /// Tells it from a later process with the same number.
     uint64_t start;
 };
 
 /// The processes that have been found so far. `dlock` and the guard share the record, and may write to it at the same time; it only
-/// grows. A process for which there is no room counts as having left.
+/// grows. A process for which there is no room counts as having left. Members of the group come before their children.
 struct work_record {
+    /// Whether ``dlock_work_terminate`` has asked the group to end.
+    atomic_bool is_ending;
     _Atomic uint32_t count;
     struct worker workers[8192];
 };
@@ -56,7 +61,19 @@ void dlock_work_look_for_orphans(struct work work, const char *mark);
 
 /// Asks the group to end, and continues it. It is stopped first, so that no process can start another one, and end, between the look
 /// and the signal. Async-signal-safe.
-void dlock_work_terminate(struct work work);
+///
+/// No member sees its child stopped: runuser and su would then stop themselves, possibly after the group has been continued.
+///
+/// @param kill_at when the command is killed, on ``dlock_clock``; `INT64_MAX` if never. It limits the wait for members to stop.
+void dlock_work_terminate(struct work work, int64_t kill_at);
+
+/// Asks the known processes outside the group that have lost their parent to end, each of them once. Async-signal-safe.
+///
+/// @return whether others may still lose their parent.
+bool dlock_work_ask_orphans(struct work work);
+
+/// Whether the guard of an inner `dlock` is known, and lives. Async-signal-safe.
+bool dlock_work_has_inner_guard(struct work work);
 
 /// Sends a signal to the processes that are left of a command that has ended: to its group, and to those outside of it whose parent,
 /// which would have passed the signal on, has ended. Async-signal-safe.

@@ -191,6 +191,9 @@ enum dlock_answer {
 /// Whether a process has a handler for `signal`. Unknown if it only blocks the signal: that can be for a moment.
 enum dlock_answer dlock_process_handles(pid_t pid, int signal);
 
+/// Whether `signal` was sent to a process, which has not taken it yet; `false` also if that is not known.
+bool dlock_process_has_pending(pid_t pid, int signal);
+
 /// Finds out what belongs to the command (work.h), which may be about to end.
 void dlock_child_look(const struct dlock_child *child);
 

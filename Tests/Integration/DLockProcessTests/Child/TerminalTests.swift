@@ -1,3 +1,4 @@
+import SystemCLibrary
 import Testing
 
 @testable import ServerSupport
@@ -60,6 +61,18 @@ import Testing
             .type("S python3 -c \"print('got', input('as''k: '))\"\n"), .expect("ask: "),
             .type(Self.controlZ), .expect("Stopped"), .expect("P> "),
             .type("fg\n"), .expect("python3"), .type("abc\n"), .expect("got abc"), .expect("P> "),
+        ])
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "needs root"))
+    func `Job control works under a wrapper that stops itself after its child`() async throws {
+        let reader = "S /sbin/runuser -u nobody -- sh -c 'echo re\"\"ady; read word <&2; echo got-$word; read word <&2'"
+        try await shell([
+            .type("\(reader)\n"), .expect("ready"), .type("abc\n"), .expect("got-abc"),
+            .type(Self.controlZ), .expect("Stopped"), .expect("P> "),
+            .type("fg\n"), .expect("runuser"), .type("\n"), .expect("P> "),
+            .type("true | \(reader)\n"), .expect("ready"), .type("def\n"), .expect("got-def"),
+            .type("\n"), .expect("P> "),
         ])
     }
 
