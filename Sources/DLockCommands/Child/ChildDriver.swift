@@ -93,6 +93,8 @@ struct ChildDriver: Sendable {
             drain.awaitGroup(of: child)
         case .limitGroup:
             drain.limitGroup()
+        case .limitGrace:
+            drain.limitGrace()
         case .finish(let exit):
             drain.end()
             child.reap()

@@ -29,6 +29,9 @@ extension ChildMachine {
         /// Report ``Event/groupLingers`` after a while, and ``Event/groupLimitReached`` when the group has had as
         /// long to end as the user allows.
         case limitGroup
+        /// Report ``Event/groupLimitReached`` once the order to kill is overdue. That order never comes if the lease
+        /// is renewed after all.
+        case limitGrace
         /// Reap the child and report its end; the last effect of a run.
         case finish(ChildExit)
     }

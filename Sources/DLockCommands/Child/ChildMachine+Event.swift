@@ -16,7 +16,8 @@ extension ChildMachine {
         case groupEnded
         /// The group still runs a while after the end of the command, as an answer to ``Effect/limitGroup``.
         case groupLingers
-        /// The group has had as long to end as the user allows, as an answer to ``Effect/limitGroup``.
+        /// The group has had as long to end as the user allows, as an answer to ``Effect/limitGroup`` or
+        /// ``Effect/limitGrace``.
         case groupLimitReached
         /// The holder of the lock has given an order.
         case ordered(ChildOrder)

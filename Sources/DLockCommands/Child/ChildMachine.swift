@@ -40,6 +40,8 @@ struct ChildMachine: Sendable, Hashable {
     private let endsBackground: Bool
     /// Whether a signal that asks to end has been passed on.
     private var wasAskedToEnd = false
+    /// Whether the child was paused when it was asked to end.
+    private var wasWokenToEnd = false
     /// Whether the child got the signal of an orphaned process group: it will never get the terminal.
     private var hasHungUp = false
 
@@ -101,8 +103,10 @@ extension ChildMachine {
             hasPassedOnStop = isOnTerminal
             return [.send(SIGTSTP)]
         case SIGTERM, SIGHUP:
+            guard phase == .stopped else { return [.send(signal)] }
             // A stopped child could not react; a shell's `kill` does the same.
-            return phase == .stopped ? [.send(signal), .send(SIGCONT)] : [.send(signal)]
+            wasWokenToEnd = true
+            return [.send(signal), .send(SIGCONT)]
         default:
             return [.send(signal)]
         }
@@ -128,7 +132,8 @@ extension ChildMachine {
         guard wasEnded else { return [.send(SIGTERM), .send(SIGCONT), .limitGroup, .awaitGroup] }
         return switch order {
         case nil: [.limitGroup, .awaitGroup]
-        case .terminate, .kill, .makeWay, .notify: [.send(SIGKILL), .awaitGroup]
+        case .terminate: [.limitGrace, .awaitGroup]
+        case .kill, .makeWay, .notify: [.send(SIGKILL), .awaitGroup]
         }
     }
 
@@ -167,6 +172,11 @@ extension ChildMachine {
         guard order == nil else {
             // Without the terminal the child would only stop again, so it stays stopped until it is killed.
             return needsTerminal ? [] : [.send(SIGCONT)]
+        }
+        if signal == SIGSTOP, wasWokenToEnd {
+            // runuser and su stop themselves once more if they were paused together with their child.
+            wasWokenToEnd = false
+            return [.send(SIGCONT)]
         }
         if signal == SIGTSTP, hasPassedOnStop {
             // The terminal has asked the others of its group as well; another sender has meant this process alone.

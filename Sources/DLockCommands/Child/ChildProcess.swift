@@ -8,6 +8,7 @@ final class ChildProcess: Sendable {
         var handle: dlock_child
         var isReaped = false
         var isDismissed = false
+        var wasNotified = false
     }
 
     /// The number of the child and of its process group.
@@ -75,7 +76,19 @@ final class ChildProcess: Sendable {
     /// Sends a signal to the command alone, unless it has been reaped.
     func sendToCommand(_ signal: Int32) {
         state.withLock { state in
-            if !state.isReaped { _ = kill(identifier, signal) }
+            guard !state.isReaped else { return }
+            if kill(identifier, signal) == 0 { state.wasNotified = true }
+        }
+    }
+
+    /// Whether ``sendToCommand(_:)`` has sent a signal.
+    var wasNotified: Bool { state.withLock { $0.wasNotified } }
+
+    /// Whether the command runs, and has no handler for a signal that is due, or keeps it blocked as `runuser` does.
+    func disregards(_ signal: Int32) -> Bool {
+        state.withLock { state in
+            guard !state.isReaped, handles(signal) != true else { return false }
+            return !state.wasNotified || dlock_process_has_pending(identifier, signal)
         }
     }
 

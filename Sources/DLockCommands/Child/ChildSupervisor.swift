@@ -28,7 +28,7 @@ struct ChildSupervisor: Sendable {
     /// The background processes of a command that ended by itself are left alone, unless
     /// ``CommandEnding/includesBackground`` is set. A command that was ended (by a signal that was passed on, or that
     /// another process has sent) is waited for with the whole of its process group, which is killed after the time that
-    /// ``CommandEnding/killAfter`` gives it; after an order, at once.
+    /// ``CommandEnding/killAfter`` gives it; after an order to terminate, at the order to kill.
     ///
     /// Cancellation of the task kills the process group of the child, and the function still waits for the end. Signals
     /// that arrive too late for the child stay in the source.

@@ -3,6 +3,8 @@ struct CommandEnding: Sendable {
     /// How long the rest of the group has to end by itself once the command has been ended, before it is killed; `nil`
     /// if for ever.
     var killAfter: Duration? = .seconds(10)
+    /// The longest time between the orders to terminate and to kill, unless ``killAfter`` is longer.
+    var grace = Duration.zero
     /// Whether processes that a command leaves in its group when it ends by itself are ended as well.
     var includesBackground = false
     /// When the guard ends the command if it gets no other time; asked right before the command is launched.

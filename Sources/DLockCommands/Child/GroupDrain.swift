@@ -38,6 +38,12 @@ final class GroupDrain: Sendable {
         after(limit) { [report] in report(.groupLimitReached) }
     }
 
+    /// Reports when the time of a group that was ordered to terminate has passed, and never before the planned kill.
+    func limitGrace() {
+        guard let limit = ending.killAfter else { return }
+        after(max(limit, ending.grace)) { [report] in report(.groupLimitReached) }
+    }
+
     /// Reports an event after a pause. An earlier event that still waits for its pause is dropped.
     func report(_ event: ChildMachine.Event, after delay: Duration) {
         let timer = timer(delay) { [report] in report(event) }

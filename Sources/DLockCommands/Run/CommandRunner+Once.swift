@@ -60,16 +60,18 @@ extension CommandRunner {
     }
 
     /// Runs the command, and notes how it has ended if it runs once in a slot.
-    func work(_ leases: LeaseGroup, _ due: OnceMarker.DueRun?, _ recorder: HoldRecorder?) async throws -> (
-        exit: ChildExit, wasOrdered: Bool
-    ) {
-        let end: (exit: ChildExit, wasOrdered: Bool)
+    func work(_ leases: LeaseGroup, _ due: OnceMarker.DueRun?, _ recorder: HoldRecorder?) async throws -> CommandEnd {
+        let end: CommandEnd
         do {
             end = try await supervise(leases)
             recorder?.stop()
         } catch {
             await takeBackThroughOutage(due, leases)
             throw error
+        }
+        if request.atLeastOnce, end.wasAskedToYield {
+            if !request.quiet { Console.error("\"\(name)\" is not marked as done: the command was asked to yield") }
+            return end
         }
         if let marker, let due, let lease = leases[name] {
             // A command that got a signal to end has not done its work, even if it ended well.

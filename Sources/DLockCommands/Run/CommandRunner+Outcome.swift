@@ -8,9 +8,9 @@ extension CommandRunner {
         _ due: OnceMarker.DueRun?,
         _ recorder: HoldRecorder?
     ) async throws -> (end: ChildExit, cause: Cause) {
-        let (exit, wasOrdered): (ChildExit, Bool)
+        let end: CommandEnd
         do {
-            (exit, wasOrdered) = try await work(leases, due, recorder)
+            end = try await work(leases, due, recorder)
         } catch {
             await release(leases)
             // The only error after a launch.
@@ -26,13 +26,13 @@ extension CommandRunner {
         }
         let states = leases.leases.map(\.state)
         let releases = await release(leases)
-        var loss = reportLoss(of: leases, states, releases, wasOrdered: wasOrdered)
+        var loss = reportLoss(of: leases, states, releases, wasOrdered: end.wasOrdered)
         if loss == nil, case .leases(let detached) = target { loss = await renew(detached) }
         // After the release, so that a loss during a slow write cannot fail the job.
-        warn(ofRecord: await recorder?.end(loss.map(HoldRecord.Outcome.init) ?? .ended(code: exit.exitCode)))
+        warn(ofRecord: await recorder?.end(loss.map(HoldRecord.Outcome.init) ?? .ended(code: end.exit.exitCode)))
         if releases.contains(.deferred) { _ = await signals.interrupting { await service.drain() } }
         guard loss == nil else { return (.exited(DLockExit.lost), .loss) }
-        return (exit, exit.wasEndedAtTerminal ? .interrupted : .command)
+        return (end.exit, end.exit.wasEndedAtTerminal ? .interrupted : .command)
     }
 
     /// `nil` without `--record`.

@@ -12,6 +12,15 @@ struct CommandRunner {
         case loss
     }
 
+    /// How a command has ended.
+    struct CommandEnd {
+        let exit: ChildExit
+        /// Whether it was ended because a lease or `--hold-at-most` ran out.
+        let wasOrdered: Bool
+        /// Whether it was sent the signal of `--yield-signal`.
+        let wasAskedToYield: Bool
+    }
+
     let request: Invocation
     let signals: SignalSource
     let opened: OpenedStore
@@ -148,7 +157,7 @@ struct CommandRunner {
     }
 
     /// Runs the command until it ends, or is ended because a lease is lost.
-    func supervise(_ leases: LeaseGroup) async throws -> (exit: ChildExit, wasOrdered: Bool) {
+    func supervise(_ leases: LeaseGroup) async throws -> CommandEnd {
         let watch = LossWatch(
             leases: leases,
             holdAtMost: request.holdAtMost,
@@ -170,9 +179,11 @@ struct CommandRunner {
         defer { watching.cancel() }
         var yielding: Task<Void, any Error>?
         defer { yielding?.cancel() }
+        var launched: ChildProcess?
         let exit = try await supervisor.run(
             orders: watch.orders,
             onLaunch: { child in
+                launched = child
                 // The guard of the command does that from now on.
                 heir.dismiss()
                 watch.inform(child)
@@ -182,7 +193,7 @@ struct CommandRunner {
             },
             mayContinue: { leases.state.isValid }
         )
-        return (exit, watch.hasOrdered)
+        return CommandEnd(exit: exit, wasOrdered: watch.hasOrdered, wasAskedToYield: launched?.wasNotified == true)
     }
 
     private func beginTerm(_ leases: LeaseGroup) {
@@ -195,6 +206,7 @@ struct CommandRunner {
         let limit = request.killAfter
         return CommandEnding(
             killAfter: limit,
+            grace: LossPlan.grace,
             includesBackground: request.verb == .lead,
             deadlines: { watch.deadlines },
             // A lock with `--hold-at-least` is not given back early once there has been work.

@@ -38,13 +38,30 @@ import Testing
         #expect(try await exit == .exited(9))
     }
 
-    @Test func `Processes that ignore the order to end are killed once the child has ended`() async throws {
-        let stubborn = "(trap '' TERM; touch \(scratch.path("stubborn")); exec sleep 60)"
-        async let exit = run(script(background: stubborn, after: "wait"))
+    /// No order to kill follows if the lease is renewed after all.
+    @Test(arguments: [true, false])
+    func `Processes that ignore the order to end outlive the child, and are killed later`(byOrder: Bool) async throws {
+        let stubborn = "(trap '' TERM; touch \(scratch.path("stubborn")); exec sleep 300)"
+        let script = script(before: "echo $$ > \(scratch.path("child"));", background: stubborn, after: "wait")
+        let supervisor = ChildSupervisor(
+            command: ["sh", "-c", ByteString(script)],
+            environment: .inherited,
+            signals: SignalSource(),
+            terminal: nil,
+            ending: CommandEnding(killAfter: .zero, grace: byOrder ? .seconds(300) : .milliseconds(100))
+        )
+        async let exit = supervisor.run(orders: orders) { true }
         #expect(await eventually { scratch.contains("ready") && scratch.contains("stubborn") })
+        let background = try #require(scratch.number("background"))
         holder.yield(.terminate)
+        if byOrder {
+            #expect(await eventually { scratch.state("child") == "" })
+            try await Task.sleep(for: .milliseconds(100))
+            #expect(!isGone(background))
+            holder.yield(.kill)
+        }
         #expect(try await exit == .signalled(SIGTERM))
-        #expect(isGone(try #require(scratch.number("background"))))
+        #expect(isGone(background))
     }
 
     @Test func `A child that ignores the order to end is killed`() async throws {

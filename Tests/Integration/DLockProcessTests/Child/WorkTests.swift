@@ -97,6 +97,11 @@ import Testing
         async let exit = supervise(["sh", ByteString(scratch.path("script"))], environment: .inherited, orders: orders)
         #expect(await eventually { haveAllBegun })
         holder.yield(order)
+        if order == .terminate {
+            let willing = try numbers(of: Self.workers.filter { $0.key != "stubborn" })
+            #expect(await eventually { areGone(willing) })
+            holder.yield(.kill)
+        }
         _ = try await exit
         let workers = try numbers(of: Self.workers)
         #expect(areGone(workers))
@@ -144,6 +149,25 @@ import Testing
         holder.signal(SIGTERM)
         #expect(try await holder.finished().exitCode == 128 + SIGTERM)
         #expect(scratch.contains("cleaned"))
+    }
+
+    @Test func `A worker that loses its parent is asked to end while the command still runs`() async throws {
+        let parent = "timeout 300 sh \(scratch.path("note")) worker; true"
+        let holder = try tool.start("run", "name", "--", "sh", "-c", "trap : TERM; sh -c '\(parent)'; read line")
+        let worker = try await scratch.awaitNumber("worker")
+        holder.signal(SIGTERM)
+        #expect(await eventually { isGone(worker) })
+        try await holder.release()
+    }
+
+    @Test func `A program in the script of an inner dlock gets TERM once`() async throws {
+        let worker = scratch.create("worker", "sleep 300 & trap 'echo asked' TERM; echo up; wait; read line")
+        let holder = try tool.startShell("exec dlock run outer -- dlock run -k never inner -c 'sh \(worker); true'")
+        try await holder.waitForOutput("up")
+        holder.signal(SIGTERM)
+        try await holder.waitForErrors("part of its process group still runs")
+        holder.send()
+        #expect(try await holder.finished().output == "up\nasked\n")
     }
 
     @Test func `The lock of an outer dlock lasts until the guard of the inner one has done its work`() async throws {

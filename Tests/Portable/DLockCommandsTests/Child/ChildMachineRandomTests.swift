@@ -39,6 +39,7 @@ import Testing
         var machine = ChildMachine(hasTerminal: Bool.random(using: &generator), isOnTerminal: true)
         var isFinished = false
         var isOrdered = false
+        var isKilled = false
         var isDraining = false
         var mustDrain = false
         for _ in 0..<40 {
@@ -66,7 +67,8 @@ import Testing
             case .ended(let exit) where !isFinished && !isDraining:
                 if isOrdered || mustDrain || exit.wasEndedOnPurpose {
                     #expect(actions.last == .awaitGroup, "seed \(seed)")
-                    #expect(actions.first == (isOrdered ? .send(SIGKILL) : .limitGroup), "seed \(seed)")
+                    let limit: ChildMachine.Effect = isOrdered ? .limitGrace : .limitGroup
+                    #expect(actions.first == (isKilled ? .send(SIGKILL) : limit), "seed \(seed)")
                     isDraining = true
                 } else {
                     #expect(actions.last == .finish(exit), "seed \(seed)")
@@ -78,6 +80,7 @@ import Testing
             default:
                 #expect(!actions.contains { if case .finish = $0 { true } else { false } }, "seed \(seed)")
             }
+            if actions.contains(.send(SIGKILL)) { isKilled = true }
             #expect(machine.isFinished == isFinished)
         }
     }
@@ -100,7 +103,7 @@ import Testing
                     #expect(isLent, "seed \(seed)")
                     isLent = false
                 case .stopSelf, .stopJob, .finish: #expect(!isLent, "seed \(seed)")
-                case .send, .askGroup, .sendToCommand, .checkResumption, .awaitGroup, .limitGroup: break
+                case .send, .askGroup, .sendToCommand, .checkResumption, .awaitGroup, .limitGroup, .limitGrace: break
                 }
             }
         }

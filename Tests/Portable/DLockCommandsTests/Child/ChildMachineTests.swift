@@ -121,6 +121,20 @@ extension ChildMachineTests {
             Step(.groupEnded, .finish(.exited(0)))
         ),
         Scenario(
+            "the programs of a script keep their time until the order to kill",
+            Step(.ordered(.terminate), .send(SIGTERM), .send(SIGCONT)),
+            Step(.ended(.signalled(SIGTERM)), .limitGrace, .awaitGroup),
+            Step(.ordered(.kill), .send(SIGKILL)),
+            Step(.groupLimitReached),
+            Step(.groupEnded, .finish(.signalled(SIGTERM)))
+        ),
+        Scenario(
+            "the programs of a script are killed even if that order never comes",
+            Step(.ordered(.terminate), .send(SIGTERM), .send(SIGCONT)),
+            Step(.ended(.signalled(SIGTERM)), .limitGrace, .awaitGroup),
+            Step(.groupLimitReached, .send(SIGKILL))
+        ),
+        Scenario(
             "a signal that asks for something else keeps nothing",
             Step(.received(SIGUSR1), .send(SIGUSR1)),
             Step(.ended(.exited(0)), .finish(.exited(0)))
@@ -130,7 +144,7 @@ extension ChildMachineTests {
             Step(.ordered(.notify(SIGUSR1)), .sendToCommand(SIGUSR1)),
             Step(.ordered(.terminate), .send(SIGTERM), .send(SIGCONT)),
             Step(.ordered(.notify(SIGUSR1))),
-            Step(.ended(.exited(0)), .send(SIGKILL), .awaitGroup),
+            Step(.ended(.exited(0)), .limitGrace, .awaitGroup),
             Step(.ordered(.notify(SIGUSR1)))
         ),
         Scenario(
@@ -220,6 +234,25 @@ extension ChildMachineTests {
             Step(.received(SIGCONT), .send(SIGCONT)),
             Step(.ended(.signalled(SIGKILL)), .send(SIGKILL), .awaitGroup),
             Step(.groupEnded, .finish(.signalled(SIGKILL)))
+        ),
+        Scenario(
+            "a paused wrapper that stops itself again after TERM is continued, once",
+            Step(.stopped(SIGSTOP, isForeground: false)),
+            Step(.received(SIGTERM), .send(SIGTERM), .send(SIGCONT)),
+            Step(.continued(isForeground: false)),
+            Step(.stopped(SIGSTOP, isForeground: false), .send(SIGCONT)),
+            Step(.stopped(SIGSTOP, isForeground: false))
+        ),
+        Scenario(
+            "a paused wrapper that has to make way is continued too",
+            Step(.stopped(SIGSTOP, isForeground: false)),
+            Step(.ordered(.makeWay), .send(SIGTERM), .send(SIGCONT)),
+            Step(.stopped(SIGSTOP, isForeground: false), .send(SIGCONT))
+        ),
+        Scenario(
+            "a child can be paused during its cleanup",
+            Step(.received(SIGTERM), .send(SIGTERM)),
+            Step(.stopped(SIGSTOP, isForeground: false))
         ),
         Scenario(
             "an order overtakes a stop",
