@@ -29,7 +29,8 @@ public final class ChangeSignal: Sendable {
         for cleanup in cleanups.withLock({ $0 }) { cleanup() }
     }
 
-    /// Calls `cleanup` when the reader has dropped the signal. It may run on any thread, and must return at once.
+    /// Calls `cleanup` when the reader has dropped the signal, after those that were added earlier. It may run on any
+    /// thread, and must return at once.
     package func onDrop(_ cleanup: @escaping @Sendable () -> Void) {
         cleanups.withLock { $0.append(cleanup) }
     }
@@ -53,6 +54,8 @@ public final class ChangeSignal: Sendable {
 /// The readers that wait for the next change, by a key for the name.
 package final class ChangeObservers<Key: Hashable & Sendable>: Sendable {
     private struct Observer {
+        let id: ObjectIdentifier
+        /// Not to be read under the lock: the end of the last reference takes that lock.
         weak var signal: ChangeSignal?
     }
 
@@ -63,19 +66,25 @@ package final class ChangeObservers<Key: Hashable & Sendable>: Sendable {
     /// Makes a table without readers.
     package init() {}
 
-    /// Adds a reader. Call it before the status is read.
+    /// Adds a reader, until its signal is raised or dropped. Call it before the status is read.
     package func add(_ signal: ChangeSignal, for key: Key) {
         isUsed.store(true, ordering: .sequentiallyConsistent)
-        observers.withLock { observers in
-            observers[key, default: []].removeAll { $0.signal == nil }
-            observers[key, default: []].append(Observer(signal: signal))
-        }
+        let id = ObjectIdentifier(signal)
+        observers.withLock { $0[key, default: []].append(Observer(id: id, signal: signal)) }
+        signal.onDrop { [weak self] in self?.remove(id, for: key) }
     }
+
+    /// Whether a name has a reader.
+    func contains(_ key: Key) -> Bool { observers.withLock { $0[key] != nil } }
 
     /// Removes a reader.
     package func remove(_ signal: ChangeSignal, for key: Key) {
+        remove(ObjectIdentifier(signal), for: key)
+    }
+
+    private func remove(_ id: ObjectIdentifier, for key: Key) {
         observers.withLock { observers in
-            observers[key]?.removeAll { $0.signal === signal }
+            observers[key]?.removeAll { $0.id == id }
             if observers[key]?.isEmpty == true { observers[key] = nil }
         }
     }

@@ -35,6 +35,14 @@ extension FileSession {
         return status
     }
 
+    /// Adds a reader. The watches of the name and of its holders end when the last reader drops its signal.
+    func addObserver(_ signal: ChangeSignal, for name: LockName) {
+        changes.observers.add(signal, for: name)
+        signal.onDrop { [weak changes, weak registry] in
+            changes?.removeIfUnobserved(name) { registry?.observe([], for: name) }
+        }
+    }
+
     /// Raises the signals of the readers whose files have changed.
     func reportChanges() {
         for name in changes.takeChanged() {

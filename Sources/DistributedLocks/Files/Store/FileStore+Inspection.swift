@@ -14,7 +14,7 @@ extension FileStore {
     /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         let session = mayExist && settings.configuration.kernelReportsChanges ? try session() : nil
-        session?.changes.observers.add(signal, for: name)
+        session?.addObserver(signal, for: name)
         guard let session, session.changes.add(name, in: session.directory) else {
             session?.changes.observers.remove(signal, for: name)
             timers.schedule(.change(signal), at: clock.now.advanced(by: Self.readInterval))

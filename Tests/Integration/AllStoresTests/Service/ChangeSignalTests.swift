@@ -1,9 +1,10 @@
+import Foundation
 import LockStores
-import TestSupport
 import Testing
 
 @testable import DistributedLocks
 @testable import ServerSupport
+@testable import TestSupport
 @testable import ZooKeeperLocks
 
 /// What the waiters of a pool rely on. Their own timer would hide a missing signal.
@@ -46,6 +47,29 @@ import Testing
                 try await services[1].lock("job").withLock { _ in }
                 try await waitUntil("the signal", within: .seconds(50)) { kept.isRaised }
             }
+        }
+    }
+
+    @Test func `In a folder a dropped signal takes its watches along, and no other`() async throws {
+        try await StoreRoom().withStores { store, other in
+            let locks = LockService(other)
+            let lease = try await locks.lock("held").acquire()
+            let kept = ChangeSignal()
+            _ = try await store.status(of: LockName("job"), raising: kept)
+            for name in ["job", "absent", "held"] {
+                _ = try await store.status(of: LockName(name), raising: ChangeSignal())
+            }
+            let session = try store.session()
+            if session.changes.descriptor < 0 { try skipTest("the system watches no more files for this user") }
+            let file = try #require(FileHandle(forReadingAtPath: "/proc/self/fdinfo/\(session.changes.descriptor)"))
+            let watches = String(decoding: try file.read(upToCount: 4_096) ?? Data(), as: UTF8.self)
+            // Only that of the directory, unless it has fired already.
+            #expect(watches.ranges(of: "inotify wd").count <= 1)
+            try await waitUntil("the end of the holder's watch") { session.registry.watched(for: lease.name).isEmpty }
+
+            try await locks.lock("job").withLock { _ in }
+            try await waitUntil("the signal", within: .seconds(50)) { kept.isRaised }
+            await lease.release()
         }
     }
 

@@ -1,0 +1,30 @@
+import Testing
+
+@testable import DistributedLocks
+
+@Suite struct ChangeObserversTests {
+    /// A key whose references show whether the table still has it.
+    private final class Key: Hashable, Sendable {
+        static func == (lhs: Key, rhs: Key) -> Bool { lhs === rhs }
+
+        func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+    }
+
+    private let observers = ChangeObservers<Key>()
+
+    @Test func `A dropped signal leaves no entry`() {
+        var key = Key()
+        observers.add(ChangeSignal(), for: key)
+        let isForgotten = isKnownUniquelyReferenced(&key)
+        #expect(isForgotten)
+    }
+
+    @Test func `The other signals of its name are still raised`() {
+        let key = Key()
+        let kept = ChangeSignal()
+        observers.add(kept, for: key)
+        observers.add(ChangeSignal(), for: key)
+        observers.raise(key)
+        #expect(kept.isRaised)
+    }
+}
