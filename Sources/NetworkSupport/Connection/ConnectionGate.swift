@@ -171,6 +171,17 @@ public import Synchronization
     /// One address has failed.
     func attemptFailed(_ failure: ConnectionFailure) { log("Cannot connect", failure) }
 
+    /// A login was rejected, and the next one may have a newer password: ends no wait.
+    func loginWillBeRetried(after denial: ConnectionFailure) {
+        var failure = denial
+        failure.kind = .passing
+        state.withLock { state in
+            state.lastError = failure.lockError(store: store)
+            state.isPaused = false
+            state.isInRound = false
+        }
+    }
+
     /// Every address has failed: ends the waits of requests that wait for one round only.
     ///
     /// - Parameters:

@@ -6,6 +6,7 @@ import DistributedLocks
 /// The first retries are spread over a default lease, so that a repair on the server can still save it.
 struct LoginBackoff: Sendable {
     private static let firstPauses = [0, 2, 4, 4, 4, 4, 4]
+    private static let quickRetries = 2
 
     private let longestPause: Duration
     private var count = 0
@@ -14,6 +15,9 @@ struct LoginBackoff: Sendable {
     private var tried: Int?
 
     init(longestPause: Duration) { self.longestPause = longestPause }
+
+    /// Whether the next login is one of the quick retries.
+    var retriesQuickly: Bool { count <= Self.quickRetries }
 
     mutating func denied(_ denial: ConnectionFailure, at now: LeaseClock.Instant) {
         let pause = count < Self.firstPauses.count ? .seconds(Self.firstPauses[count]) : longestPause

@@ -61,6 +61,8 @@ package final class Reconnector<Connection: Sendable> {
     package let gate: ConnectionGate<Connection>
     private var links: [Int: Link] = [:]
     private var logins: [Endpoint: LoginBackoff] = [:]
+    /// Whether an address that gets a quick retry has denied access since the last failed round.
+    private var hasQuickRetry = false
     private let longestLoginPause: Duration
     private let passwords: () -> [String?]
     private let credentials: ServerCredentials?
@@ -70,6 +72,8 @@ package final class Reconnector<Connection: Sendable> {
     private let timer: WakeTimer
     /// The driver; to be set before ``start()``.
     package weak var owner: (any ConnectionOwner)?
+    /// Whether another connection of the store has logged in with these credentials.
+    package var followsLogin = false
 
     /// Makes a reconnector that does nothing yet, and its gate.
     ///
@@ -147,6 +151,7 @@ package final class Reconnector<Connection: Sendable> {
             // A name can keep changing its addresses.
             if logins.count > 64 { logins = [:] }
             logins[endpoint, default: LoginBackoff(longestPause: longestLoginPause)].denied(failure, at: clock.now)
+            noteDenial(at: endpoint)
         }
         if former?.isOwned == false { owner?.dropped(link) }
         perform(plan.failed(link, failure, at: clock.now))
@@ -177,12 +182,25 @@ package final class Reconnector<Connection: Sendable> {
         case .roundFailed(let failure, let isHopeless):
             let error = owner?.roundFailed()
             if let pause = owner?.pause(after: failure) { plan.pause(until: clock.now.advanced(by: pause)) }
+            let isRetried = exchange(&hasQuickRetry, with: false)
+            if error == nil, failure.kind == .denied, isRetried, mayHaveStaleToken {
+                return gate.loginWillBeRetried(after: failure)
+            }
             gate.roundFailed(
                 error ?? failure.lockError(store: gate.store),
                 isHopeless: isHopeless && error == nil,
                 isFull: failure.isFull
             )
         }
+    }
+
+    /// Whether the password comes from a closure that has worked before. It may have returned a cached token.
+    private var mayHaveStaleToken: Bool {
+        credentials?.secret.provider != nil && (followsLogin || gate.hasBeenConnected)
+    }
+
+    private func noteDenial(at endpoint: Endpoint) {
+        if logins[endpoint]?.retriesQuickly == true { hasQuickRetry = true }
     }
 
     private func resolve(_ name: ServerName, _ round: Int) {
@@ -198,6 +216,7 @@ package final class Reconnector<Connection: Sendable> {
 
     private func open(_ endpoint: Endpoint, _ attempt: Int) {
         if let denial = logins[endpoint]?.denial(at: clock.now, passwords: passwords()) {
+            noteDenial(at: endpoint)
             return failed(attempt, denial)
         }
         guard let receiver = owner?.receiver(of: attempt) else { return }

@@ -38,7 +38,8 @@ final class ConnectionLoop: ConnectionOwner {
         _ platform: ClientPlatform,
         _ timers: Timers,
         _ handlers: RedisClient.Handlers,
-        after former: ServerConnection?
+        after former: ServerConnection?,
+        followsLogin: Bool
     ) {
         self.former = former
         self.configuration = configuration
@@ -54,6 +55,7 @@ final class ConnectionLoop: ConnectionOwner {
             onDenied: handlers.onDenied
         )
         reconnector.owner = self
+        reconnector.followsLogin = followsLogin
         // Not every failover is heard of: a sentinel may be without a connection at that moment.
         if configuration.topology.sentinels != nil, purpose != .sentinel {
             reconnector.longestPause = .milliseconds(250)

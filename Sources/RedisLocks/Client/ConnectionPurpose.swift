@@ -15,6 +15,9 @@ enum ConnectionPurpose: Hashable, Sendable {
     /// later.
     static let optionalChannels = ["+monitor", "+sentinel"]
 
+    /// Whether a router for this purpose only serves the one for scripts, which has logged in by then.
+    var isAuxiliary: Bool { self == .commands }
+
     /// The channel to listen to.
     var channel: String? {
         switch self {

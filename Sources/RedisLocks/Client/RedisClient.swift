@@ -34,19 +34,30 @@ final class RedisClient: Sendable {
 
     /// Makes a client that is not connected. The names are those of the servers to try, in their order.
     /// `former` is the last connection of a client that this one replaces: the server is made to end it.
+    /// `followsLogin` says that another client of the store has logged in before this one does.
     init(
         _ configuration: RedisConfiguration,
         to names: [ServerName],
         for purpose: ConnectionPurpose,
         on platform: ClientPlatform,
         after former: ServerConnection? = nil,
+        followsLogin: Bool = false,
         handlers: Handlers = Handlers()
     ) {
         clock = platform.clock
         channel = purpose.channel
         eventLoop = platform.executor.eventLoop
         timers = Timers(clock: platform.clock, executor: platform.executor)
-        let connections = ConnectionLoop(configuration, names, purpose, platform, timers, handlers, after: former)
+        let connections = ConnectionLoop(
+            configuration,
+            names,
+            purpose,
+            platform,
+            timers,
+            handlers,
+            after: former,
+            followsLogin: followsLogin
+        )
         gate = connections.gate
         loop = NIOLoopBoundBox.makeBoxSendingValue(connections, eventLoop: eventLoop)
     }

@@ -229,6 +229,7 @@ extension ClusterRouter {
             to: configuration.serverNames,
             for: .slotMap,
             on: platform,
+            followsLogin: purpose.isAuxiliary,
             handlers: handlers
         )
     }
@@ -263,6 +264,7 @@ extension ClusterRouter {
             for: purpose,
             on: platform,
             after: state.connections[node],
+            followsLogin: true,
             handlers: handlers
         )
         client.start()

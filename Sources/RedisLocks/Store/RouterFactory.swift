@@ -52,7 +52,14 @@ struct RouterFactory: Sendable {
         // For the dialer of the sentinels every name is the primary.
         let names = sentinels == nil ? configuration.serverNames : Array(configuration.serverNames.prefix(1))
         let handlers = events.handlers { _ in true }
-        let client = RedisClient(configuration, to: names, for: purpose, on: platform, handlers: handlers)
+        let client = RedisClient(
+            configuration,
+            to: names,
+            for: purpose,
+            on: platform,
+            followsLogin: purpose.isAuxiliary,
+            handlers: handlers
+        )
         sentinels?.announceFailovers(to: client)
         return SingleServer(client: client)
     }

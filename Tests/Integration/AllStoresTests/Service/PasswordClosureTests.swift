@@ -175,6 +175,60 @@ import ZooKeeperLocks
         }
     }
 
+    /// ZooKeeper accepts every password.
+    @Test(arguments: [TestedStore.redis, .postgres], [1, 2])
+    func `A waiter outlasts a closure that still returns its old token`(_ store: TestedStore, times: Int) async throws {
+        try await withAccount(on: store) { account in
+            let isRotated = Shared(false)
+            func cachingStore() throws -> any LockStore {
+                let lateCalls = Shared(0)
+                return try account.store {
+                    guard isRotated.withLock({ $0 }) else { return "first" }
+                    return lateCalls.withLock { count in
+                        count += 1
+                        return count <= times ? "first" : "second"
+                    }
+                }
+            }
+            try await expectHandOver(of: cachingStore) {
+                isRotated.withLock { $0 = true }
+                try await account.rotate()
+            }
+        }
+    }
+
+    @Test(arguments: [TestedStore.redis, .postgres])
+    func `A wait ends when the quick retries are rejected too`(_ store: TestedStore) async throws {
+        try await withAccount(on: store) { account in
+            try await closing(LockService(account.store { "first" })) { locks in
+                let lease = try await locks.lock("a", options: LockOptions(ttl: .seconds(600))).acquire()
+                let waiter = Task { try await locks.lock("a").acquire(timeout: .seconds(120)) }
+                try await waitUntil("the waiter") { try await locks.status(of: "a").waiters.count == 1 }
+                try await account.rotate()
+                await expectError("denied") { try await waiter.value }
+                withExtendedLifetime(lease) {}
+            }
+        }
+    }
+
+    @Test func `A stale token at the first login to a node of a cluster is retried`() async throws {
+        try await TestRedisCluster.withPrimaries(1) { cluster in
+            try await cluster.servers[0].command(["ACL", "SETUSER", "alice", "on", ">valid", "~*", "&*", "+@all"])
+            let calls = Shared(0)
+            var configuration = try RedisConfiguration(url: cluster.url)
+            configuration.credentials = ServerCredentials(user: "alice", timeout: .seconds(60)) {
+                calls.withLock { count in
+                    count += 1
+                    // The first login only reads the slots.
+                    return count == 2 ? "stale" : "valid"
+                }
+            }
+            try await closing(LockService(RedisStore(configuration))) { locks in
+                try await locks.withLock("a", timeout: .seconds(60)) {}
+            }
+        }
+    }
+
     @Test func `Rejected tokens get the backoff of logins, although each one differs`() async throws {
         let calls = Shared(0)
         try await withPostgresAccount { account in
