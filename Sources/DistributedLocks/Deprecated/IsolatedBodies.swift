@@ -243,38 +243,3 @@ extension _FormerBodySignatures where Self == LockService {
         try await withLeases(leases, body)
     }
 }
-
-extension ResourcePool: _FormerBodySignatures {}
-
-extension _FormerBodySignatures {
-    /// The former signature.
-    @available(*, deprecated, message: "declare the body @concurrent instead of @isolated(any)")
-    @_disfavoredOverload
-    public func withResource<Resource, Result: Sendable>(
-        timeout: Duration?,
-        _ body: sending @escaping @isolated(any) (Resource, Lease) async throws -> Result
-    ) async throws -> Result where Self == ResourcePool<Resource> {
-        try await withResource(timeout: timeout, body)
-    }
-
-    /// The former signature.
-    @available(*, deprecated, message: "declare the body @concurrent instead of @isolated(any)")
-    @_disfavoredOverload
-    public func withResource<Resource, Result: Sendable>(
-        until deadline: ContinuousClock.Instant,
-        _ body: sending @escaping @isolated(any) (Resource, Lease) async throws -> Result
-    ) async throws -> Result where Self == ResourcePool<Resource> {
-        try await withResource(until: deadline, body)
-    }
-
-    /// The former signature.
-    @available(*, deprecated, message: "declare the body @concurrent instead of @isolated(any)")
-    @_disfavoredOverload
-    public func withResources<Resource, Result: Sendable>(
-        count: Int,
-        timeout: Duration?,
-        _ body: sending @escaping @isolated(any) ([Resource], LeaseGroup) async throws -> Result
-    ) async throws -> Result where Self == ResourcePool<Resource> {
-        try await withResources(count: count, timeout: timeout, body)
-    }
-}
