@@ -11,8 +11,12 @@ struct HistoryNotes: Sendable {
     private var archives: [SideNote] = []
 
     init(of name: LockName, _ service: LockService) throws(LockError) {
-        (self.service, self.name, head) = (service, name, try SideNote("history", of: name, service))
-        for index in 0..<4 { archives.append(try SideNote("history-\(index)", of: name, service)) }
+        self.service = service
+        self.name = name
+        head = try SideNote("history", of: name, service, outlastsClosing: true)
+        for index in 0..<4 {
+            archives.append(try SideNote("history-\(index)", of: name, service, outlastsClosing: true))
+        }
     }
 
     func records() async throws -> [HoldRecord] {

@@ -5,7 +5,7 @@ extension LockService {
     ///
     /// A record that cannot be written is logged as a warning. The start and the end each wait for the store for at
     /// most 5 s, also in a cancelled task. Inside `withLock` that time is part of its body, so a loss then is still
-    /// thrown.
+    /// thrown. Work that keeps its lock while the service closes is recorded with its own end.
     ///
     /// - Parameters:
     ///   - lease: A lease of this service: of a lock, a leader, or a pool's resource.
@@ -28,7 +28,8 @@ extension LockService {
         }
         let recorder = HoldRecorder(leases, of: self)
         func end(code: Int32) async {
-            warn(await recorder.end(leases.state.lossReason.map(HoldRecord.Outcome.init) ?? .ended(code: code)))
+            let loss = leases.leases.compactMap(\.lossOfProtection).first
+            warn(await recorder.end(loss.map(HoldRecord.Outcome.init) ?? .ended(code: code)))
         }
         try leases.checkHeld()
         warn(await recorder.begin())

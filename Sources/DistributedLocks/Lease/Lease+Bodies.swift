@@ -35,6 +35,24 @@ extension Lease {
         record.joinBody(in: mode, at: keeper.clock.now) { keeper.usage.bodies.begin() }
     }
 
+    /// Why the lock no longer protects the work under this lease. Closing is no reason while it keeps the lock for a
+    /// body.
+    var lossOfProtection: LossReason? {
+        guard let reason = state.lossReason else { return nil }
+        return reason == .closed && isKept ? entry?.lossOfProtection : reason
+    }
+
+    /// Whether the claim is still renewed, and has not expired.
+    private var isKept: Bool {
+        var isKept = false
+        keeper.handle(record) { machine, now in
+            let hasExpired = machine.end.map { $0 <= now } ?? false
+            isKept = !machine.hasEnded && !hasExpired
+            return []
+        }
+        return isKept
+    }
+
     /// A body has returned. The last one releases the lease.
     @inline(always)
     func endBody() -> BodyEnd {

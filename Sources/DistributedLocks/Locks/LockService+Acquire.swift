@@ -194,7 +194,7 @@ extension LockService {
         OwnerID(from: configuration.random, inside: held.innermost?.owner ?? configuration.outerHolds.last?.owner)
     }
 
-    private func makeRequest(
+    func makeRequest(
         _ lock: DistributedLock,
         waitLimit: WaitLimit,
         owner: OwnerID,

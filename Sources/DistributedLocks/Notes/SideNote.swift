@@ -3,6 +3,12 @@
 /// An update locks that name for a moment. The store checks the claim with the write, so an update is atomic, even if
 /// its client is paused or has lost `NAME`.
 struct SideNote: Sendable {
+    /// The lock of one update.
+    private struct Hold {
+        let claim: LockClaim
+        let release: @Sendable () async -> Void
+    }
+
     /// From the last update.
     private static let lifetime = Duration.seconds(2 * 366 * 86_400)
     /// A writer that holds the name for longer is dead or paused, and is removed.
@@ -10,10 +16,12 @@ struct SideNote: Sendable {
 
     private let service: LockService
     private let name: LockName
+    /// Whether it can be updated while a closed service keeps its store open for bodies.
+    private let outlastsClosing: Bool
 
     private var store: any LockStore { service.store }
 
-    init(_ word: String, of lock: LockName, _ service: LockService) throws(LockError) {
+    init(_ word: String, of lock: LockName, _ service: LockService, outlastsClosing: Bool = false) throws(LockError) {
         guard service.capabilities.keepsNotes else {
             throw .unsupported(store: service.store.label, feature: "sequences and histories, which need notes")
         }
@@ -21,6 +29,7 @@ struct SideNote: Sendable {
             throw .invalid("the name \"\(excerpt(lock.text))\" is too long for a sequence or a history; shorten it")
         }
         (self.service, self.name) = (service, name)
+        self.outlastsClosing = outlastsClosing
     }
 
     func read() async throws -> [UInt8] { try await store.peekNote(of: name) }
@@ -35,24 +44,24 @@ struct SideNote: Sendable {
     }
 
     private func attempt(_ change: (LockNote) async throws -> [UInt8]?) async throws -> Bool {
-        guard let lease = try await lock() else { return false }
+        guard let hold = try await lock() else { return false }
         do {
             var isDone = true
             if let bytes = try await change(store.note(of: name)) {
-                isDone = try await store.writeNote(bytes, under: lease.record.claim, keptFor: Self.lifetime)
+                isDone = try await store.writeNote(bytes, under: hold.claim, keptFor: Self.lifetime)
             }
-            await lease.release()
+            await hold.release()
             return isDone
         } catch {
-            await lease.release()
+            await hold.release()
             throw error
         }
     }
 
-    private func lock() async throws -> Lease? {
-        if let lease = try await lock(timeout: .zero) { return lease }
+    private func lock() async throws -> Hold? {
+        if let hold = try await lock(timeout: .zero) { return hold }
         let writer = try await store.status(of: name).holders.first { $0.holder.label == LockStatus.noteLabel }
-        if let lease = try await lock(timeout: Self.writerTimeout) { return lease }
+        if let hold = try await lock(timeout: Self.writerTimeout) { return hold }
         guard let owner = writer?.owner, store.capabilities.forcesRelease else { return nil }
         do {
             _ = try await store.forceRelease(name, from: .owner(owner))
@@ -62,13 +71,35 @@ struct SideNote: Sendable {
         return try await lock(timeout: .zero)
     }
 
-    private func lock(timeout: Duration) async throws -> Lease? {
+    private func lock(timeout: Duration) async throws -> Hold? {
         let lock = service.lock(name, options: service.briefOptions(label: LockStatus.noteLabel))
         let owner = OwnerID(from: service.configuration.random)
+        let limit = service.waitLimit(timeout: timeout)
         do {
-            return try await service.acquirePart(lock, as: owner, service.waitLimit(timeout: timeout))
+            let lease = try await service.acquirePart(lock, as: owner, limit)
+            return Hold(claim: lease.record.claim) { await lease.release() }
         } catch let error as LockError where error.isConflict {
             return nil
+        } catch LockError.closed where outlastsClosing && service.keeper.usage.bodies.count > 0 {
+            return try await lockWithoutLease(lock, limit)
+        }
+    }
+
+    /// A closed service keeps no new lease. This claim is not renewed; if it expires, the store refuses the write.
+    private func lockWithoutLease(_ lock: DistributedLock, _ limit: WaitLimit) async throws -> Hold? {
+        let owner = OwnerID(from: service.configuration.random)
+        var request = service.makeRequest(lock, waitLimit: limit, owner: owner, onQueued: nil)
+        request.interruption = .never
+        let hold = Hold(claim: request.claim) { [keeper = service.keeper, request] in
+            await keeper.withdraw(request.claim, ttl: request.ttl, until: keeper.cleanupDeadline)
+        }
+        do {
+            guard case .granted = try await store.acquire(request) else { return nil }
+            return hold
+        } catch {
+            await hold.release()
+            if case LockError.timedOut = error { return nil }
+            throw error
         }
     }
 }

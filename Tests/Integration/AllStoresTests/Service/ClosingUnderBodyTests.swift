@@ -58,6 +58,23 @@ import Testing
         }
     }
 
+    @Test(arguments: TestedStore.allCases)
+    func `A job that finishes during closing has its end recorded`(_ store: TestedStore) async throws {
+        try await store.withURL { url in
+            try await closing(all: [try LockService(url: url), try LockService(url: url)]) { services in
+                let (locks, reader) = (services[0], services[1])
+                let name = try LockName("a")
+                await #expect(throws: LockError.lost(name, .closed)) {
+                    try await locks.lock(name).once(in: "1") { lease in
+                        try await locks.record(lease) { await locks.close() }
+                    }
+                }
+                #expect(try await reader.lock(name).lastRun()?.end?.code == 0)
+                #expect(try await reader.history(of: name).map(\.outcome) == [.ended(code: 0)])
+            }
+        }
+    }
+
     /// No real body can start without a server, so the test only counts one.
     @Test(arguments: ["redis://127.0.0.1:1", "zookeeper://127.0.0.1:1", "postgres://app@127.0.0.1:1/shop"])
     func `A wait for a connection ends while a body keeps the store open`(_ url: String) async throws {

@@ -1,0 +1,84 @@
+import DistributedLocksTesting
+import Testing
+
+@testable import DistributedLocks
+
+/// The records of work that ends after its service has begun to close.
+@Suite struct ClosingHistoryTests {
+    private let scene = OnceScene()
+    private let clients: [OnceScene.Client]
+    private let step = Latch<Void>()
+    private let end = Latch<Void>()
+
+    init() { clients = scene.clients(2) }
+
+    private var locks: LockService { clients[0].service }
+    private var other: LockService { clients[1].service }
+
+    /// Ignores its cancellation.
+    private func work() async { _ = await step.value(for: step.enter()) }
+
+    private func startWork(_ options: LockOptions = LockOptions()) {
+        Task {
+            try await locks.lock("a", options: options).withLock { lease in
+                try await locks.record(lease) { await work() }
+            }
+        }
+    }
+
+    private func beginClosing() async {
+        // Keeps the store open until the history has been read.
+        Task { try await locks.withLock("open") { _ = await end.value(for: end.enter()) } }
+        await scene.clock.advance(by: .zero)
+        Task { await locks.close() }
+        await scene.clock.advance(by: .zero)
+    }
+
+    private func finishWork() async throws -> [HoldRecord.Outcome] {
+        step.open(())
+        await scene.clock.advance(by: .seconds(4))
+        defer { end.open(()) }
+        #expect(try await other.store.list().map(\.name.text) == ["open"])
+        return try await other.history(of: "a").map(\.outcome)
+    }
+
+    @Test(arguments: [0, 100]) func `Work that keeps its lock has its end recorded`(after seconds: Int) async throws {
+        startWork()
+        await beginClosing()
+        await scene.clock.advance(by: .seconds(seconds))
+        #expect(try await finishWork() == [.ended(code: 0)])
+    }
+
+    @Test func `So has work on a resource`() async throws {
+        let pool = try locks.pool("a", of: [0])
+        Task { try await pool.withResource { _, lease in try await locks.record(lease) { await work() } } }
+        await beginClosing()
+        #expect(try await finishWork() == [.ended(code: 0)])
+    }
+
+    @Test func `Work that is cancelled has failed`() async throws {
+        Task {
+            try await locks.lock("a").withLock { lease in try await locks.record(lease) { try await step.value() } }
+        }
+        await beginClosing()
+        #expect(try await finishWork() == [.ended(code: 1)])
+    }
+
+    @Test(arguments: [false, true]) func `A loss during closing is recorded`(isForced: Bool) async throws {
+        startWork(LockOptions(holdAtMost: isForced ? nil : .seconds(5)))
+        await beginClosing()
+        if isForced { _ = try await other.forceRelease("a") }
+        await scene.clock.advance(by: .seconds(20))
+        #expect(try await finishWork() == [.lost])
+    }
+
+    @Test func `Closing does not end the wait for another writer of the history`() async throws {
+        startWork()
+        await scene.clock.advance(by: .zero)
+        let writer = try await other.lock("a:dlock-history").acquire()
+        step.open(())
+        await beginClosing()
+        await writer.release()
+        #expect(try await finishWork() == [.ended(code: 0)])
+    }
+}
