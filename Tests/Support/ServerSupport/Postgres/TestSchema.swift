@@ -2,6 +2,7 @@ import DistributedLocks
 import Logging
 import NetworkSupport
 import TestSupport
+import Testing
 
 @testable import PostgresLocks
 
@@ -46,9 +47,10 @@ struct TestSchema: Sendable {
 
     func install() async throws { try await connect().run(SchemaScript().sql(for: .client)) }
 
-    /// Version 1 is that of 0.2.0, and version 3 that of 0.3.0.
+    /// Version 1 is that of 0.2.0, 3 that of 0.3.0, and 4 that of 0.3.1.
     static func releasedSQL(version: Int) throws -> String {
-        try StoredData.text("\(version == 1 ? "4e0df35" : "8d17889")/postgres/schema.sql")
+        let commit = try #require([1: "4e0df35", 3: "8d17889", 4: "60e0d98"][version])
+        return try StoredData.text("\(commit)/postgres/schema.sql")
     }
 
     func installVersion1(as user: String = "app") async throws {
