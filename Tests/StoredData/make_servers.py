@@ -22,6 +22,7 @@ sys.path.append(str(Path(__file__).resolve().parents[2]))
 from Benchmarks.servers import kubernetes, postgres, zookeeper
 from Benchmarks.servers.processes import TIMEOUT_SECONDS
 from Benchmarks.servers.redis import Server as RedisServer
+from Benchmarks.servers.redis import start_cluster
 
 # What each recipe has beside exclusive locks.
 RECIPES = {
@@ -39,6 +40,7 @@ def hold_leases(client: Client, folder: Path) -> None:
     client.remember()
     client.deploy("--ttl", TTL)
     client.share("--ttl", TTL)
+    client.overtake("hotfix", "--ttl", TTL)
     client.claim("backup", "--ttl", TTL, "--label", "pg_dump")
     client.claim("backup", "--ttl", TTL, "--label", "first in line")
     client.claim("backup", "--ttl", TTL, "--shared")
@@ -79,18 +81,32 @@ def key_commands(client: redis.Redis, key: str) -> Iterator[list[str]]:
     yield ["PEXPIRE", key, life]
 
 
+def write_keys(server: RedisServer, path: Path, pattern: str = "*") -> None:
+    with redis.Redis("127.0.0.1", server.port, decode_responses=True) as connection:
+        seconds, microseconds = connection.execute_command("TIME")
+        keys = sorted(connection.execute_command("KEYS", pattern))
+        commands = [command for key in keys for command in key_commands(connection, key)]
+    title = "The time of the server in microseconds since 1970, and the commands that make its keys"
+    write(path, title, [["TIME", f"{seconds}{int(microseconds):06}"], *commands])
+
+
+def begin_restart_grace(dlock: str, url: str) -> None:
+    Client(dlock, f"{url}?restart-grace={TTL}&timeout=1m").run("run", "--no-wait", "job", "--", "true", code=75)
+
+
 def make_redis(dlock: str, folder: Path) -> None:
     with ExitStack() as stack:
         server = RedisServer(stack)
-        connection = stack.enter_context(redis.Redis("127.0.0.1", server.port, decode_responses=True))
         client = Client(dlock, server.url)
         hold_leases(client, folder)
-        seconds, microseconds = connection.execute_command("TIME")
-        keys = sorted(connection.execute_command("KEYS", "*"))
-        commands = [command for key in keys for command in key_commands(connection, key)]
+        begin_restart_grace(dlock, server.url)
+        write_keys(server, folder / "keys")
         client.end()
-    title = "The time of the server in microseconds since 1970, and the commands that make its keys"
-    write(folder / "keys", title, [["TIME", f"{seconds}{int(microseconds):06}"], *commands])
+    with ExitStack() as stack:
+        cluster = start_cluster(stack, primaries=1)
+        begin_restart_grace(dlock, cluster.url)
+        # Sixteen of the 16,384.
+        write_keys(cluster.primary, folder / "cluster-marks", "*{??0110100101??}*")
 
 
 def hold_on_zookeeper(client: Client, modes: list[str]) -> None:

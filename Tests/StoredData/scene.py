@@ -86,12 +86,19 @@ class Client:
         self.claim("release", *lease, "--sequence", "417", "--newest-only", "--label", "next")
 
     def share(self, *lease: str) -> None:
-        """A pool with two holders, and the tickets of three waiters."""
+        """A pool with two holders, and the tickets of three waiters. In a second pool, a waiter goes next."""
         for label in ["train", "tune"]:
             self.record("gpu", label, *lease, "--one-of", "0,1")
         self.claim("gpu", *lease, "--one-of", "0,1", "--count", "2", "--label", "first in line")
         for label in ["second in line", "third in line"]:
             self.claim("gpu", *lease, "--one-of", "1", "--label", label)
+        self.overtake("tpu", *lease, "--one-of", "0")
+
+    def overtake(self, name: str, *options: str) -> None:
+        """A holder, a waiter, and a later one that goes next."""
+        self.claim(name, *options, "--label", "holder")
+        self.claim(name, *options, "--label", "ordinary")
+        self.claim(name, *options, "--next", "--label", "urgent")
 
     def report(self, folder: Path) -> None:
         """Writes down what `dlock` shows, and when."""

@@ -5,7 +5,7 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
-/// The private folder and the group's folder that `dlock` of 8d17889 has left: see `Tests/StoredData`.
+/// The private folder and the group's folder that earlier versions of `dlock` have left: see `Tests/StoredData`.
 @Suite(.timeLimit(.minutes(5))) struct StoredSceneTests {
     /// The names of their folders.
     enum Kind: String, CaseIterable {
@@ -17,11 +17,12 @@ import Testing
     /// Runs a body on a copy, after a restart of the machine, with the wall clock so far from the time of writing.
     private func with(
         _ kind: Kind,
+        of commit: String,
         offset: Duration,
         _ body: (StoredScene, LockService, LivingSessions) async throws -> Void
     ) async throws {
-        let scene = try StoredScene("8d17889/\(kind.rawValue)")
-        let room = try kind == .group ? copyGroupFolder(of: scene) : StoredFolder(of: "8d17889").room
+        let scene = try StoredScene("\(commit)/\(kind.rawValue)")
+        let room = try kind == .group ? copyGroupFolder(of: scene) : StoredFolder(of: commit).room
         let sessions = LivingSessions(in: kind == .group ? room.path : room.path + "/sessions")
         let now = UnixTime(microseconds: scene.time.microseconds + offset.components.seconds * 1_000_000)
         try room.markAsSwept(at: now)
@@ -48,21 +49,26 @@ import Testing
         return room
     }
 
-    @Test(arguments: Kind.allCases)
-    func `Holders, waiters, pools, sequences and histories are read whole`(_ kind: Kind) async throws {
-        try await with(kind, offset: .zero) { scene, service, _ in try await scene.expectAlive(in: service) }
+    @Test(arguments: Kind.allCases, StoredScene.commits)
+    func `Holders, waiters, pools, sequences and histories are read whole`(_ kind: Kind, _ commit: String) async throws
+    {
+        try await with(kind, of: commit, offset: .zero) { scene, service, _ in try await scene.expectAlive(in: service)
+        }
     }
 
-    @Test(arguments: Kind.allCases)
-    func `Sequences, histories and jobs go on when the processes have ended`(_ kind: Kind) async throws {
-        try await with(kind, offset: .seconds(7_200)) { scene, service, sessions in
+    @Test(arguments: Kind.allCases, StoredScene.commits)
+    func `Sequences, histories and jobs go on when the processes have ended`(_ kind: Kind, _ commit: String)
+        async throws
+    {
+        try await with(kind, of: commit, offset: .seconds(7_200)) { scene, service, sessions in
             sessions.end()
             try await scene.expectEnded(in: service)
         }
     }
 
-    @Test(arguments: Kind.allCases) func `Tokens increase although the clock was set back`(_ kind: Kind) async throws {
-        try await with(kind, offset: .seconds(-7_200)) { scene, service, sessions in
+    @Test(arguments: Kind.allCases, StoredScene.commits)
+    func `Tokens increase although the clock was set back`(_ kind: Kind, _ commit: String) async throws {
+        try await with(kind, of: commit, offset: .seconds(-7_200)) { scene, service, sessions in
             sessions.end()
             try await scene.expectHigherTokensAfterForcedReleases(in: service)
         }

@@ -6,22 +6,26 @@ import Testing
 @testable import KubernetesLocks
 @testable import ServerSupport
 
-/// The Leases that `dlock` of 8d17889 has left: see `Tests/StoredData`.
+/// The Leases that earlier versions of `dlock` have left: see `Tests/StoredData`.
 extension ClusterTests {
-    private static let storedFolder = "8d17889/kubernetes"
+    private static let storedFolders = StoredScene.commits.map { "\($0)/kubernetes" }
 
-    private func storedLeases() throws -> [JSON] {
-        try JSONDecoder().decode([JSON].self, from: Data(StoredData.text("\(Self.storedFolder)/objects.json").utf8))
+    private func storedLeases(in folder: String) throws -> [JSON] {
+        try JSONDecoder().decode([JSON].self, from: Data(StoredData.text("\(folder)/objects.json").utf8))
     }
 
     /// Runs a body on the Leases, as if they had been written so long ago.
-    private func withStoredLeases(age: Duration, _ body: (StoredScene, LockService) async throws -> Void) async throws {
-        let scene = try StoredScene(Self.storedFolder)
+    private func withStoredLeases(
+        in folder: String,
+        age: Duration,
+        _ body: (StoredScene, LockService) async throws -> Void
+    ) async throws {
+        let scene = try StoredScene(folder)
         let namespace = try await TestNamespace()
         let shift = WallClock.system.now.microseconds - age.components.seconds * 1_000_000 - scene.time.microseconds
         let administrator = try KubernetesStore(.isolated(namespace.url()))
         try await withCleanup(administrator.close) {
-            for var lease in try storedLeases() {
+            for var lease in try storedLeases(in: folder) {
                 let record = try #require(lease["metadata"]["annotations"]["dlock/record"].string)
                 lease["metadata"]["annotations"]["dlock/record"] = .string(try moved(record, by: shift))
                 _ = try await administrator.api.send(APIRequest(verb: .create, path: namespace.leases, body: lease))
@@ -44,28 +48,33 @@ extension ClusterTests {
         return lines.joined(separator: "\n")
     }
 
-    @Test func `Stored holders, waiters, pools, sequences and histories are read whole`() async throws {
+    @Test(arguments: storedFolders)
+    func `Stored holders, waiters, pools, sequences and histories are read whole`(_ folder: String) async throws {
         // In the future, so that no waiter has missed a heartbeat.
-        try await withStoredLeases(age: .seconds(-3_600)) { scene, service in
+        try await withStoredLeases(in: folder, age: .seconds(-3_600)) { scene, service in
             try await scene.expectAlive(in: service)
             try await scene.expectDetachedLeases(in: service)
         }
     }
 
-    @Test func `Stored sequences, histories and jobs go on when the leases have ended`() async throws {
-        try await withStoredLeases(age: .seconds(3_600)) { try await $0.expectEnded(in: $1) }
+    @Test(arguments: storedFolders)
+    func `Stored sequences, histories and jobs go on when the leases have ended`(_ folder: String) async throws {
+        try await withStoredLeases(in: folder, age: .seconds(3_600)) { try await $0.expectEnded(in: $1) }
     }
 
-    @Test func `A stored record is written as it was, and its tokens increase at any time of the server`() throws {
+    @Test(arguments: storedFolders)
+    func `A stored record is written as it was, and its tokens increase at any time of the server`(_ folder: String)
+        throws
+    {
         var nextTokens: [String: UInt64] = [:]
-        for var lease in try storedLeases() {
+        for var lease in try storedLeases(in: folder) {
             lease["metadata"]["uid"] = "restored"
             lease["metadata"]["resourceVersion"] = "1"
             let object = try LeaseObject(lease)
             #expect(object.annotation.text == lease["metadata"]["annotations"]["dlock/record"].string)
             nextTokens[object.annotation.name.text] = object.nextToken(at: UnixTime(microseconds: 0)).rawValue
         }
-        for (name, last) in try StoredScene(Self.storedFolder).lastTokens() {
+        for (name, last) in try StoredScene(folder).lastTokens() {
             #expect(try #require(nextTokens[name]) > last, "\(name)")
         }
     }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import ServerSupport
 
-/// Today's client on the data of 4e0df35 and 8d17889, before and after the upgrade: see `Tests/StoredData`.
+/// Today's client on the data of earlier versions, before and after the upgrade: see `Tests/StoredData`.
 @Suite struct StoredDataTests {
     private static let folder = "4e0df35/postgres"
     private static let ttl = Duration.seconds(600)
@@ -122,9 +122,11 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Holders, waiters, pools, sequences and histories of 8d17889 are read whole`(isUpgraded: Bool) async throws {
-        let scene = try StoredScene("8d17889/postgres")
+    @Test(arguments: StoredScene.commits, [false, true])
+    func `Holders, waiters, pools, sequences and histories of a scene are read whole`(commit: String, isUpgraded: Bool)
+        async throws
+    {
+        let scene = try StoredScene("\(commit)/postgres")
         try await withData(isUpgraded, offset: .zero - Self.ttl, from: scene.folder) { service, database in
             try await database.run("SELECT pg_advisory_lock(presence) FROM dlock.claims")
             try await scene.expectAlive(in: service)
@@ -132,17 +134,19 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Sequences, histories and jobs of 8d17889 go on when the leases have ended`(isUpgraded: Bool) async throws {
-        let scene = try StoredScene("8d17889/postgres")
+    @Test(arguments: StoredScene.commits, [false, true])
+    func `Sequences, histories and jobs of a scene go on when the leases have ended`(commit: String, isUpgraded: Bool)
+        async throws
+    {
+        let scene = try StoredScene("\(commit)/postgres")
         try await withData(isUpgraded, offset: Self.ttl * 2, from: scene.folder) { service, _ in
             try await scene.expectEnded(in: service)
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Tokens of 8d17889 increase although the clock was set back`(isUpgraded: Bool) async throws {
-        let scene = try StoredScene("8d17889/postgres")
+    @Test(arguments: StoredScene.commits, [false, true])
+    func `Tokens of a scene increase although the clock was set back`(commit: String, isUpgraded: Bool) async throws {
+        let scene = try StoredScene("\(commit)/postgres")
         try await withData(isUpgraded, offset: .seconds(-3_600), from: scene.folder) { service, _ in
             try await scene.expectHigherTokensAfterForcedReleases(in: service)
         }

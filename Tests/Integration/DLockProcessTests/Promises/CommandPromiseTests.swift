@@ -80,6 +80,7 @@ import Testing
             try await store.with { tool in
                 lines.formUnion(try await Self.fields(name, tool))
                 lines.formUnion(try await tool.serverFields(in: name))
+                lines.formUnion(try await tool.urgentFields(in: name))
             }
         }
         let tool = CommandLineTool()

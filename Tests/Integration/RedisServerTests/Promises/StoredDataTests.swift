@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// What `dlock` of 712338d and of 8d17889 has left on a server opens, whole: see `Tests/StoredData`.
+/// What earlier versions of `dlock` have left on a server opens, whole: see `Tests/StoredData`.
 @Suite struct StoredDataTests {
     /// A server with the keys, whose clock goes on from the time at which they were written down.
     private struct Scene {
@@ -164,9 +164,10 @@ import Testing
         }
     }
 
-    @Test func `Holders, waiters, pools, sequences and histories of 8d17889 are read whole`() async throws {
-        let stored = try StoredScene("8d17889/redis")
-        try await Self.with("8d17889") { scene in
+    @Test(arguments: StoredScene.commits)
+    func `Holders, waiters, pools, sequences and histories are read whole`(_ commit: String) async throws {
+        let stored = try StoredScene("\(commit)/redis")
+        try await Self.with(commit) { scene in
             try scene.setClock(.zero - Self.ttl)
             let listener = try await scene.listen()
             defer { withExtendedLifetime(listener) {} }
@@ -175,17 +176,19 @@ import Testing
         }
     }
 
-    @Test func `Sequences, histories and jobs of 8d17889 go on when the leases have ended`() async throws {
-        try await Self.with("8d17889") { scene in
+    @Test(arguments: StoredScene.commits)
+    func `Sequences, histories and jobs go on when the leases have ended`(_ commit: String) async throws {
+        try await Self.with(commit) { scene in
             try scene.setClock(Self.ttl * 2)
-            try await StoredScene("8d17889/redis").expectEnded(in: scene.service)
+            try await StoredScene("\(commit)/redis").expectEnded(in: scene.service)
         }
     }
 
-    @Test func `Tokens of 8d17889 increase although the clock was set back`() async throws {
-        try await Self.with("8d17889") { scene in
+    @Test(arguments: StoredScene.commits)
+    func `Tokens increase although the clock was set back`(_ commit: String) async throws {
+        try await Self.with(commit) { scene in
             try scene.setClock(.seconds(-3_600))
-            try await StoredScene("8d17889/redis").expectHigherTokensAfterForcedReleases(in: scene.service)
+            try await StoredScene("\(commit)/redis").expectHigherTokensAfterForcedReleases(in: scene.service)
         }
     }
 }

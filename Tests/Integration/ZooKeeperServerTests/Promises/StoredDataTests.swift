@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 @testable import ZooKeeperLocks
 
-/// What `dlock` of 712338d and of 8d17889 has left opens, whole, with each recipe: see `Tests/StoredData`.
+/// What earlier versions of `dlock` have left opens, whole, with each recipe: see `Tests/StoredData`.
 @Suite(.timeLimit(.minutes(3))) struct StoredDataTests {
     /// The nodes that were stored with one recipe.
     private struct Scene {
@@ -26,7 +26,7 @@ import Testing
     }
 
     /// The name of the machine that each commit's nodes were written on.
-    private static let hosts = ["712338d": "vm", "8d17889": "build-1"]
+    private static let hosts = ["712338d": "vm", "8d17889": "build-1", "1b66d32": "build-1"]
 
     /// Runs a body on the nodes that were below `root`, by default the name of the recipe.
     private static func with(
@@ -140,11 +140,12 @@ import Testing
         }
     }
 
-    @Test func `Pools, sequences and histories of 8d17889 are read whole, and go on when their session has ended`()
+    @Test(arguments: StoredScene.commits)
+    func `Pools, sequences and histories are read whole, and go on when their session has ended`(_ commit: String)
         async throws
     {
-        let stored = try StoredScene("8d17889/zookeeper")
-        try await Self.with(.curator, of: "8d17889", below: "default") { scene in
+        let stored = try StoredScene("\(commit)/zookeeper")
+        try await Self.with(.curator, of: commit, below: "default") { scene in
             try await stored.expectAlive(in: scene.service, keepsTokens: false)
             await scene.earlier.close()
             try await stored.expectEnded(in: scene.service)

@@ -6,6 +6,9 @@ import Testing
 
 /// What `Tests/StoredData/scene.py` has left in a store, and what the `dlock` that wrote it showed.
 package struct StoredScene: Sendable {
+    /// The commits that have written the scene.
+    package static let commits = ["8d17889", "1b66d32"]
+
     /// The folder below `Tests/StoredData`, for example `8d17889/redis`.
     package let folder: String
     /// When it was written down.
@@ -56,6 +59,7 @@ package struct StoredScene: Sendable {
             #expect(status.waiters == expected.waiters)
             if keepsTokens { #expect(status.holders.map(\.token) == expected.holders.map(\.token)) }
         }
+        for waiter in found.flatMap(\.waiters) { #expect(waiter.holder.goesNext == (waiter.holder.label == "urgent")) }
 
         let release = try #require(found.first { $0.name.text == "release" })
         #expect(release.holders.map(\.holder.sequence) == [416])

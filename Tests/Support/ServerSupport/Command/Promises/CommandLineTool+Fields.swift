@@ -1,3 +1,5 @@
+import Foundation
+import TestSupport
 import Testing
 
 /// The members of the JSON that `dlock` prints, as lines of a ``PromisedList``. `store` names the store in them.
@@ -43,6 +45,20 @@ extension CommandLineTool {
         try await holder.release()
         _ = try await waiter.finished()
         return try Self.fields("status", store, [status]).union(Self.fields("history", store, [history]))
+    }
+
+    /// Of a waiter that goes next, behind a paused holder.
+    func urgentFields(in store: String) async throws -> Set<String> {
+        let holder = try await hold("hotfix", "--ttl", "10m")
+        let waiter = try start("run", "--next", "hotfix", "--", "true")
+        try await waitUntil("hotfix", waiters: 1)
+        holder.signal(SIGSTOP)
+        try await TestSupport.waitUntil("the pause") { processState(holder.processID) == "T" }
+        let status = try await run("status", "--json", "hotfix").output
+        holder.signal(SIGCONT)
+        try await holder.release()
+        _ = try await waiter.finished()
+        return try Self.fields("status", store, [status])
     }
 
     /// Of a detached lease, a reservation and the doctor, on a store whose leases expire.

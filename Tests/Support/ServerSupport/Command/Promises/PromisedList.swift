@@ -18,7 +18,7 @@ enum PromisedList: String {
     case kubernetesJSON = "JSON on Kubernetes"
     case groupJSON = "JSON in a group's folder"
 
-    private static let released = ["712338d", "30a6b18", "4e0df35", "8d17889"]
+    private static let released = ["712338d", "30a6b18", "4e0df35", "8d17889", "1b66d32"]
 
     /// Those that have this list.
     private var commits: [String] {

@@ -1,0 +1,37 @@
+import DistributedLocks
+import Testing
+
+@testable import RedisLocks
+@testable import ServerSupport
+@testable import TestSupport
+
+/// The restart marks that `dlock` of 1b66d32 has left: see `Tests/StoredData`.
+@Suite struct StoredRestartMarkTests {
+    @Test func `The grace counts from the stored mark`() async throws {
+        let lines = try StoredData("1b66d32/redis/keys").lines
+        let mark = try #require(lines.first { $0[1].contains("dlock-restart") })
+        let written = try #require(Int64(lines[0][1]))
+        let behind = Duration.microseconds(written - WallClock.system.now.microseconds)
+        let clock = try await blocking { try FakeClock() }
+        // The server starts long before the mark, so its uptime causes no grace.
+        try clock.set(ahead: behind - .seconds(86_400))
+        try await TestRedisServer.with(.system, TestRedisServer.Options(clock: clock)) { server in
+            try clock.set(ahead: behind + .seconds(1_800))
+            try await server.command(mark)
+            let store = try RedisStore("redis://\(server.address)?restart-grace=1h")
+            try await closing(LockService(store)) { locks in
+                #expect(try await locks.lock("job").withLockIfAvailable { _ in true } == nil)
+                try clock.set(ahead: behind + .seconds(3_700))
+                try await locks.withLock("job", timeout: .seconds(60)) {}
+            }
+        }
+    }
+
+    @Test func `The marks of a cluster keep their keys`() throws {
+        let keys = try StoredData("1b66d32/redis/cluster-marks").lines.dropFirst().map { $0[1] }
+        #expect(keys.count == 16)
+        for key in keys {
+            #expect(LockKeys.restartMark(prefix: "", slot: HashSlot.of(Array(key.utf8))).text == key)
+        }
+    }
+}
