@@ -281,7 +281,10 @@ let integrationTests: [Target] = [
     // A process that has a store, for tests that stop it or kill it.
     .executableTarget(
         name: "StoreProbe",
-        dependencies: ["DistributedLocks", "DistributedLocksTesting", "LockStores", "SystemCLibrary", "Workload"],
+        dependencies: [
+            "DistributedLocks", "DistributedLocksTesting", "LockStores", "SystemCLibrary", "Workload", .logging,
+            .nioCore, .nioPosix,
+        ],
         path: "Tests/Support/StoreProbe",
         swiftSettings: swiftSettings
     ),

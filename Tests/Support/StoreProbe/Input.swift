@@ -2,11 +2,16 @@ import SystemCLibrary
 
 /// The standard input.
 enum Input {
+    /// Passes each line on as words, and blocks until the input ends.
+    static func read(_ receive: ([String]) -> Void) {
+        while let line = readLine() { receive(line.split(separator: " ").map(String.init)) }
+    }
+
     /// Its lines, each as words.
     static func lines() -> AsyncStream<[String]> {
         AsyncStream { continuation in
             Thread.start {
-                while let line = readLine() { continuation.yield(line.split(separator: " ").map(String.init)) }
+                read { continuation.yield($0) }
                 continuation.finish()
             }
         }

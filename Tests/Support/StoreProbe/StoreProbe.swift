@@ -8,6 +8,7 @@ import LockStores
 /// StoreProbe URL                      holds and waits for locks of a service: see LeaseProbe
 /// StoreProbe URL chaos NAMES TTL USERS SEED
 ///                                     asks for locks at random, until it reads a line: see ChaosProbe; TTL is milliseconds
+/// StoreProbe URL starved TTL          holds a lock while its threads are busy: see StarvedProbe
 /// StoreProbe FOLDER claims            makes claims on a file store itself: see ClaimProbe
 /// StoreProbe FOLDER stress NAME COUNT takes a lock time and again: see FileStoreLoad
 /// StoreProbe FOLDER leaks NAME COUNT  opens and closes stores time and again: see FileStoreLoad
@@ -44,6 +45,10 @@ enum StoreProbe {
             await users
             try await calls.value
             Output.say("finished")
+        case "starved" where words.count == 3:
+            let probe = try StarvedProbe(url: words[0], ttl: .milliseconds(Int64(words[2]) ?? 0))
+            Output.say("ready")
+            Input.read(probe.obey)
         case "claims" where words.count == 2:
             let probe = ClaimProbe(try FileStoreLoad.makeStore(words[0]))
             for await line in Input.lines() { try await probe.obey(line) }

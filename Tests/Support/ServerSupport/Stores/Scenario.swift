@@ -8,6 +8,7 @@ enum Scenario: String, CaseIterable, Sendable {
     case pausedServer = "a paused server"
     case restartedServer = "a restart, with and without data"
     case pausedClient = "a paused or killed client"
+    case starvedClient = "a starved client"
     case missingServer = "no server, or another kind"
     case severalAddresses = "a name with a bad or silent address"
     case severalHosts = "a URL with a bad or silent host"
