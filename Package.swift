@@ -82,9 +82,13 @@ let traitChecks = ["Redis", "ZooKeeper", "Postgres", "Kubernetes", "Command"].ma
 let modules: [Target] = [
     // The C library of the system; not a product.
     module("SystemCLibrary"),
+    .target(name: "CDLockThreads"),
     module(
         "DistributedLocks",
-        ["SystemCLibrary", .deque, .heap, .logging, .metrics, .serviceContext, .serviceLifecycle, .tracing]
+        [
+            "CDLockThreads", "SystemCLibrary", .deque, .heap, .logging, .metrics, .serviceContext, .serviceLifecycle,
+            .tracing,
+        ]
     ),
     // The former home of the file store, for programs that import it.
     module("FileLocks", ["DistributedLocks"]),

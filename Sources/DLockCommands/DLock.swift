@@ -76,7 +76,6 @@ public struct DLock: AsyncParsableCommand {
 
     private static func runTasks() -> Never {
         dlock_executor_install()
-        LeaseClock.useAsContinuous(TimerThread())
         Task {
             do {
                 try await run(ProcessArguments())

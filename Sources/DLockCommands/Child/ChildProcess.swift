@@ -1,4 +1,5 @@
 import CDLockChild
+import DistributedLocks
 import Synchronization
 import SystemCLibrary
 

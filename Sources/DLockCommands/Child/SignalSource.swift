@@ -1,4 +1,5 @@
 import CDLockChild
+import DistributedLocks
 import Synchronization
 import SystemCLibrary
 
@@ -142,6 +143,7 @@ extension SignalSource {
     ///
     /// - Parameter signal: The number of a signal whose default action is to end the process.
     static func reraise(_ signal: Int32) {
+        LogThread.shared.flush()
         dlock_signal_reraise(signal)
     }
 

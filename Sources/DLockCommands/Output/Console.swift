@@ -17,6 +17,13 @@ enum Console {
     /// Writes one line to standard error: `dlock: …`. Control characters are made visible: names, labels and paths come
     /// from elsewhere.
     static func error(_ message: String) {
+        // The store's earlier warnings come first.
+        LogThread.shared.flush()
+        errorWithoutFlush(message)
+    }
+
+    /// The same for the log thread, which must not wait for itself.
+    static func errorWithoutFlush(_ message: String) {
         write("dlock: \(printable(message))\n", to: STDERR_FILENO)
     }
 

@@ -11,7 +11,7 @@ struct ConsoleLogHandler: LogHandler {
     }
 
     func log(event: LogEvent) {
-        Console.error("\(event.message)")
+        Console.errorWithoutFlush("\(event.message)")
     }
 }
 

@@ -1,10 +1,7 @@
-import Synchronization
-import SystemCLibrary
-
 /// The monotonic clock that leases, deadlines and waits are measured on.
 ///
 /// It wraps any `Clock` whose durations are `Swift.Duration` and gives it one concrete instant type, so that instants
-/// of different components can be stored and compared. The default is `ContinuousClock`, which keeps counting while the
+/// of different components can be stored and compared. The default is ``continuous``, which keeps counting while the
 /// machine sleeps: a lease must not look alive because the laptop lid was closed. Tests pass a manual clock.
 ///
 /// Instants are meaningful only within one process and one `LeaseClock`; they are never sent to a store.
@@ -43,11 +40,13 @@ public struct LeaseClock: Clock {
     private let readOffset: @Sendable () -> Duration
     private let sleepUntil: @Sendable (Duration, Duration?) async throws -> Void
     private let resolution: Duration
+    /// Whether this is ``continuous``, whose instants are those of the shared `TimerThread`.
+    let isContinuous: Bool
     /// The wall-clock time at offset zero, for a test's clock that moves the calendar, too.
     package var startTime: UnixTime?
     private static let longestSleep = Duration.seconds(365 * 86_400)
 
-    /// Wraps a clock.
+    /// Wraps a clock. Timers then sleep on it in tasks, which a busy process delays.
     ///
     /// - Parameters:
     ///   - base: The clock to read and to sleep on.
@@ -59,43 +58,19 @@ public struct LeaseClock: Clock {
             try await base.sleep(until: origin.advanced(by: offset), tolerance: tolerance)
         }
         resolution = base.minimumResolution
+        isContinuous = false
     }
 
-    /// Sleeps on a clock that counts as `ContinuousClock` does.
-    private init(continuous base: some Clock<Duration>) {
-        #if os(Linux)
-            // The system clock behind `ContinuousClock`. A lock reads it seven times, and a generic read costs five
-            // times as much.
-            let read: @Sendable () -> Duration = {
-                var time = timespec()
-                clock_gettime(CLOCK_BOOTTIME, &time)
-                let nanoseconds = Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
-                return Duration(attoseconds: Int128(nanoseconds) * 1_000_000_000)
-            }
-            let origin = read()
-            readOffset = { Duration(attoseconds: read().attoseconds - origin.attoseconds) }
-            sleepUntil = { offset, tolerance in
-                // A pause between the two reads ends the sleep early, never late.
-                repeat {
-                    let start = base.now
-                    try await base.sleep(until: start.advanced(by: origin + offset - read()), tolerance: tolerance)
-                } while read() < origin + offset
-            }
-            resolution = base.minimumResolution
-        #else
-            self = LeaseClock(base)
-        #endif
+    private init(continuous thread: TimerThread) {
+        readOffset = { thread.now.offset }
+        sleepUntil = { offset, _ in try await thread.sleep(until: Instant(offset: offset)) }
+        resolution = ContinuousClock().minimumResolution
+        isContinuous = true
     }
 
-    /// `ContinuousClock`, with one origin for the whole process.
-    public static let continuous = substitute.withLock { $0 } ?? LeaseClock(continuous: ContinuousClock())
-
-    private static let substitute = Mutex<LeaseClock?>(nil)
-
-    /// Lets ``continuous`` sleep on `base`. It has no effect after the first use of that clock.
-    package static func useAsContinuous(_ base: some Clock<Duration>) {
-        substitute.withLock { $0 = LeaseClock(continuous: base) }
-    }
+    /// Counts as `ContinuousClock` does, with one origin for the whole process. Its timers have a thread of their own,
+    /// so busy thread pools do not delay them.
+    public static let continuous = LeaseClock(continuous: .shared)
 
     /// The current instant.
     public var now: Instant { Instant(offset: readOffset()) }

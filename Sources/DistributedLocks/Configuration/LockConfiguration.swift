@@ -21,7 +21,7 @@ public struct LockConfiguration: Sendable {
     public var holder: Holder = .currentProcess
 
     /// Where to log: warnings for leases that are lost, leaked or cannot be renewed, information when renewal works
-    /// again, and details at debug level.
+    /// again, and details at debug level. The handler is called on a thread of the library, shortly after the event.
     public var logger: Logger = .current
 
     /// Where to record metrics.
@@ -51,8 +51,8 @@ public struct LockConfiguration: Sendable {
     /// Whether a body runs on the store's event loop when its caller does; off by default. That saves thread switches
     /// under `withTaskExecutorPreference(store.executor)`.
     ///
-    /// - Warning: A body that blocks there, or computes for long, stops all renewals of the store and its own
-    ///   cancellation. Another client can then get the lock while the body still runs.
+    /// - Warning: A body that blocks there, or computes for long, stops all renewals of the store. Its leases then
+    ///   expire, and their bodies are cancelled.
     public var allowsBodiesOnEventLoop = false
 
     /// The locks that are held around this process, the innermost last.

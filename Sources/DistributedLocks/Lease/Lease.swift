@@ -145,7 +145,7 @@ public final class Lease: Sendable {
     /// Calls `action` once when the lease is lost, at once if it is lost already, and never after it has been released.
     ///
     /// The call comes on any thread, before the store can grant the name to another holder, or as soon as the store
-    /// reports the loss: return quickly.
+    /// reports the loss. Return quickly: an action that blocks can stop the timers of all leases in the process.
     ///
     /// - Parameter action: Receives the reason of the loss.
     /// - Returns: The observation, to cancel it; it may be ignored.

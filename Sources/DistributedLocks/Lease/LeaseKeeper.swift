@@ -3,6 +3,7 @@ import Synchronization
 /// Keeps all leases of one service: renews them in batches, ends them on time, and gives claims back.
 ///
 /// One timer queue serves all of them. If leases of the store do not expire, nothing runs in the background.
+/// Timers fire on the timer thread, which cancels bodies itself. It leaves all requests to the store's executor.
 ///
 /// Most leases end within milliseconds. So a *young* lease has no timer: one sweep sets the timers of all that are
 /// left.
@@ -80,7 +81,7 @@ final class LeaseKeeper: Sendable {
         servers = store as? any ServerNaming
         metrics = LockMetrics(store: store.label, factory: configuration.metricsFactory)
         leases = Mutex(Leases(lastReturnEnd: store.clock.now))
-        timers = TimerQueue(clock: store.clock, executor: store.executor)
+        timers = TimerQueue(clock: store.clock, executor: store.executor, prefersTimerThread: true)
         reference.target.withLock { $0.keeper = self }
         usage.add(reference)
         timers.deliver(to: { [weak self] due in self?.timersFired(due) })

@@ -79,8 +79,15 @@ final class StoreUsage: Sendable {
             for keeper in keepers { _ = await caller.value(of: keeper.requests.idle, until: deadline) }
         }
         isLeftToLastBody.store(true, ordering: .sequentiallyConsistent)
-        guard bodies.count > 0 else { return await closeStore(afterReleasesUntil: deadline) }
-        await awaitReleases(until: deadline)
+        if bodies.count > 0 {
+            await awaitReleases(until: deadline)
+        } else {
+            await closeStore(afterReleasesUntil: deadline)
+        }
+        // The application may shut its logging down next.
+        if caller.clock.isContinuous, let drained = LogThread.shared.drained {
+            _ = await caller.value(of: drained, until: deadline)
+        }
     }
 
     /// A body has returned, and the release of its lease has begun.

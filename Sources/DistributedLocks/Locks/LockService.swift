@@ -23,7 +23,7 @@ public final class LockService: Sendable {
     /// Makes a service on `store`.
     public init(_ store: any LockStore, configuration: LockConfiguration = LockConfiguration()) {
         var configuration = configuration
-        configuration.logger = configuration.logger.escaping
+        configuration.logger = configuration.logger.forLibrary(clock: store.clock)
         configuration.wallClock = configuration.chosenWallClock ?? store.clock.wallClock
         self.store = store
         self.configuration = configuration

@@ -1,33 +1,29 @@
-import HeapModule
 import Synchronization
 
-/// Any number of timers on one clock, with one sleeping task at most.
+/// Any number of timers on one clock, with one sleeper at most.
 ///
 /// Timers that are due at the same time, or within their slack of it, are delivered together, so that their work can be
-/// batched. While no timer is set there is no task, except one that still sleeps for a timer that has been cancelled
+/// batched. While no timer is set there is no sleeper, except one that still sleeps for a timer that has been cancelled
 /// since: waking it would cost more, and most timers here are cancelled in time.
 package final class TimerQueue<Payload: Sendable>: Sendable {
-    /// Identifies a timer.
-    package struct Ticket: Hashable, Sendable {
-        fileprivate let number: UInt64
-    }
+    package typealias Ticket = TimerTicket
 
-    private struct Entry: Comparable {
-        let due: LeaseClock.Instant
-        let slack: Duration
-        let number: UInt64
+    private enum Sleep {
+        case task(Task<Void, Never>)
+        case timerThread(TimerTicket)
 
-        static func < (lhs: Entry, rhs: Entry) -> Bool {
-            (lhs.due, lhs.number) < (rhs.due, rhs.number)
+        func cancel() {
+            switch self {
+            case .task(let task): task.cancel()
+            case .timerThread(let ticket): TimerThread.shared.cancel(ticket)
+            }
         }
     }
 
     private struct State {
-        var heap = Heap<Entry>()
-        /// The payloads of timers that are not cancelled; heap entries without a payload here have been cancelled.
-        var payloads: [UInt64: Payload] = [:]
-        var nextNumber: UInt64 = 0
-        var sleeper: (number: UInt64, task: Task<Void, Never>, due: LeaseClock.Instant)?
+        var timers = TimerTable<Payload>()
+        var sleeper: (number: UInt64, sleep: Sleep, due: LeaseClock.Instant)?
+        var lastSleeper: UInt64 = 0
         var deliver: (@Sendable ([Payload]) -> Void)?
         var isClosed = false
         var stopsWhenEmpty = false
@@ -36,6 +32,7 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
 
     private let clock: LeaseClock
     private let executor: (any TaskExecutor)?
+    private let usesTimerThread: Bool
     private let state = Mutex(State())
 
     /// Makes an empty queue.
@@ -43,19 +40,23 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
     /// - Parameters:
     ///   - clock: The clock of the timers.
     ///   - executor: Where they are delivered; anywhere if `nil`.
+    ///   - prefersTimerThread: Whether to deliver on the timer thread instead, unless the clock is injected. No
+    ///     executor can delay that, but the receiver must never block.
     ///   - receiver: As for ``deliver(to:)``, if it is known already.
     package init(
         clock: LeaseClock,
         executor: (any TaskExecutor)? = nil,
+        prefersTimerThread: Bool = false,
         deliveringTo receiver: (@Sendable ([Payload]) -> Void)? = nil
     ) {
         self.clock = clock
         self.executor = executor
+        usesTimerThread = prefersTimerThread && clock.isContinuous
         if let receiver { deliver(to: receiver) }
     }
 
     deinit {
-        state.withLock { $0.sleeper?.task.cancel() }
+        state.withLock { $0.sleeper?.sleep.cancel() }
     }
 
     /// Sets the receiver of the payloads of due timers, in their order. To be called once, before any timer.
@@ -67,13 +68,11 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
     @discardableResult
     package func schedule(_ payload: Payload, at due: LeaseClock.Instant, slack: Duration = .zero) -> Ticket {
         state.withLock { state in
-            let number = state.nextNumber
-            state.nextNumber += 1
-            guard !state.isClosed else { return Ticket(number: number) }
-            state.payloads[number] = payload
-            state.heap.insert(Entry(due: due, slack: slack, number: number))
+            let ticket = state.timers.makeTicket()
+            guard !state.isClosed else { return ticket }
+            state.timers.insert(payload, as: ticket, at: due, slack: slack)
             sleepIfNeeded(&state)
-            return Ticket(number: number)
+            return ticket
         }
     }
 
@@ -81,17 +80,16 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
     package func cancel(_ ticket: Ticket?) {
         guard let ticket else { return }
         state.withLock { state in
-            guard state.payloads.removeValue(forKey: ticket.number) != nil else { return }
-            compactIfNeeded(&state)
-            if state.stopsWhenEmpty, state.payloads.isEmpty { state.sleeper.take()?.task.cancel() }
+            guard state.timers.remove(ticket) != nil else { return }
+            if state.stopsWhenEmpty, state.timers.isEmpty { state.sleeper.take()?.sleep.cancel() }
         }
     }
 
-    /// From now on no task sleeps while no timer is set.
+    /// From now on there is no sleeper while no timer is set.
     func stopWhenEmpty() {
         state.withLock { state in
             state.stopsWhenEmpty = true
-            if state.payloads.isEmpty { state.sleeper.take()?.task.cancel() }
+            if state.timers.isEmpty { state.sleeper.take()?.sleep.cancel() }
         }
     }
 
@@ -100,19 +98,18 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
         state.withLock { state in
             state.isClosed = true
             state.deliver = nil
-            state.payloads = [:]
-            state.heap = Heap()
-            state.sleeper.take()?.task.cancel()
+            state.timers = TimerTable()
+            state.sleeper.take()?.sleep.cancel()
         }
     }
 
     /// How many timers are kept, including cancelled ones that have not been dropped yet.
-    var entryCount: Int { state.withLock { $0.heap.count } }
+    var entryCount: Int { state.withLock { $0.timers.entryCount } }
 
     /// Whether payloads are being delivered at this moment.
     var isDelivering: Bool { state.withLock { $0.deliveries > 0 } }
 
-    /// The end of the present sleep; `nil` if no task sleeps.
+    /// The end of the present sleep; `nil` if there is no sleeper.
     var sleepsUntil: LeaseClock.Instant? { state.withLock { $0.sleeper?.due } }
 
     private func wake(_ sleeper: UInt64) {
@@ -120,14 +117,7 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
         let (due, deliver) = state.withLock { state in
             // A sleeper that was cancelled too late must not clear its successor.
             if state.sleeper?.number == sleeper { state.sleeper = nil }
-            var due: [Payload] = []
-            while let first = state.heap.min {
-                // A cancelled timer must not hide the timers behind it that are within their slack.
-                let isWanted = state.payloads[first.number] != nil
-                if isWanted, now < first.due.advanced(by: .zero - first.slack) { break }
-                state.heap.removeMin()
-                if let payload = state.payloads.removeValue(forKey: first.number) { due.append(payload) }
-            }
+            let due = state.timers.takeDue(at: now)
             // Before anything is delivered: a slow receiver must not hold up the next timer.
             sleepIfNeeded(&state)
             state.deliveries += 1
@@ -137,29 +127,27 @@ package final class TimerQueue<Payload: Sendable>: Sendable {
         state.withLock { $0.deliveries -= 1 }
     }
 
-    /// Makes sure that a task sleeps until the first timer that is not cancelled.
+    /// Makes sure that there is a sleeper for the first timer.
     private func sleepIfNeeded(_ state: inout State) {
-        while let first = state.heap.min, state.payloads[first.number] == nil { state.heap.removeMin() }
-        guard let first = state.heap.min else { return }
+        guard let due = state.timers.nextDue() else { return }
         if let sleeper = state.sleeper {
-            guard first.due < sleeper.due else { return }
-            sleeper.task.cancel()
+            guard due < sleeper.due else { return }
+            sleeper.sleep.cancel()
         }
-        let clock = clock
-        let number = state.nextNumber
-        state.nextNumber += 1
-        // Detached: the sleeper outlives the task that set the timer, and does not inherit its task-local values and
-        // priority.
-        let task = Task.detached(executorPreference: executor, priority: .high) { [weak self] in
-            guard (try? await clock.sleep(until: first.due)) != nil else { return }
-            self?.wake(number)
-        }
-        state.sleeper = (number, task, first.due)
+        state.lastSleeper += 1
+        let number = state.lastSleeper
+        let sleep = startSleep(until: due) { [weak self] in self?.wake(number) }
+        state.sleeper = (number, sleep, due)
     }
 
-    /// Drops cancelled entries once they are the larger part.
-    private func compactIfNeeded(_ state: inout State) {
-        guard state.heap.count > 64, state.heap.count > 2 * state.payloads.count else { return }
-        state.heap = Heap(state.heap.unordered.filter { state.payloads[$0.number] != nil })
+    private func startSleep(until due: LeaseClock.Instant, then wake: @escaping @Sendable () -> Void) -> Sleep {
+        if usesTimerThread, let ticket = TimerThread.shared.schedule(at: due, wake) { return .timerThread(ticket) }
+        // Detached: the sleeper outlives the task that set the timer, and does not inherit its task-local values and
+        // priority.
+        let task = Task.detached(executorPreference: executor, priority: .high) { [clock] in
+            guard (try? await clock.sleep(until: due)) != nil else { return }
+            wake()
+        }
+        return .task(task)
     }
 }

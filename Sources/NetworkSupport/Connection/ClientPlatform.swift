@@ -30,7 +30,7 @@ package struct ClientPlatform: Sendable {
     ) {
         self.clock = clock
         self.random = random
-        self.logger = logger.escaping
+        self.logger = logger.forLibrary(clock: clock)
         self.executor = executor
         self.dialer = dialer
         self.resolver = resolver

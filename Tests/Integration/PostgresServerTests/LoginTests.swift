@@ -99,6 +99,7 @@ import Testing
                 logger: Logger(label: "test") { _ in log }
             )
             _ = try await closing(LockService(store)) { try await $0.list() }
+            await waitForLogMessages()
             #expect(log.entries.count { $0.level == .warning && "\($0.message)".contains("without TLS") } == 1)
         }
     }

@@ -68,6 +68,7 @@ import Testing
                 }
                 store.checks.checkAll()
                 try await waitUntil("the loss") { holder.loss == .removed }
+                await waitForLogMessages()
                 #expect(log.entries.count { "\($0.message)".contains("--exclude-schema=dlock") } == 1)
                 #expect(try await services[0].forceRelease("a").count == 1)
                 try await waiter.turn(after: holder)

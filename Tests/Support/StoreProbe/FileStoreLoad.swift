@@ -27,7 +27,8 @@ enum FileStoreLoad {
 
     /// Two sessions that contend for a lock, one of which is closed and opened again now and then.
     static func leaks(_ directory: String, _ name: LockName, _ count: Int) async throws {
-        // Whatever is made only once, such as the threads of the pool.
+        // Whatever is made only once, such as the threads of the pool, and the descriptor of the timer thread.
+        try await LeaseClock.continuous.sleep(for: .zero)
         try await contend(directory, name, 3)
         let before = try await settledCounts()
         try await contend(directory, name, count)

@@ -9,13 +9,13 @@ from svg import WIDTH, Picture
 ROWS = (
     (("dlock", "the program"),),
     (("DLockCommands", "the command line, as a library"),),
-    (("LockStores", "all stores behind one URL"), ("CDLockChild", "from fork to exec; the guard"), ("CDLockExecutor", "threads")),
+    (("LockStores", "all stores behind one URL"), ("CDLockChild", "from fork to exec; the guard"), ("CDLockExecutor", "tasks")),
     (("RedisLocks", "Redis, Valkey"), ("ZooKeeperLocks", "ensembles"), ("PostgresLocks", "PostgreSQL"), ("KubernetesLocks", "Leases")),
     (("CRedisScripts", "the Lua, embedded"), ("CPostgresSchema", "the SQL, embedded")),
     (("NetworkSupport", "URLs, TLS, connections"), ("HistoryChecking", "what users saw")),
     (("DistributedLocksTesting", "time, faults, simulation"), ("FileLocks", "former home of the file store")),
     (("DistributedLocks", "locks, leases, elections; the stores of one process and of one machine"),),
-    (("SystemCLibrary", "Glibc, Musl or Darwin"),),
+    (("SystemCLibrary", "Glibc, Musl or Darwin"), ("CDLockThreads", "threads, alarms")),
 )
 HEIGHT, GAP = 42, 8
 

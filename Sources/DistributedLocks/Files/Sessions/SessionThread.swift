@@ -1,5 +1,4 @@
 import Synchronization
-import SystemCLibrary
 
 /// Starts and ends the one thread of a session.
 ///
@@ -65,51 +64,23 @@ final class SessionThread: Sendable {
     }
 
     private func start(_ session: FileSession) throws(LockError) {
-        var attributes = pthread_attr_t()
-        pthread_attr_init(&attributes)
-        defer { pthread_attr_destroy(&attributes) }
-        pthread_attr_setdetachstate(&attributes, Int32(PTHREAD_CREATE_DETACHED))
+        // The closure must not keep the session alive.
         let reference = Unmanaged.passRetained(session)
-        let result = Self.create(&attributes, reference.toOpaque())
+        let result = BlockingThread.start(name: Self.name) { [hasEnded] in
+            Self.runLoop(of: reference.takeRetainedValue())
+            // Last, so that the session's files are closed when ``SessionThread/join()`` returns.
+            hasEnded.open(())
+        }
         guard result != 0 else { return }
         reference.release()
         phase.withLock { $0 = .notStarted }
         throw LockError(PlatformErrno(code: result), trying: "start a thread for", store: label)
     }
 
-    private static func create(_ attributes: inout pthread_attr_t, _ session: UnsafeMutableRawPointer) -> Int32 {
-        #if canImport(Darwin) || canImport(Musl)
-            var thread: pthread_t?
-        #else
-            var thread = pthread_t()
-        #endif
-        return pthread_create(&thread, &attributes, { SessionThread.main($0) }, session)
-    }
-
     /// Runs the loop until the session ends, and releases the session.
     @inline(never)
-    private static func runLoop(of session: consuming FileSession) -> SessionThread {
-        let thread = session.thread
+    private static func runLoop(of session: consuming FileSession) {
         var loop = SessionLoop(session)
         loop.run()
-        return thread
-    }
-
-    private static func main(_ argument: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? {
-        guard let argument else { return nil }
-        // Signals are for the program's own threads.
-        var signals = sigset_t()
-        sigfillset(&signals)
-        pthread_sigmask(SIG_SETMASK, &signals, nil)
-        #if canImport(Darwin)
-            pthread_setname_np(name)
-        #else
-            // Not `pthread_setname_np`, which the C library's module does not export to Swift.
-            try? Descriptor.open("/proc/thread-self/comm", O_WRONLY).write(Array(name.utf8))
-        #endif
-        let thread = runLoop(of: Unmanaged<FileSession>.fromOpaque(argument).takeRetainedValue())
-        // Last, so that the session's files are closed when ``SessionThread/join()`` returns.
-        thread.hasEnded.open(())
-        return nil
     }
 }

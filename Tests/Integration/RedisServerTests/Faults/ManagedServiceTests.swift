@@ -84,6 +84,7 @@ import Testing
                 for reader in readers { _ = try await scene.stores[1].release(reader.claim) }
             }
         }
+        await waitForLogMessages()
         #expect(log.all.count { $0.contains("refuses PUBLISH in scripts") } == 1)
     }
 

@@ -145,6 +145,7 @@ import Testing
                     try await waitUntil("a list", within: .seconds(60)) {
                         (try? await client.list())?.map(\.name.text) == ["other"]
                     }
+                    await waitForLogMessages()
                     #expect(log.all.contains("Cannot read a lock"))
                     try await waitUntil("the warning", within: .seconds(60)) {
                         log.all.contains { $0.hasPrefix("waiting for the store") && $0.contains("is being moved") }

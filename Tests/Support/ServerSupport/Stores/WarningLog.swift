@@ -1,6 +1,8 @@
 import Logging
 import TestSupport
 
+@testable import DistributedLocks
+
 /// The warnings of a store.
 struct WarningLog: LogHandler {
     private let messages = Shared<[String]>([])
@@ -16,6 +18,11 @@ struct WarningLog: LogHandler {
     }
 
     func log(event: LogEvent) { messages.withLock { $0.append("\(event.message)") } }
+}
+
+/// Waits until the library has passed all its messages to their handlers.
+package func waitForLogMessages() async {
+    try? await LogThread.shared.drained?.value()
 }
 
 extension Logger {

@@ -1,0 +1,37 @@
+#ifndef CDLOCKTHREADS_H
+#define CDLOCKTHREADS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/// Starts a detached thread. It blocks all signals but those of a crash: signals are for the program's own threads.
+///
+/// @return 0, or an `errno` value.
+int dlock_thread_create(void *(*body)(void *), void *context);
+
+/// Names the calling thread, with at most 15 bytes.
+void dlock_thread_set_name(const char *name);
+
+/// Nanoseconds on the clock behind Swift's `ContinuousClock`, which keeps counting while the machine is suspended.
+int64_t dlock_continuous_time(void);
+
+/// A one-shot alarm. One thread waits for it, and any thread may set it.
+typedef uintptr_t dlock_alarm;
+
+/// Makes an alarm that is not set.
+///
+/// @param prefers_timerfd Without a timerfd the alarm uses a condition variable. It is then up to a second late after the
+///                        machine has been suspended.
+/// @return 0 if there is no memory.
+dlock_alarm dlock_alarm_make(bool prefers_timerfd);
+
+/// Frees an alarm that no thread uses.
+void dlock_alarm_free(dlock_alarm alarm);
+
+/// Sets an alarm to a `dlock_continuous_time`, which may have passed. It replaces the time that was set before.
+void dlock_alarm_set(dlock_alarm alarm, int64_t time);
+
+/// Blocks until an alarm is due, and clears it. It may also return early.
+void dlock_alarm_wait(dlock_alarm alarm);
+
+#endif

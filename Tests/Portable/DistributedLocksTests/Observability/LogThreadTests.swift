@@ -1,0 +1,97 @@
+import Dispatch
+import DistributedLocksTesting
+import Logging
+import ServiceContextModule
+import SystemCLibrary
+import Testing
+
+@testable import DistributedLocks
+
+@Suite(.timeLimit(.minutes(2))) struct LogThreadTests {
+    private struct Handler: LogHandler {
+        let receive: @Sendable (LogEvent) -> Void
+        var logLevel = Logger.Level.debug
+        var metadata = Logger.Metadata()
+        var metadataProvider: Logger.MetadataProvider?
+
+        subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+            get { metadata[key] }
+            set { metadata[key] = newValue }
+        }
+
+        func log(event: LogEvent) { receive(event) }
+    }
+
+    private enum TraceKey: ServiceContextKey {
+        typealias Value = String
+    }
+
+    @TaskLocal private static var request = "none"
+
+    private let thread = LogThread(capacity: 8)
+    private let events = Recorder<LogEvent>()
+
+    private func logger(provider: Logger.MetadataProvider? = nil, _ receive: @escaping @Sendable (LogEvent) -> Void)
+        -> Logger
+    {
+        Logger(label: "test") { _ in Handler(receive: receive, metadataProvider: provider) }
+    }
+
+    @Test func `Behind a blocked handler messages wait in order, up to a limit, and the rest is counted`() async throws
+    {
+        let isBlocked = Latch<Void>()
+        let unblock = DispatchSemaphore(value: 0)
+        let blocking = logger { _ in
+            isBlocked.open(())
+            _ = unblock.wait(timeout: .now() + 60)
+        }
+        blocking.escaping(on: thread).warning("first")
+        try await isBlocked.value()
+
+        let log = logger { events.add($0) }.escaping(on: thread)
+        for number in 0..<100 { log.debug("\(number)") }
+        for number in 0..<3 { log.warning("warning \(number)") }
+        thread.flush()
+        #expect(events.count == 0)
+        unblock.signal()
+        try await thread.drained?.value()
+        log.debug("later")
+        try await thread.drained?.value()
+
+        let report = "Log messages were dropped, since a log handler was too slow"
+        #expect(events.all.map(\.message.description) == ["0", "1", "2", "3", "4", "5", report, "warning 0", "later"])
+        #expect(events.all.compactMap { $0.metadata?["lock.count"] } == ["96"])
+    }
+
+    @Test func `A message keeps the provided metadata and the service context of its task`() async throws {
+        let traces = Recorder<String?>()
+        let provider = Logger.MetadataProvider { ["request": "\(Self.request)", "key": "provided"] }
+        let log = logger(provider: provider) { event in
+            events.add(event)
+            traces.add(ServiceContext.current?[TraceKey.self])
+        }
+        var context = ServiceContext.topLevel
+        context[TraceKey.self] = "trace"
+        Self.$request.withValue("42") {
+            ServiceContext.$current.withValue(context) {
+                log.escaping(on: thread).warning("text", metadata: ["key": "explicit"])
+            }
+        }
+        try await thread.drained?.value()
+        #expect(events.all.map(\.metadata) == [["request": "42", "key": "explicit"]])
+        #expect(traces.all == ["trace"])
+    }
+
+    @Test func `Closing a service waits for its messages`() async throws {
+        var configuration = LockConfiguration()
+        configuration.cleanupTimeout = .seconds(60)
+        configuration.logger = logger { event in
+            usleep(100_000)
+            events.add(event)
+        }
+        let service = LockService(MemoryStore(), configuration: configuration)
+        try await service.lock("a").acquire().release()
+        await service.close()
+        #expect(events.all.map(\.message) == ["The lease was released"])
+    }
+}
