@@ -90,10 +90,13 @@ public struct Election: Sendable {
         under lease: Lease
     ) async throws -> Result? {
         do {
-            return try await ScopedHold(leases: [lease], argument: Leadership(lease: lease)).run { leadership in
+            return try await ScopedHold(lease).run { lease in
+                let leadership = Leadership(lease: lease)
                 do {
                     let result = try await body(leadership)
                     return leadership.hasResigned ? nil : result
+                } catch is CancellationError where leadership.hasResigned {
+                    return nil
                 } catch  where leadership.hasResigned {
                     log(error, "The body of a leader that has resigned failed")
                     return nil

@@ -2,6 +2,18 @@
 public struct Leadership: Sendable {
     /// The lease of the election's lock, for its deadline and its changes.
     public let lease: Lease
+    private let bodyTask: Int?
+
+    /// To be called in the task of the body.
+    init(lease: Lease) {
+        self.lease = lease
+        bodyTask = Self.currentTask
+    }
+
+    /// Identifies the calling task. A task-local value would not do, since other tasks inherit it.
+    private static var currentTask: Int? {
+        withUnsafeCurrentTask { $0?.hashValue }
+    }
 
     /// The number of the term, higher than that of every earlier leader. Send it with each command of the leader, and
     /// reject commands of an older term.
@@ -12,9 +24,19 @@ public struct Leadership: Sendable {
     /// - Throws: ``LockError/lost(_:_:)``, or ``LockError/released(_:)`` after ``resign()``.
     public func checkLeading() throws(LockError) { try lease.checkHeld() }
 
-    /// Resigns, so that the next candidate leads. The body should end soon; this process then campaigns again, behind
-    /// the others.
-    public func resign() async { await lease.release() }
+    /// Resigns, so that the next candidate leads. When the body has returned, this process campaigns again, behind the
+    /// others.
+    ///
+    /// In the body's own task, it releases the lock at once; the body must not act as the leader afterwards. From any
+    /// other task, also one that the body has started, it cancels the body and returns at once. The next candidate
+    /// leads when the body has returned.
+    public func resign() async {
+        if Self.currentTask == bodyTask {
+            await lease.release()
+        } else {
+            lease.resign()
+        }
+    }
 
     var hasResigned: Bool { lease.state == .released }
 }

@@ -9,7 +9,7 @@
 ///    │        ──▶ lingering ── holdAtLeast reached ── give back ─────────────────▶ ended
 ///    ├── release or close, holdAtLeast not reached, the store can keep it
 ///    │        ── give back later ────────────────────────────────────────────────▶ ended
-///    ├── close · deadline · failed detach, while a body runs
+///    ├── close · resign · deadline · failed detach, while a body runs
 ///    │        ──▶ stopping ── the last body returns · holdAtMost ── give back ───▶ ended
 ///    └── release · close · deadline · holdAtMost · refused · store reports loss · detach ──▶ ended
 /// ```
@@ -20,7 +20,7 @@
 ///   renewals go on. Stores that can keep a claim by themselves are asked to do that instead, and the life ends at
 ///   once.
 /// - *stopping*: the lease has ended for its user, but a body has not returned yet. So the claim is not given back.
-///   Only after a close do the renewals go on.
+///   Only after a close or a resignation do the renewals go on.
 /// - *ended*: for one reason, for good. A renewal that is confirmed afterwards changes nothing.
 ///
 /// A lease that has not been handed to a user yet is given back at once, without regard to `holdAtLeast`.
@@ -71,6 +71,8 @@ struct LeaseMachine: ~Copyable, Sendable {
     private let latestEnd: LeaseClock.Instant?
     /// Whether a user has got the lease, and may rely on it.
     private(set) var isHandedOut = false
+    /// Whether ``resign(at:)`` has ended the lease.
+    private(set) var hasResigned = false
     /// How many bodies run under the lease: more than one if the lock is re-entrant.
     private(set) var bodies = 0
 
@@ -130,11 +132,21 @@ struct LeaseMachine: ~Copyable, Sendable {
         if case .lingering = phase { true } else { false }
     }
 
+    /// Whether the lease has ended for its user, and the claim is kept for a body that has not returned.
+    var isStopping: Bool {
+        if case .stopping = phase { true } else { false }
+    }
+
+    /// Whether the lease has ended in a way that cancels its bodies.
+    @inline(always) var cancelsBodies: Bool {
+        if case .lost = finalState { true } else { hasResigned }
+    }
+
     /// Whether nothing is renewed any more.
     var hasEnded: Bool {
         switch phase {
         case .ended: true
-        case .stopping(let state): state != .lost(.closed)
+        case .stopping(let state): state != .lost(.closed) && !hasResigned
         case .live, .lingering: false
         }
     }
@@ -245,6 +257,15 @@ struct LeaseMachine: ~Copyable, Sendable {
         guard let earliestEnd, now < earliestEnd, isHandedOut else { return finish(.released) }
         if storeKeeps { return finish(.released, by: .giveBackLater) }
         phase = .lingering(until: earliestEnd)
+        return late.union(.announce)
+    }
+
+    /// Another task ends the lease of a running body. The claim is given back when the last body has returned.
+    mutating func resign(at now: LeaseClock.Instant) -> Effects {
+        let late = clockReached(now)
+        guard case .live = phase, bodies > 0 else { return late }
+        hasResigned = true
+        phase = .stopping(.released)
         return late.union(.announce)
     }
 

@@ -106,8 +106,9 @@ final class LeaseRecord: Sendable {
     /// The result of a release that has begun with `change`, if there is nothing to wait for.
     func result(after change: Change) -> Lease.ReleaseResult? {
         if case .lost(let reason) = change.state { return .alreadyLost(reason) }
-        // A lease that is still valid is kept for another body.
-        return change.isLingering || change.state.isValid ? .deferred : result
+        // A lease that is still valid, or is stopping, is kept for another body.
+        if change.isLingering || change.state.isValid { return .deferred }
+        return inner.withLock { $0.machine.isStopping ? .deferred : $0.result }
     }
 
     /// The error of the last renewal; `nil` if that was confirmed.
@@ -181,6 +182,7 @@ final class LeaseRecord: Sendable {
     ) -> Change {
         var observers: [Observer]?
         var cancelBody: (@Sendable () -> Void)?
+        var cancelsBody = false
         let change = inner.withLock { inner in
             let now = clock.now
             let effects = event(&inner.machine, now)
@@ -196,6 +198,7 @@ final class LeaseRecord: Sendable {
             guard effects.contains(.announce) else { return change }
             if !change.state.isValid {
                 cancelBody = inner.cancelBody
+                cancelsBody = inner.machine.cancelsBodies
                 inner.cancelBody = nil
             }
             guard !inner.observers.isEmpty else { return change }
@@ -203,7 +206,7 @@ final class LeaseRecord: Sendable {
             if !change.state.isValid { inner.observers = [] }
             return change
         }
-        if case .lost = change.state { cancelBody?() }
+        if cancelsBody { cancelBody?() }
         guard let observers else { return change }
         for observer in observers { observer.call(change.state) }
         return change
@@ -287,15 +290,17 @@ extension LeaseRecord {
         }
     }
 
-    /// Calls `cancel` when the loss of the lease is announced; at once if it has been.
-    func cancelOnLoss(_ cancel: @escaping @Sendable () -> Void) {
-        let state = inner.withLock { inner in
-            let state = inner.machine.finalState
-            if state == nil { inner.cancelBody = cancel }
-            return state
+    /// Calls `cancel` when a loss or a resignation is announced; at once if it has been.
+    func onBodyCancellation(_ cancel: @escaping @Sendable () -> Void) {
+        let isCancelled = inner.withLock { inner in
+            guard inner.machine.finalState == nil else { return inner.machine.cancelsBodies }
+            inner.cancelBody = cancel
+            return false
         }
-        if case .lost = state { cancel() }
+        if isCancelled { cancel() }
     }
+
+    var hasResigned: Bool { inner.withLock { $0.machine.hasResigned } }
 
     /// A re-entrant body begins, if the lease is valid and covers `mode`. `onJoin` is called in the same step.
     func joinBody(in mode: LockMode, at now: LeaseClock.Instant, onJoin: () -> Void) -> Bool {

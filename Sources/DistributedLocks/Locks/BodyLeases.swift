@@ -17,8 +17,8 @@ struct BodyLeases: Sendable {
     ) async throws -> Result {
         for lease in own { lease.beginBody(form) }
         let task = start(work)
-        for lease in own { lease.record.cancelOnLoss { task.cancel() } }
-        let observations = covering.isEmpty ? [] : LeaseGroup(leases: covering).onLoss { _, _ in task.cancel() }
+        for lease in own { lease.record.onBodyCancellation { task.cancel() } }
+        let observations = covering.isEmpty ? [] : observeCovering { task.cancel() }
         defer { for observation in observations { observation.cancel() } }
         let value: Result
         do {
@@ -32,6 +32,10 @@ struct BodyLeases: Sendable {
         }
         if let loss = await release() { throw loss }
         return value
+    }
+
+    private func observeCovering(_ cancel: @escaping @Sendable () -> Void) -> [LossObservation] {
+        covering.flatMap { lease in [lease.onLoss { _ in cancel() }, lease.onResignation(cancel)] }
     }
 
     /// The task does not begin on the caller's thread: until the body first suspended, neither a loss nor the caller

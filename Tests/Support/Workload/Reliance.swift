@@ -27,7 +27,7 @@ struct Reliance {
         start = call.workload.now()
     }
 
-    /// Whether the store still has to keep all claims. Neither closing nor a failed detach ends that.
+    /// Whether the store still has to keep all claims. Closing, resigning and a failed detach do not end that.
     var isKept: Bool { claims.allSatisfy { isKept($0.lease) } }
 
     /// Reports that the work has relied on its claims until `time`.
@@ -50,7 +50,7 @@ struct Reliance {
         let state = lease.state(at: now)
         guard !state.isValid else { return true }
         let isInTime = lease.validUntil.map { now < $0 } ?? true
-        // A detach has failed.
+        // A detach has failed, or another task has resigned.
         guard state != .released else { return isInTime }
         guard state == .lost(.closed) else { return false }
         guard !isInTime else { return true }

@@ -94,9 +94,21 @@ extension WorkloadCall {
             return
         }
         try await election.lead { [self] leadership in
+            if idEnds(in: "258"), !hasWorked { return try await resignFromAnotherTask(leadership) }
             try await lastBody([leadership.lease])
             if draw(4) == 0 { await leadership.resign() }
         }
+    }
+
+    /// The body is cancelled, and relies on its lock while it stops.
+    private func resignFromAnotherTask(_ leadership: Leadership) async throws {
+        try await body([leadership.lease])
+        let reliance = Reliance(on: [leadership.lease], by: self)
+        await Task(executorPreference: workload.settings.executor) { await leadership.resign() }.value
+        if leadership.lease.state == .released, !Task.isCancelled {
+            violate("a resignation has not cancelled the body")
+        }
+        await ignoreCancellation(reliance)
     }
 
     private func runOnce() async throws {

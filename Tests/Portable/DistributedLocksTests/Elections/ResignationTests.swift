@@ -1,0 +1,125 @@
+import DistributedLocksTesting
+import Testing
+
+@testable import DistributedLocks
+
+/// `resign()` from another task than the body's.
+@Suite(.timeLimit(.minutes(2))) struct ResignationTests {
+    private let scene = ServiceScene()
+    private let terms = Recorder<Leadership>()
+    private let cancellations = Recorder<Bool>()
+    private let cleanup = Gate()
+
+    /// Notes its cancellation, but returns only when the gate opens.
+    private func slowWork() async throws {
+        await withTaskCancellationHandler {
+            await cleanup.pass()
+        } onCancel: {
+            cancellations.add(true)
+        }
+        try Task.checkCancellation()
+    }
+
+    /// Runs `body` in the first term. The second term ends the campaign, with the number of terms.
+    private func lead(_ body: @escaping @Sendable (Leadership) async throws -> Void) async throws
+        -> (campaign: Task<Int, any Error>, leadership: Leadership)
+    {
+        let election = try scene.service.election("a")
+        let campaign = Task {
+            try await election.lead { leadership in
+                terms.add(leadership)
+                if terms.count == 1 { try await body(leadership) }
+                return terms.count
+            }
+        }
+        await scene.clock.settle { terms.count == 1 }
+        return (campaign, try #require(terms.all.first))
+    }
+
+    @Test func `It cancels the body, whose lock is renewed until it returns`() async throws {
+        let (campaign, leadership) = try await lead { _ in try await slowWork() }
+        await leadership.resign()
+        await leadership.resign()
+        #expect(await scene.clock.settle { cancellations.count == 1 })
+        #expect(leadership.lease.state == .released)
+        #expect(throws: LockError.released(leadership.lease.name)) { try leadership.checkLeading() }
+
+        await scene.advance(to: 100)
+        #expect(scene.store.released.count == 0)
+        #expect(try #require(leadership.lease.validUntil) > .at(100))
+        cleanup.open()
+        #expect(try await campaign.value == 2)
+        #expect(scene.store.released.count == 2)
+        #expect(scene.warnings.isEmpty)
+    }
+
+    @Test func `A task that the body has started is another task`() async throws {
+        let (campaign, _) = try await lead { leadership in
+            await Task { await leadership.resign() }.value
+            #expect(Task.isCancelled)
+            #expect(scene.store.released.count == 0)
+        }
+        #expect(try await campaign.value == 2)
+    }
+
+    @Test func `The body's own task releases at once, and is not cancelled`() async throws {
+        let (campaign, _) = try await lead { leadership in
+            await leadership.resign()
+            #expect(!Task.isCancelled)
+            #expect(scene.store.released.count == 1)
+        }
+        #expect(try await campaign.value == 2)
+    }
+
+    @Test func `Closing after it does not take the lock from the body`() async throws {
+        let (campaign, leadership) = try await lead { _ in try await slowWork() }
+        await leadership.resign()
+        await scene.advance(until: Task { await scene.service.close() })
+        #expect(scene.store.released.count == 0)
+        cleanup.open()
+        await #expect(throws: LockError.closed(store: scene.store.label)) { try await campaign.value }
+        #expect(scene.store.released.count == 1)
+    }
+
+    @Test func `During closing it does not take the lock from the body`() async throws {
+        let (campaign, leadership) = try await lead { _ in try await slowWork() }
+        await scene.advance(until: Task { await scene.service.close() })
+        await leadership.resign()
+        await scene.settle()
+        #expect(scene.store.released.count == 0)
+        cleanup.open()
+        await #expect(throws: LockError.closed(store: scene.store.label)) { try await campaign.value }
+    }
+
+    @Test func `A campaign that is cancelled after it ends`() async throws {
+        let (campaign, leadership) = try await lead { _ in try await slowWork() }
+        await leadership.resign()
+        campaign.cancel()
+        cleanup.open()
+        await #expect(throws: CancellationError.self) { try await campaign.value }
+        #expect(scene.store.acquired.count == 1)
+        #expect(scene.store.released.count == 1)
+    }
+
+    @Test func `It also cancels a re-entrant body in a task that outlives the leader's`() async throws {
+        let lock = try scene.lock(options: LockOptions(reentrant: true))
+        let hasJoined = Gate()
+        let (campaign, leadership) = try await lead { _ in
+            Task {
+                try await lock.withLock { _ in
+                    hasJoined.open()
+                    try await slowWork()
+                }
+            }
+            try await Latch<Void>().value()
+        }
+        await hasJoined.pass()
+        await leadership.resign()
+        #expect(await scene.clock.settle { cancellations.count == 1 })
+        // The scripted store grants the second term at once.
+        #expect(try await campaign.value == 2)
+        #expect(leadership.lease.record.result == nil)
+        cleanup.open()
+        #expect(try await leadership.lease.record.released.value() == .released)
+    }
+}
