@@ -91,7 +91,8 @@ public struct Election: Sendable {
     ) async throws -> Result? {
         do {
             return try await ScopedHold(lease).run { lease in
-                let leadership = Leadership(lease: lease)
+                let leadership = Leadership(lease: lease, bodyTask: BodyTask())
+                defer { leadership.bodyTask.end() }
                 do {
                     let result = try await body(leadership)
                     return leadership.hasResigned ? nil : result

@@ -2,18 +2,7 @@
 public struct Leadership: Sendable {
     /// The lease of the election's lock, for its deadline and its changes.
     public let lease: Lease
-    private let bodyTask: Int?
-
-    /// To be called in the task of the body.
-    init(lease: Lease) {
-        self.lease = lease
-        bodyTask = Self.currentTask
-    }
-
-    /// Identifies the calling task. A task-local value would not do, since other tasks inherit it.
-    private static var currentTask: Int? {
-        withUnsafeCurrentTask { $0?.hashValue }
-    }
+    let bodyTask: BodyTask
 
     /// The number of the term, higher than that of every earlier leader. Send it with each command of the leader, and
     /// reject commands of an older term.
@@ -31,7 +20,7 @@ public struct Leadership: Sendable {
     /// other task, also one that the body has started, it cancels the body and returns at once. The next candidate
     /// leads when the body has returned.
     public func resign() async {
-        if Self.currentTask == bodyTask {
+        if bodyTask.isCurrent {
             await lease.release()
         } else {
             lease.resign()

@@ -21,13 +21,15 @@ struct HeldLeases: Sendable {
         leases.contains { $0.keeper.usage === usage && $0.record.hasBody }
     }
 
-    /// The loss of a lease of this task that keeps the name of `lock` until its body returns. A new request would wait
-    /// for itself: a session can outlive the deadline of its leases.
-    func blockingLoss(_ lock: DistributedLock) -> LockError? {
+    /// The end of a lease of this task that keeps the name of `lock` until its body returns. A new request would wait
+    /// for itself: a resigned lease is still renewed, and a session can outlive the deadline of its leases.
+    func blockingEnd(_ lock: DistributedLock) -> LockError? {
         let keeper = lock.service.keeper
+        let sameName = leases.filter { $0.keeper === keeper && $0.name == lock.name }
+        let kept = sameName.filter { $0.record.result == nil && $0.record.hasBody }
+        if kept.contains(where: \.record.hasResigned) { return .released(lock.name) }
         guard case .session = keeper.capabilities.lifetime else { return nil }
-        let kept = leases.filter { $0.keeper === keeper && $0.name == lock.name && $0.record.result == nil }
-        return LeaseGroup(leases: kept.filter(\.record.hasBody)).lossError
+        return LeaseGroup(leases: kept).lossError
     }
 
     /// Begins a re-entrant body under the lease that covers `lock`; it has to end in ``Lease/endBody()``.

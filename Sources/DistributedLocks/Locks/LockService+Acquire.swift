@@ -19,7 +19,7 @@ extension LockService {
         let start = keeper.clock.now
         if turns.hasEnded(at: start) { await turns.pass(at: start, on: store.clock) }
         let held = HeldLeases.current
-        if !held.isEmpty, let loss = held.blockingLoss(lock) { throw loss }
+        if !held.isEmpty, let error = held.blockingEnd(lock) { throw error }
         let mayDeadlock = (!held.isEmpty || !configuration.outerHolds.isEmpty) && waitLimit != .none
         let owner = newOwner(inside: held)
         let watch = mayDeadlock ? DeadlockWatch(lock, as: owner, holding: held) : nil

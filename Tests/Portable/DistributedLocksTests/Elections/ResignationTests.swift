@@ -62,6 +62,16 @@ import Testing
         #expect(try await campaign.value == 2)
     }
 
+    @Test func `A cleanup that asks for the same name does not wait for itself`() async throws {
+        let lock = try scene.lock(options: LockOptions(reentrant: true))
+        let (campaign, _) = try await lead { leadership in
+            await Task { await leadership.resign() }.value
+            let cleanup = Task { try await lock.withLock { _ in } }
+            await #expect(throws: LockError.released(lock.name)) { try await cleanup.value }
+        }
+        #expect(try await campaign.value == 2)
+    }
+
     @Test func `The body's own task releases at once, and is not cancelled`() async throws {
         let (campaign, _) = try await lead { leadership in
             await leadership.resign()
@@ -118,6 +128,7 @@ import Testing
         #expect(await scene.clock.settle { cancellations.count == 1 })
         // The scripted store grants the second term at once.
         #expect(try await campaign.value == 2)
+        for _ in 0..<10 { await Task { await leadership.resign() }.value }
         #expect(leadership.lease.record.result == nil)
         cleanup.open()
         #expect(try await leadership.lease.record.released.value() == .released)
