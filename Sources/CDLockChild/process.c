@@ -96,19 +96,6 @@ const char *const *dlock_environment(void) {
     return (const char *const *)environ;
 }
 
-int dlock_thread_start(void *(*body)(void *), void *context) {
-    pthread_attr_t attributes;
-    int error = pthread_attr_init(&attributes);
-    if (error != 0) {
-        return error;
-    }
-    pthread_t thread;
-    pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-    error = pthread_create(&thread, &attributes, body, context);
-    pthread_attr_destroy(&attributes);
-    return error;
-}
-
 bool dlock_terminal_size(int terminal, int *columns, int *rows) {
     struct winsize size;
     if (ioctl(terminal, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) {

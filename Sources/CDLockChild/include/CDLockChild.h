@@ -81,11 +81,6 @@ uint32_t dlock_built_commit(void);
 /// Dies of `signal`, whose default action has to be to end the process, without a core dump.
 void dlock_signal_reraise(int signal);
 
-/// Starts a detached thread that calls `body(context)` and drops the result.
-///
-/// @return 0, or an `errno` value; `body` is not called then.
-int dlock_thread_start(void *(*body)(void *), void *context);
-
 // MARK: Terminal
 
 /// The size of a terminal in characters; `false` if `terminal` is none, or its width is unknown.
