@@ -30,8 +30,8 @@
 /// How long after `terminate_at` the guard asks the group to end. A parent that is not stopped has done so before.
 static const int64_t terminate_delay = 250 * 1000 * 1000;
 
-/// How often the guard looks for orphans of a command that has been asked to end.
-static const int64_t orphan_interval = 50 * 1000 * 1000;
+/// How often the guard checks the processes of a command that has been asked to end.
+static const int64_t follow_up_interval = 50 * 1000 * 1000;
 
 // MARK: The guard's own process
 
@@ -77,18 +77,16 @@ struct watch {
     bool has_killed;
 };
 
-/// Passes TERM on to the orphans of a command that has got it, and returns when to look again. The parent does that only after the
-/// command itself has ended, and not while it is stopped.
-static int64_t ask_orphans(struct work work) {
+/// Follows up on TERM, and returns when to check again.
+static int64_t follow_up(struct work work) {
     if (!atomic_load(&work.record->is_ending)) {
         return INT64_MAX;
     }
-    // An inner `dlock` asks its own processes, and a second TERM means "at once" to many programs.
-    if (dlock_work_has_inner_guard(work)) {
-        return dlock_clock() + orphan_interval;
-    }
-    bool has_others = dlock_work_ask_orphans(work);
-    return has_others ? dlock_clock() + orphan_interval : INT64_MAX;
+    bool may_stop_again = dlock_work_continue_paused(work);
+    // Otherwise orphans are asked when the command has ended: it may be asking them itself.
+    bool expects_kill = atomic_load(&work.record->expects_kill);
+    bool may_be_orphaned = expects_kill && dlock_work_ask_orphans(work);
+    return may_stop_again || may_be_orphaned ? dlock_clock() + follow_up_interval : INT64_MAX;
 }
 
 /// Does what is due, and returns when the next thing is.
@@ -105,13 +103,14 @@ static int64_t enforce(struct watch *watch) {
     }
     if (!watch->has_killed && !watch->has_terminated && terminate_at <= now) {
         watch->has_terminated = true;
+        atomic_store(&watch->work.record->expects_kill, true);
         dlock_work_terminate(watch->work, kill_at);
     }
     if (watch->has_killed) {
         return INT64_MAX;
     }
     int64_t next = watch->has_terminated || kill_at < terminate_at ? kill_at : terminate_at;
-    int64_t next_look = ask_orphans(watch->work);
+    int64_t next_look = follow_up(watch->work);
     return next_look < next ? next_look : next;
 }
 

@@ -120,6 +120,10 @@ void dlock_child_signal(const struct dlock_child *child, bool is_reaped, int sig
     }
 }
 
+void dlock_child_expect_kill(const struct dlock_child *child) {
+    atomic_store(&work_of(child).record->expects_kill, true);
+}
+
 void dlock_child_ask_group(const struct dlock_child *child) {
     struct process_group group = work_of(child).group;
     dlock_group_signal(group, SIGTERM);

@@ -19,8 +19,9 @@
 /// How often to look again while each look finds more: a command that forks faster than this is killed as far as it was seen.
 enum { most_looks = 100 };
 
-/// How long to wait for the members of the group to stop, in nanoseconds: one may be stuck in the kernel.
-static const int64_t longest_stop = 500 * 1000 * 1000;
+/// How long to wait for the members of the group to stop, in nanoseconds: one may be stuck in the kernel. It is less than the
+/// delay after which the guard would send a second TERM.
+static const int64_t longest_stop = 200 * 1000 * 1000;
 
 enum { most_workers = sizeof ((struct work_record *)0)->workers / sizeof(struct worker) };
 
@@ -46,6 +47,7 @@ static void add(struct work_record *record, const struct process_view *view) {
     if (place < most_workers) {
         struct worker *worker = &record->workers[place];
         worker->start = view->start;
+        worker->parent = view->parent;
         atomic_store(&worker->is_guard, view->is_guard);
         atomic_store(&worker->number, view->number);
     }
@@ -232,6 +234,34 @@ void dlock_work_signal_rest(struct work work, int signal_number) {
     close(proc);
 }
 
+/// Whether a process has started a guard that still lives.
+static bool has_guard(int proc, struct work_record *record, pid_t number) {
+    for (uint32_t i = 0; i < count_of(record); i++) {
+        struct worker *worker = &record->workers[i];
+        struct process_view view;
+        if (atomic_load(&worker->is_guard) && worker->parent == number && lives(proc, worker, &view)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Whether an entry descends from an inner `dlock` that still guards its command. Its ancestors come before it in the record.
+static bool belongs_to_inner_dlock(int proc, struct work_record *record, uint32_t index) {
+    pid_t ancestor = record->workers[index].parent;
+    for (uint32_t i = index; i > 0; i--) {
+        struct worker *worker = &record->workers[i - 1];
+        if (atomic_load(&worker->number) != ancestor) {
+            continue;
+        }
+        if (has_guard(proc, record, ancestor)) {
+            return true;
+        }
+        ancestor = worker->parent;
+    }
+    return false;
+}
+
 /// Asks the orphans that this process has stopped.
 static void ask_stopped_orphans(int proc, struct work work) {
     pid_t self = getpid();
@@ -257,7 +287,7 @@ bool dlock_work_ask_orphans(struct work work) {
         if (asker != not_asked || !is_outside(proc, work, worker, &view) || view.is_guard) {
             continue;
         }
-        if (has_parent_at_work(proc, work.record, view.parent)) {
+        if (has_parent_at_work(proc, work.record, view.parent) || belongs_to_inner_dlock(proc, work.record, i)) {
             has_others = true;
         } else if (atomic_compare_exchange_strong(&worker->asker, &asker, getpid())) {
             // Stopped and looked at before it may end, as in ``dlock_work_terminate``.
@@ -274,19 +304,37 @@ bool dlock_work_ask_orphans(struct work work) {
     return has_others || has_stopped;
 }
 
-bool dlock_work_has_inner_guard(struct work work) {
+bool dlock_work_continue_paused(struct work work) {
     int proc = open_proc();
     if (proc < 0) {
         return false;
     }
-    bool has_found = false;
-    for (uint32_t i = 0; !has_found && i < count_of(work.record); i++) {
-        struct worker *worker = &work.record->workers[i];
+    bool has_others = false;
+    for (uint32_t i = count_of(work.record); i > 0; i--) {
+        struct worker *worker = &work.record->workers[i - 1];
         struct process_view view;
-        has_found = atomic_load(&worker->is_guard) && lives(proc, worker, &view);
+        if (!atomic_load(&worker->was_paused) || !lives(proc, worker, &view)) {
+            continue;
+        }
+        if (view.is_stopped) {
+            atomic_store(&worker->was_paused, false);
+            send_to(proc, worker, SIGCONT);
+        } else {
+            has_others = true;
+        }
     }
     close(proc);
-    return has_found;
+    return has_others;
+}
+
+static void note_paused_members(int proc, struct work work) {
+    for (uint32_t i = 0; i < count_of(work.record); i++) {
+        struct worker *worker = &work.record->workers[i];
+        struct process_view view;
+        if (is_inside(proc, work, worker, &view) && view.is_stopped) {
+            atomic_store(&worker->was_paused, true);
+        }
+    }
 }
 
 /// Stops the running members of the group that have no running parent in it. Returns whether there were any.
@@ -313,6 +361,7 @@ static bool stop_next_members(int proc, struct work work) {
 /// not stop in time keep running.
 static void stop_members(int proc, struct work work, int64_t kill_at) {
     find_more(work, NULL);
+    note_paused_members(proc, work);
     int64_t now = dlock_clock();
     // Most of the time that is left is for the cleanup.
     int64_t share = kill_at > now ? (kill_at - now) / 4 : 0;
@@ -340,6 +389,8 @@ static void continue_children(int proc, struct work work) {
 }
 
 void dlock_work_terminate(struct work work, int64_t kill_at) {
+    // After an earlier TERM, the guard must not continue the members that are stopped here.
+    atomic_store(&work.record->is_ending, false);
     int proc = open_proc();
     if (proc >= 0) {
         stop_members(proc, work, kill_at);

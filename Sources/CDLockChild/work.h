@@ -27,6 +27,10 @@ struct worker {
     /// 0 until the rest is known.
     _Atomic int32_t number;
     atomic_bool is_guard;
+    /// Whether it was paused when the group was asked to end, and has not stopped again since.
+    atomic_bool was_paused;
+    /// Its parent when it was found.
+    int32_t parent;
     /// Whether it has been asked to end by itself, and not only as a member of the group: `not_asked`, `was_asked`, or the number of
     /// the process that is about to ask it, `dlock` or the guard.
     _Atomic int32_t asker;
@@ -39,6 +43,8 @@ struct worker {
 struct work_record {
     /// Whether ``dlock_work_terminate`` has asked the group to end.
     atomic_bool is_ending;
+    /// Whether the time to clean up is limited although the command still runs.
+    atomic_bool expects_kill;
     _Atomic uint32_t count;
     struct worker workers[8192];
 };
@@ -67,13 +73,17 @@ void dlock_work_look_for_orphans(struct work work, const char *mark);
 /// @param kill_at when the command is killed, on ``dlock_clock``; `INT64_MAX` if never. It limits the wait for members to stop.
 void dlock_work_terminate(struct work work, int64_t kill_at);
 
-/// Asks the known processes outside the group that have lost their parent to end, each of them once. Async-signal-safe.
+/// Asks the known processes outside the group that have lost their parent to end, each of them once. Those of an inner `dlock` are
+/// left to it: a second TERM means "at once" to many programs. Async-signal-safe.
 ///
 /// @return whether others may still lose their parent.
 bool dlock_work_ask_orphans(struct work work);
 
-/// Whether the guard of an inner `dlock` is known, and lives. Async-signal-safe.
-bool dlock_work_has_inner_guard(struct work work);
+/// Continues the members that ``dlock_work_terminate`` has found paused and that have stopped again, each of them once. runuser
+/// and su do that if they were paused together with their child. Async-signal-safe.
+///
+/// @return whether others may still stop again.
+bool dlock_work_continue_paused(struct work work);
 
 /// Sends a signal to the processes that are left of a command that has ended: to its group, and to those outside of it whose parent,
 /// which would have passed the signal on, has ended. Async-signal-safe.

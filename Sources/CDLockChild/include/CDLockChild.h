@@ -173,6 +173,9 @@ int dlock_child_wait(pid_t pid, enum dlock_change *change, int *value);
 /// @param is_reaped whether the child itself has been reaped; then what is left of the command is meant.
 void dlock_child_signal(const struct dlock_child *child, bool is_reaped, int signal);
 
+/// Says that `SIGKILL` will follow the next `SIGTERM`. Orphans in other groups then get `SIGTERM` without waiting for the child's end.
+void dlock_child_expect_kill(const struct dlock_child *child);
+
 /// Asks the process group of the child to end, and continues it.
 void dlock_child_ask_group(const struct dlock_child *child);
 

@@ -55,6 +55,7 @@ struct ChildDriver: Sendable {
     ///   - event: What happened.
     ///   - omitted: An effect that is not performed, since another process has caused it already.
     mutating func handle(_ event: ChildMachine.Event, without omitted: ChildMachine.Effect? = nil) async {
+        if event == .ordered(.terminate) || event == .ordered(.makeWay) { child.expectKill() }
         var next: ChildMachine.Event? = event
         while let event = next {
             next = nil

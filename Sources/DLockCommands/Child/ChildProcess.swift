@@ -9,7 +9,8 @@ final class ChildProcess: Sendable {
         var handle: dlock_child
         var isReaped = false
         var isDismissed = false
-        var wasNotified = false
+        /// The signal that was sent to the command alone.
+        var notice: Int32?
     }
 
     /// The number of the child and of its process group.
@@ -69,6 +70,11 @@ final class ChildProcess: Sendable {
         whileGuarded { dlock_child_signal(&$0.handle, $0.isReaped, signal) }
     }
 
+    /// Says that `SIGKILL` will follow the next `SIGTERM`, so that orphans in other groups get that in time.
+    func expectKill() {
+        whileGuarded { dlock_child_expect_kill(&$0.handle) }
+    }
+
     /// Asks the processes that remain in the child's process group to end.
     func askGroup() {
         whileGuarded { dlock_child_ask_group(&$0.handle) }
@@ -78,18 +84,18 @@ final class ChildProcess: Sendable {
     func sendToCommand(_ signal: Int32) {
         state.withLock { state in
             guard !state.isReaped else { return }
-            if kill(identifier, signal) == 0 { state.wasNotified = true }
+            if kill(identifier, signal) == 0 { state.notice = signal }
         }
     }
 
-    /// Whether ``sendToCommand(_:)`` has sent a signal.
-    var wasNotified: Bool { state.withLock { $0.wasNotified } }
+    /// Whether ``sendToCommand(_:)`` has sent a signal, and the command has not ended without taking it.
+    var wasNotified: Bool { state.withLock { $0.notice != nil } }
 
     /// Whether the command runs, and has no handler for a signal that is due, or keeps it blocked as `runuser` does.
     func disregards(_ signal: Int32) -> Bool {
         state.withLock { state in
             guard !state.isReaped, handles(signal) != true else { return false }
-            return !state.wasNotified || dlock_process_has_pending(identifier, signal)
+            return state.notice == nil || dlock_process_has_pending(identifier, signal)
         }
     }
 
@@ -133,6 +139,7 @@ final class ChildProcess: Sendable {
     func reap() {
         state.withLock { state in
             guard !state.isReaped else { return }
+            if let notice = state.notice, dlock_process_has_pending(identifier, notice) { state.notice = nil }
             dlock_child_reap(&state.handle)
             state.isReaped = true
         }

@@ -7,7 +7,7 @@ import Testing
 @testable import ServerSupport
 
 /// Each way to start a program, with each way to end a command. The rows of a column run at the same time, since they
-/// mostly wait. Their processes note their own times and never wait for the test, so a slow test only proves less.
+/// mostly wait. Their processes note their own times and never wait for the test.
 @Suite(.timeLimit(.minutes(3)), .enabled(if: geteuid() == 0, "needs root")) struct ProcessTreeTests {
     private struct Row {
         /// Also the name of its lock.
@@ -160,13 +160,13 @@ import Testing
     private func checkEnd(of run: Run, _ column: Column) async throws {
         let finished = try await run.process.finished()
         let details: Comment = "\(run.name): \(finished.errors)"
-        // runuser and su kill their child 2 s after TERM, and say so.
-        let hasHadItsTime = finished.errors.contains("cleaned") || finished.errors.contains("...killed.")
-        #expect(hasHadItsTime, details)
         #expect((finished.exitCode == 80) == column.isLoss, details)
         #expect(!finished.errors.contains("may stay locked"), details)
         let asked: Double = try note("asked", run.process)
         let ended: Double = try note("ended", run.process)
+        // runuser and su kill their child 2 s after TERM, and say so. After a second TERM they would do it at once.
+        let wasKilledByWrapper = finished.errors.contains("...killed.") && ended - asked >= 0.5
+        #expect(finished.errors.contains("cleaned") || wasKilledByWrapper, details)
         guard let grace = column.grace else { return }
         #expect(Duration.seconds(ended - asked) < grace, "\(run.name): the lock was kept until KILL")
     }

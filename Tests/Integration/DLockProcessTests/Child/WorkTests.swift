@@ -151,18 +151,47 @@ import Testing
         #expect(scratch.contains("cleaned"))
     }
 
-    @Test func `A worker that loses its parent is asked to end while the command still runs`() async throws {
+    @Test func `Before a planned KILL, an orphan is asked to end while the command still runs`() async throws {
         let parent = "timeout 300 sh \(scratch.path("note")) worker; true"
-        let holder = try tool.start("run", "name", "--", "sh", "-c", "trap : TERM; sh -c '\(parent)'; read line")
+        let script = "trap : TERM; sh -c '\(parent)'; read line"
+        let holder = try tool.start("run", "--replaceable", "--kill-after=5m", "name", "--", "sh", "-c", script)
         let worker = try await scratch.awaitNumber("worker")
-        holder.signal(SIGTERM)
+        let waiter = try tool.start("run", "name", "--", "true")
         #expect(await eventually { isGone(worker) })
         try await holder.release()
+        #expect(try await waiter.finished().exitCode == 0)
     }
 
-    @Test func `A program in the script of an inner dlock gets TERM once`() async throws {
+    @Test func `After a forwarded TERM, an orphan is left to the command while that runs`() async throws {
+        let parent = "timeout 300 sh \(scratch.path("note")) worker; true"
+        let script = "trap : TERM; sh -c '\(parent)'; sleep 0.5; echo orphaned; read line"
+        let holder = try tool.start("run", "name", "--", "sh", "-c", script)
+        let worker = try await scratch.awaitNumber("worker")
+        holder.signal(SIGTERM)
+        try await holder.waitForOutput("orphaned")
+        #expect(!isGone(worker))
+        try await holder.release()
+        #expect(isGone(worker))
+    }
+
+    /// As runuser does if it was paused together with its child.
+    @Test func `A paused program of a script that stops once more after TERM is continued`() async throws {
+        let lines = [
+            "trap 'kill -STOP $$; echo cleaned' TERM", "echo $$ > \(scratch.path("paused"))", "kill -STOP $$", ":",
+        ]
+        let wrapper = scratch.create("wrapper", lines.joined(separator: "\n"))
+        let holder = try tool.start("run", "name", "--", "sh", "-c", "trap : TERM; sh \(wrapper); true")
+        _ = try await scratch.awaitNumber("paused")
+        #expect(await eventually { scratch.state("paused") == "T" })
+        holder.signal(SIGTERM)
+        #expect(try await holder.finished().output == "cleaned\n")
+    }
+
+    @Test(arguments: ["exec", ""])
+    func `A program in the script of an inner dlock gets TERM once`(_ prefix: String) async throws {
         let worker = scratch.create("worker", "sleep 300 & trap 'echo asked' TERM; echo up; wait; read line")
-        let holder = try tool.startShell("exec dlock run outer -- dlock run -k never inner -c 'sh \(worker); true'")
+        let inner = "\(prefix) dlock run -k never inner -c 'sh \(worker); true'; true"
+        let holder = try tool.startShell("exec dlock run -k never outer -c \"\(inner)\"")
         try await holder.waitForOutput("up")
         holder.signal(SIGTERM)
         try await holder.waitForErrors("part of its process group still runs")

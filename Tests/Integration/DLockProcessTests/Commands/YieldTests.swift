@@ -50,14 +50,17 @@ import Testing
     }
 
     @Test(.enabled(if: geteuid() == 0, "needs root"))
-    func `A wrapper that blocks the signal gets the warning too`() async throws {
+    func `A wrapper that blocks the signal gets the warning too, and its job counts as done`() async throws {
         let tool = CommandLineTool()
         let command = "runuser -u nobody -- sh -c 'echo up; read line'"
-        let holder = try tool.startShell("exec dlock run --yield-signal USR1 index -- \(command)")
+        let holder = try tool.startShell(
+            "exec dlock run --yield-signal USR1 --slot=a --at-least-once index -- \(command)"
+        )
         try await holder.waitForOutput("up")
         let waiter = try tool.start("run", "index", "true")
         try await holder.waitForErrors(Self.warning)
         try await holder.release()
         #expect(try await waiter.finished().exitCode == 0)
+        #expect(try await tool.run(Self.once + ["--at-least-once", "index", "echo", "ran"]).output == "")
     }
 }
