@@ -16,7 +16,7 @@ extension ResourcePool {
     ///   - timeout: The timeout for acquiring them; none if `nil`.
     /// - Returns: The resources and their leases, for ``LockService/withLeases(_:_:)``.
     /// - Throws: ``LockError/unsupported(store:feature:)`` if locks of this store end with their process or session;
-    ///   the errors of ``withResources(count:timeout:_:)``.
+    ///   the errors of ``withResources(count:timeout:_:)-(_,Duration?,_)``.
     public func reserve(count: Int = 1, ttl: Duration, timeout: Duration? = nil) async throws -> Reservation {
         try locks.service.keeper.checkDetaching(ttl: ttl)
         let leases = try await locks.acquire(count: count, locks.service.waitLimit(timeout: timeout)).detach(ttl: ttl)

@@ -6,7 +6,7 @@ extension ResourcePool {
     ///   - timeout: The timeout for acquiring them; none if `nil`. Does not limit the body.
     ///   - body: Receives the resources and their leases, both in the order of the list. The loss of one cancels it.
     /// - Returns: The result of the body.
-    /// - Throws: As ``withResource(timeout:_:)``; ``LockError/invalid(_:)`` for an impossible count.
+    /// - Throws: As ``withResource(timeout:_:)-(Duration?,_)``; ``LockError/invalid(_:)`` for an impossible count.
     public func withResources<Result: Sendable>(
         count: Int,
         timeout: Duration? = nil,

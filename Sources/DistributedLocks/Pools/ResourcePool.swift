@@ -44,7 +44,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     }
 
     /// Runs `body` while holding one resource, which it waits for until a deadline; see
-    /// ``withResource(timeout:_:)``.
+    /// ``withResource(timeout:_:)-(Duration?,_)``.
     public func withResource<Result: Sendable>(
         until deadline: ContinuousClock.Instant,
         @_inheritActorContext _ body: sending @escaping @concurrent (Resource, Lease) async throws -> Result
@@ -56,7 +56,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     ///
     /// - Parameter body: Receives the resource and its lease.
     /// - Returns: The result of the body; `nil` if all resources are held, or needed by earlier waiters.
-    /// - Throws: As ``withResource(timeout:_:)``.
+    /// - Throws: As ``withResource(timeout:_:)-(Duration?,_)``.
     public func withResourceIfAvailable<Result: Sendable>(
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Resource, Lease) async throws -> Result
     ) async throws -> Result? {

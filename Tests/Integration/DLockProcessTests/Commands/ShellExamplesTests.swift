@@ -9,7 +9,9 @@ import Testing
     /// Today's examples, and those of released versions.
     private static let folders =
         ["Examples"]
-        + ["30a6b18", "4e0df35", "8d17889", "1b66d32"].map { "Tests/Integration/DLockProcessTests/Promises/Examples/\($0)" }
+        + ["30a6b18", "4e0df35", "8d17889", "1b66d32"].map {
+            "Tests/Integration/DLockProcessTests/Promises/Examples/\($0)"
+        }
 
     /// Begins a script in an empty folder in which all scripts of the examples exist.
     private static let preparation = """
