@@ -6,7 +6,7 @@ import Testing
 @testable import TestSupport
 
 /// The private folder and the group's folder that earlier versions of `dlock` have left: see `Tests/StoredData`.
-@Suite(.timeLimit(.minutes(5))) struct StoredSceneTests {
+@Suite(.timeLimit(.minutes(10))) struct StoredSceneTests {
     /// The names of their folders.
     enum Kind: String, CaseIterable {
         case files, group

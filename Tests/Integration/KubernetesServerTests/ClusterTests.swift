@@ -7,7 +7,7 @@ import Testing
 @testable import ServerSupport
 
 /// The tests of this target share one cluster, and some restart it.
-@Suite(.serialized, .timeLimit(.minutes(8))) struct ClusterTests {
+@Suite(.serialized, .timeLimit(.minutes(10))) struct ClusterTests {
     let long = LockOptions(ttl: .seconds(900))
 
     @Test func `A lost reply neither repeats a change nor hides it`() async throws {

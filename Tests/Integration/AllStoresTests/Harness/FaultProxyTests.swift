@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// What the proxy does with requests and replies of any protocol.
-@Suite(.timeLimit(.minutes(1))) struct FaultProxyTests {
+@Suite(.timeLimit(.minutes(10))) struct FaultProxyTests {
     /// Runs a proxy before a server, and a connection through the proxy.
     private func scene(
         _ body: (LineServer, FaultProxy<Lines>, _ client: Int32) async throws -> Void

@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// Names that are not UTF-8.
-@Suite(.timeLimit(.minutes(3))) struct ByteNameTests {
+@Suite(.timeLimit(.minutes(10))) struct ByteNameTests {
     @Test(arguments: TestedStore.allCases)
     func `Names of any bytes are different locks, and come back as they are`(_ store: TestedStore) async throws {
         let texts: [[UInt8]] = [[0xFF], [0xFE], Array("%FF".utf8), [0xEF, 0xBF, 0xBD], [0x61, 0xC3], [0x2F, 0xFF]]

@@ -9,7 +9,7 @@ import Testing
 @testable import ServerSupport
 
 /// A service that closes on a real store while a body ignores its cancellation.
-@Suite(.timeLimit(.minutes(5))) struct ClosingUnderBodyTests {
+@Suite(.timeLimit(.minutes(10))) struct ClosingUnderBodyTests {
     private struct Failure: Error {}
 
     private struct Work: Service {

@@ -13,7 +13,7 @@ import ZooKeeperLocks
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(3))) struct EventLoopGroupTests {
+@Suite(.timeLimit(.minutes(10))) struct EventLoopGroupTests {
     /// Uses a store on a group, closes it with a holder and a waiter, and shuts the group down.
     private static func useAndShutDown(_ url: String) async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)

@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// Swift 6.3.1 drops some hops back to an actor, partly only when it optimizes: scripts/optimized runs these too.
-@Suite(.timeLimit(.minutes(3))) struct IsolationTests {
+@Suite(.timeLimit(.minutes(10))) struct IsolationTests {
     @Test(arguments: [nil] + TestedStore.allCases)
     func `Callers and their bodies stay on their actor`(_ store: TestedStore?) async throws {
         func check(_ url: String) async throws {

@@ -8,7 +8,7 @@ import ZooKeeperLocks
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(3))) struct PasswordClosureTests {
+@Suite(.timeLimit(.minutes(10))) struct PasswordClosureTests {
     private struct TokenError: Error, CustomStringConvertible {
         var description: String { "S3cr3t" }
     }

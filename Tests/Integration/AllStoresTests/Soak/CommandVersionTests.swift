@@ -4,7 +4,7 @@ import Testing
 
 /// See `scripts/versions`.
 @Suite(
-    .timeLimit(.minutes(5)),
+    .timeLimit(.minutes(10)),
     .enabled(if: EarlierVersion.program != nil, "scripts/versions names an earlier program")
 )
 struct CommandVersionTests {

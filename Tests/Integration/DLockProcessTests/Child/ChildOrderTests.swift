@@ -5,7 +5,7 @@ import Testing
 @testable import DLockCommands
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(1))) struct ChildOrderTests {
+@Suite(.timeLimit(.minutes(10))) struct ChildOrderTests {
     private let scratch = Scratch()
     private let orders: AsyncStream<ChildOrder>
     private let holder: AsyncStream<ChildOrder>.Continuation

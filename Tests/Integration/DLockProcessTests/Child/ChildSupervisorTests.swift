@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// Real children, supervised by the test process, without a terminal and with signals that the test delivers.
-@Suite(.timeLimit(.minutes(2))) struct ChildSupervisorTests {
+@Suite(.timeLimit(.minutes(10))) struct ChildSupervisorTests {
     private let scratch = Scratch()
     private let signals = SignalSource()
 

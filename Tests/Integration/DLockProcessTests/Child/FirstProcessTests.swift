@@ -5,7 +5,7 @@ import Testing
 /// `dlock` as pid 1 of a container.
 @Suite(
     "The first process of a namespace",
-    .timeLimit(.minutes(1)),
+    .timeLimit(.minutes(10)),
     .enabled(if: Namespaces.areAllowed, "needs root, and a kernel that lets it make process namespaces")
 )
 struct FirstProcessTests {

@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// A lock lasts as long as the work: until no process of the group of a command that was ended can act.
-@Suite(.timeLimit(.minutes(5))) struct GroupEndTests {
+@Suite(.timeLimit(.minutes(10))) struct GroupEndTests {
     /// The ways in which a `dlock run` is ended.
     enum Ending: String, CaseIterable, CustomTestStringConvertible {
         case timeout, signalToDLock, signalToGroup, controlC

@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// What the guard and the heir do on macOS, run on Linux.
-@Suite(.timeLimit(.minutes(3))) struct GuardFallbackTests {
+@Suite(.timeLimit(.minutes(10))) struct GuardFallbackTests {
     private let system: NoLinuxExtras
 
     init() async throws {

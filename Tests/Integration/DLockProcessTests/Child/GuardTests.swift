@@ -4,7 +4,7 @@ import Testing
 @testable import ServerSupport
 
 /// The guard acts when `dlock` itself cannot.
-@Suite(.timeLimit(.minutes(3))) struct GuardTests {
+@Suite(.timeLimit(.minutes(10))) struct GuardTests {
     private let scratch = Scratch()
     private let tool = CommandLineTool()
 

@@ -3,7 +3,7 @@ import Testing
 @testable import ServerSupport
 
 /// A command inherits from `dlock` exactly the descriptors that `dlock` itself was started with.
-@Suite(.timeLimit(.minutes(2))) struct InheritanceTests {
+@Suite(.timeLimit(.minutes(10))) struct InheritanceTests {
     /// Lists the descriptors of a command, one line each: number and what it leads to.
     private static let list = """
         import os

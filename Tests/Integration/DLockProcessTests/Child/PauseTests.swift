@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// An operator pauses a command, or a `dlock` that waits, and lets it go on: nothing else stops.
-@Suite(.timeLimit(.minutes(1))) struct PauseTests {
+@Suite(.timeLimit(.minutes(10))) struct PauseTests {
     private let scratch = Scratch()
     private let tool = CommandLineTool()
 

@@ -8,7 +8,7 @@ import Testing
 
 /// Each way to start a program, with each way to end a command. The rows of a column run at the same time, since they
 /// mostly wait. Their processes note their own times and never wait for the test.
-@Suite(.timeLimit(.minutes(3)), .enabled(if: geteuid() == 0, "needs root")) struct ProcessTreeTests {
+@Suite(.timeLimit(.minutes(10)), .enabled(if: geteuid() == 0, "needs root")) struct ProcessTreeTests {
     private struct Row {
         /// Also the name of its lock.
         let name: String

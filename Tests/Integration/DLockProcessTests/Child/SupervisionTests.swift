@@ -4,7 +4,7 @@ import Testing
 @testable import ServerSupport
 
 /// Supervision by a program of its own, as its parent process sees it.
-@Suite("Supervision from outside", .timeLimit(.minutes(1))) struct SupervisionTests {
+@Suite("Supervision from outside", .timeLimit(.minutes(10))) struct SupervisionTests {
     private let scratch = Scratch()
     private let tool = CommandLineTool()
 

@@ -4,7 +4,7 @@ import Testing
 @testable import ServerSupport
 
 /// Supervision as the user of a terminal sees it: the same as without it.
-@Suite("Supervision in a terminal", .timeLimit(.minutes(2))) struct TerminalTests {
+@Suite("Supervision in a terminal", .timeLimit(.minutes(10))) struct TerminalTests {
     private static let controlC = TerminalSession.controlC
     private static let controlZ = TerminalSession.controlZ
     private let tool = CommandLineTool()

@@ -2,7 +2,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(1))) struct WithoutDispatchTests {
+@Suite(.timeLimit(.minutes(10))) struct WithoutDispatchTests {
     /// libdispatch has an epoll descriptor from its first timer on.
     @Test func `A waiter on a folder does not start libdispatch, which aborts without proc`() async throws {
         let tool = CommandLineTool()

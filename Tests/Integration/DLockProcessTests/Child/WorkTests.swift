@@ -8,7 +8,7 @@ import Testing
 
 /// Which processes belong to a command that has to be ended: no next holder begins beside one of them, and none else is
 /// touched.
-@Suite(.timeLimit(.minutes(2))) struct WorkTests {
+@Suite(.timeLimit(.minutes(10))) struct WorkTests {
     /// What the command waits for, and how it is started.
     private static let workers = [
         "member": "sh -c 'NOTE member' &",

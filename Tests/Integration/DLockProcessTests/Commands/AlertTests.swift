@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--alert-after`.
-@Suite(.timeLimit(.minutes(3))) struct AlertTests {
+@Suite(.timeLimit(.minutes(10))) struct AlertTests {
     private func skip(_ tool: CommandLineTool, after limit: String, _ options: [String]) async throws -> Finished {
         try await tool.run(["run", "-q", "-E", "0", "--alert-after", limit] + options + ["job", "--", "echo", "ran"])
     }

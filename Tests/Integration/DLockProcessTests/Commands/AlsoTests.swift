@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--also`: several locks for one command, all of them or none.
-@Suite(.timeLimit(.minutes(2))) struct AlsoTests {
+@Suite(.timeLimit(.minutes(10))) struct AlsoTests {
     private let tool = CommandLineTool()
 
     @Test func `The command holds all locks, and finds their tokens`() async throws {

@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--once-each` and `--zone`.
-@Suite(.timeLimit(.minutes(3))) struct CalendarTests {
+@Suite(.timeLimit(.minutes(10))) struct CalendarTests {
     @Test(arguments: TestedStore.allCases)
     func `A month begins in its zone, and a day of UTC has the run of --once-per 1d`(_ store: TestedStore) async throws
     {

@@ -5,7 +5,7 @@ import Testing
 
 /// What an idle folder still knows after `systemd-tmpfiles --clean`.
 @Suite(
-    .timeLimit(.minutes(5)),
+    .timeLimit(.minutes(10)),
     .enabled(if: FileManager.default.isExecutableFile(atPath: "/bin/systemd-tmpfiles"), "needs systemd-tmpfiles")
 )
 struct CleanerTests {

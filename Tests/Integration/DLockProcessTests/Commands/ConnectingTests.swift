@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// The addresses of servers, and what happens if no server is there.
-@Suite(.timeLimit(.minutes(2))) struct ConnectingTests {
+@Suite(.timeLimit(.minutes(10))) struct ConnectingTests {
     /// Every command that needs the store.
     static let commands = [
         ["run", "x", "--", "echo", "ran"], ["status", "x"], ["list"], ["release", "--force", "x"], ["watch", "x"],

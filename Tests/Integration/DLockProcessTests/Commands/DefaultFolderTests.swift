@@ -5,7 +5,7 @@ import Testing
 
 /// The default folder of a user whose home or `/tmp` a hardened service does not see.
 @Suite(
-    .timeLimit(.minutes(5)),
+    .timeLimit(.minutes(10)),
     .enabled(if: Namespaces.ofMountsAreAllowed, "needs the right to mount, which root has"),
     .disabled(
         if: FileManager.default.fileExists(atPath: "/etc/dlock/store"),

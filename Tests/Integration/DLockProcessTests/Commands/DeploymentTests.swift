@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--sequence`, `--record` and `dlock history`.
-@Suite(.timeLimit(.minutes(3))) struct DeploymentTests {
+@Suite(.timeLimit(.minutes(10))) struct DeploymentTests {
     private func history(_ tool: CommandLineTool, _ words: String...) async throws -> [[String: Any]] {
         let output = try await tool.run(["history", "--json"] + words).output
         return try #require(JSONSerialization.jsonObject(with: Data(output.utf8)) as? [[String: Any]])

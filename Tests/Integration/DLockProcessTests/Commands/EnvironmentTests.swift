@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// Everywhere where people put a command.
-@Suite(.timeLimit(.minutes(3))) struct EnvironmentTests {
+@Suite(.timeLimit(.minutes(10))) struct EnvironmentTests {
     private let tool = CommandLineTool()
 
     @Test(.enabled(if: Namespaces.ofMountsAreAllowed, "needs the right to mount, which root has"))

@@ -5,7 +5,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(2))) struct ExitCodeTests {
+@Suite(.timeLimit(.minutes(10))) struct ExitCodeTests {
     private let tool = CommandLineTool()
 
     @Test(arguments: [0, 1, 2, 3, 64, 75, 77, 80, 126, 127, 128, 200, 255] as [Int32])

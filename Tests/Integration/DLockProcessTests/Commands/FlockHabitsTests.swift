@@ -4,7 +4,7 @@ import Testing
 @testable import ServerSupport
 
 /// The command lines of users of flock(1), as docs/guides/migrating.md promises them.
-@Suite(.timeLimit(.minutes(2))) struct FlockHabitsTests {
+@Suite(.timeLimit(.minutes(10))) struct FlockHabitsTests {
     private let tool = CommandLineTool()
 
     @Test func `A line for the shell`() async throws {

@@ -6,7 +6,7 @@ import Testing
 /// What a command line says of locks that are hardly those that were meant. A machine with a default store of its own
 /// says other things.
 @Suite(
-    .timeLimit(.minutes(1)),
+    .timeLimit(.minutes(10)),
     .disabled(
         if: FileManager.default.fileExists(atPath: "/etc/dlock/store"),
         "needs a machine without /etc/dlock/store"

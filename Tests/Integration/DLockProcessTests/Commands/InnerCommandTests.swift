@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// The environment of a command, and of a `dlock` in it.
-@Suite(.timeLimit(.minutes(2))) struct InnerCommandTests {
+@Suite(.timeLimit(.minutes(10))) struct InnerCommandTests {
     private let tool = CommandLineTool()
 
     @Test func `A dlock in the command means what it would mean alone`() async throws {

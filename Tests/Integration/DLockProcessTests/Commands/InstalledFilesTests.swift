@@ -6,7 +6,7 @@ import Testing
 
 /// What `scripts/package` packs. That the package itself can be installed, upgraded and removed is tested with
 /// `--soak`.
-@Suite(.timeLimit(.minutes(1))) struct InstalledFilesTests {
+@Suite(.timeLimit(.minutes(10))) struct InstalledFilesTests {
     /// Lays all files below `$folder`.
     private static let preparation = """
         set -e

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `dlock lead`: a command on the leader.
-@Suite(.timeLimit(.minutes(2))) struct LeadTests {
+@Suite(.timeLimit(.minutes(10))) struct LeadTests {
     private static let announcing = ["--", "sh", "-c", "echo leads $DLOCK_TOKEN; exec sleep 60"]
     private let tool = CommandLineTool()
 

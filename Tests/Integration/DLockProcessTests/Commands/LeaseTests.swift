@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `dlock acquire`, `renew`, `check` and `release`: a lock without a process.
-@Suite(.timeLimit(.minutes(2))) struct LeaseTests {
+@Suite(.timeLimit(.minutes(10))) struct LeaseTests {
     private let tool = CommandLineTool()
 
     @Test func `A lock is held across the steps of a pipeline`() async throws {

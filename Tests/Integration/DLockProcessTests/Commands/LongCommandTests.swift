@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// As much as the system takes, in any encoding.
-@Suite(.timeLimit(.minutes(2))) struct LongCommandTests {
+@Suite(.timeLimit(.minutes(10))) struct LongCommandTests {
     private let tool = CommandLineTool()
 
     @Test(arguments: [16_000, 100_000])

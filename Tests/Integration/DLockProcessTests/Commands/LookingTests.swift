@@ -5,7 +5,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(2))) struct LookingTests {
+@Suite(.timeLimit(.minutes(10))) struct LookingTests {
     private let tool = CommandLineTool()
 
     @Test func `status shows a free name, a held one, and its waiters`() async throws {

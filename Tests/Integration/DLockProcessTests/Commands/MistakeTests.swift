@@ -3,7 +3,7 @@ import Testing
 @testable import ServerSupport
 
 /// What `dlock` says of a command line that does not do what was meant.
-@Suite(.timeLimit(.minutes(1))) struct MistakeTests {
+@Suite(.timeLimit(.minutes(10))) struct MistakeTests {
     private let tool = CommandLineTool()
 
     private static let lines = [

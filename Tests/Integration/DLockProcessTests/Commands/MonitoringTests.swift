@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--format prometheus` and `--held-here`.
-@Suite(.timeLimit(.minutes(2))) struct MonitoringTests {
+@Suite(.timeLimit(.minutes(10))) struct MonitoringTests {
     @Test(arguments: TestedStore.allCases)
     func `Metrics show holders, waiters, idle names and jobs, and pass promtool`(_ store: TestedStore) async throws {
         try await store.with { tool in

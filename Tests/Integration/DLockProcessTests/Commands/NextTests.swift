@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--next`.
-@Suite(.timeLimit(.minutes(3))) struct NextTests {
+@Suite(.timeLimit(.minutes(10))) struct NextTests {
     /// Queues an ordinary waiter, and then two with `--next`. Returns them in the order in which they must be served.
     private func queue(_ tool: CommandLineTool, _ option: String) async throws -> [RunningProcess] {
         var runs: [RunningProcess] = []

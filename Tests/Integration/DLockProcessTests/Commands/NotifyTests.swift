@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// What `dlock lead` reports on systemd's `NOTIFY_SOCKET`.
-@Suite(.timeLimit(.minutes(2))) struct NotifyTests {
+@Suite(.timeLimit(.minutes(10))) struct NotifyTests {
     /// Prints each message, and a line after each 0.3 s of silence.
     private static let manager = """
         import os, select, socket

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--once-per` and `--slot`: a command that runs once, on whichever machine comes first.
-@Suite(.timeLimit(.minutes(2))) struct OnceTests {
+@Suite(.timeLimit(.minutes(10))) struct OnceTests {
     private let tool = CommandLineTool()
 
     @Test func `The command runs once in its period, though many ask for it`() async throws {

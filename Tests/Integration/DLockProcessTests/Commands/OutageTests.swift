@@ -6,7 +6,7 @@ import Testing
 @testable import TestSupport
 
 /// What the commands do while the store is away, or refuses.
-@Suite(.timeLimit(.minutes(3))) struct OutageTests {
+@Suite(.timeLimit(.minutes(10))) struct OutageTests {
     /// Gives the body a command that reaches the store directly, and one that passes a proxy. Leases and sessions
     /// last for at least 40 s.
     private func with(

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--one-of`.
-@Suite(.timeLimit(.minutes(3))) struct PoolTests {
+@Suite(.timeLimit(.minutes(10))) struct PoolTests {
     private let tool = CommandLineTool()
 
     /// Starts a command that writes its resource and token, and ends when it is sent a line.

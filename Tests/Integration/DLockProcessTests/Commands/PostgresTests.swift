@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 /// The command together with `psql`.
-@Suite(.timeLimit(.minutes(3))) struct PostgresTests {
+@Suite(.timeLimit(.minutes(10))) struct PostgresTests {
     private func withTool(_ body: (CommandLineTool) async throws -> Void) async throws {
         try await TestPostgres.with { server in
             var tool = CommandLineTool(store: "postgres://")

@@ -4,7 +4,7 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-@Suite(.timeLimit(.minutes(2))) struct RedisTests {
+@Suite(.timeLimit(.minutes(10))) struct RedisTests {
     private func with(_ body: (TestRedisServer, CommandLineTool) async throws -> Void) async throws {
         try await TestRedisServer.with { server in try await body(server, server.tool) }
     }

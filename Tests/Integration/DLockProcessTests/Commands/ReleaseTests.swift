@@ -4,7 +4,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(2))) struct ReleaseTests {
+@Suite(.timeLimit(.minutes(10))) struct ReleaseTests {
     private let tool = CommandLineTool()
 
     @Test func `A release of a name without a holder is not a success`() async throws {

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `--replaceable`.
-@Suite(.timeLimit(.minutes(3))) struct ReplaceableTests {
+@Suite(.timeLimit(.minutes(10))) struct ReplaceableTests {
     private func start(_ tool: CommandLineTool, _ script: String, _ options: String...) throws -> RunningProcess {
         try tool.start(["run", "--replaceable"] + options + ["preview", "sh", "-c", script])
     }

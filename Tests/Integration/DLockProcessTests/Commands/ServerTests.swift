@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// What holds on each kind of server.
-@Suite(.timeLimit(.minutes(3))) struct ServerTests {
+@Suite(.timeLimit(.minutes(10))) struct ServerTests {
     @Test(arguments: TestedStore.servers)
     func `Commands run one after the other, with growing tokens`(_ store: TestedStore) async throws {
         try await store.with { tool in

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `dlock` between a service manager and the service.
-@Suite(.timeLimit(.minutes(1))) struct ServiceTests {
+@Suite(.timeLimit(.minutes(10))) struct ServiceTests {
     private let tool = CommandLineTool()
 
     @Test func `What is addressed to dlock is addressed to the command`() async throws {

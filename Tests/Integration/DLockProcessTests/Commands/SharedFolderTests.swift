@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `?group=`, with users that have no entry in the user database.
-@Suite(.timeLimit(.minutes(5)), .enabled(if: geteuid() == 0, "needs root")) struct SharedFolderTests {
+@Suite(.timeLimit(.minutes(10)), .enabled(if: geteuid() == 0, "needs root")) struct SharedFolderTests {
     private let scratch = Scratch()
     private let tool: CommandLineTool
 

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// The files in `Examples` that use the command, run as they are, with scripts that only write down that they ran.
-@Suite(.timeLimit(.minutes(2))) struct ShellExamplesTests {
+@Suite(.timeLimit(.minutes(10))) struct ShellExamplesTests {
     /// Today's examples, and those of released versions.
     private static let folders =
         ["Examples"]

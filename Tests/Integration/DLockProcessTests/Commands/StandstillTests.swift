@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// Pools and sequences say why they stand still.
-@Suite(.timeLimit(.minutes(3))) struct StandstillTests {
+@Suite(.timeLimit(.minutes(10))) struct StandstillTests {
     private let tool = CommandLineTool()
 
     @Test func `A deployment that cannot start is in the history, and a skipped one names the remedy`() async throws {

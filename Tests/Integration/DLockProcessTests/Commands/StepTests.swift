@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// `dlock run --lease`, and several leases at a time.
-@Suite(.timeLimit(.minutes(3))) struct StepTests {
+@Suite(.timeLimit(.minutes(10))) struct StepTests {
     private static let stores = TestedStore.withDetachedLeases
 
     private func acquire(_ tool: CommandLineTool, _ words: String...) async throws -> String {

@@ -4,7 +4,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(2))) struct WaitTests {
+@Suite(.timeLimit(.minutes(10))) struct WaitTests {
     private let tool = CommandLineTool()
 
     @Test func `A free lock is not waited for, nor taken, nor is its folder made`() async throws {

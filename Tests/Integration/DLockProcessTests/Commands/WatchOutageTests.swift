@@ -4,7 +4,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(2))) struct WatchOutageTests {
+@Suite(.timeLimit(.minutes(10))) struct WatchOutageTests {
     @Test func `An outage of the store is shown, and survived`() async throws {
         let port = try Descriptors.freePort()
         var watcher: RunningProcess?

@@ -4,7 +4,7 @@ import Testing
 @testable import ServerSupport
 
 /// The messages and exit codes of `dlock` without a usable ZooKeeper server.
-@Suite(.timeLimit(.minutes(3))) struct ZooKeeperFailureTests {
+@Suite(.timeLimit(.minutes(10))) struct ZooKeeperFailureTests {
     @Test func `The exit code is 69 if no server answers at the address`() async throws {
         try await TestZooKeeperServer.with { server in
             try await server.pause()

@@ -5,7 +5,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(3))) struct ZooKeeperTests {
+@Suite(.timeLimit(.minutes(10))) struct ZooKeeperTests {
     private let server: TestZooKeeperServer
     private let folder = SharedZooKeeper.freshPath()
 

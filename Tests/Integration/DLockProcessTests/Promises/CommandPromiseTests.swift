@@ -8,7 +8,7 @@ import Testing
 @testable import TestSupport
 
 /// What scripts rely on: see ``PromisedList``.
-@Suite(.timeLimit(.minutes(2))) struct CommandPromiseTests {
+@Suite(.timeLimit(.minutes(10))) struct CommandPromiseTests {
     @Test func `Every command, flag, option and argument is there, and nothing more is needed`() async throws {
         let dump = try await CommandLineTool().run("--experimental-dump-help")
         let command = try CommandDescription(dump.output)

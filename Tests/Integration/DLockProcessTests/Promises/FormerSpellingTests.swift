@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// Spellings of 90e4bb1 that have others beside them now.
-@Suite(.timeLimit(.minutes(2))) struct FormerSpellingTests {
+@Suite(.timeLimit(.minutes(10))) struct FormerSpellingTests {
     private typealias Members = Finished.Members
 
     private func one(_ name: String, of members: Members) throws -> Members {

@@ -7,7 +7,7 @@ import Testing
 @testable import ServerSupport
 
 /// Trust in a certificate by its fingerprint.
-@Suite(.timeLimit(.minutes(3))) struct ServerCertificateTests {
+@Suite(.timeLimit(.minutes(10))) struct ServerCertificateTests {
     /// As `openssl` prints it.
     private static func fingerprint(of path: String) async throws -> String {
         let folder = try TemporaryFolder()

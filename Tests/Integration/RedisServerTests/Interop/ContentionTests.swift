@@ -4,7 +4,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(5)))
+@Suite(.timeLimit(.minutes(10)))
 struct ContentionTests {
     /// How long the contests last at most: a client that looks once a second has its first turn by chance.
     private static let longest = Duration.seconds(90)

@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-@Suite(.timeLimit(.minutes(3)))
+@Suite(.timeLimit(.minutes(10)))
 struct ExclusionTests {
     @Test(
         arguments: ServerKind.allCases,

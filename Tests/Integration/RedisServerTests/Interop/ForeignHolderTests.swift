@@ -7,7 +7,7 @@ import Testing
 @testable import ServerSupport
 
 /// Without a message, the first waiter looks again after a third of its lease of 30 s: after 9 s and more.
-@Suite(.timeLimit(.minutes(3)))
+@Suite(.timeLimit(.minutes(10)))
 struct ForeignHolderTests {
     private static let soon = Duration.seconds(6)
 

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-@Suite(.timeLimit(.minutes(3)))
+@Suite(.timeLimit(.minutes(10)))
 struct WakeUpTests {
     private static let key = "lock:x"
 

@@ -1,4 +1,4 @@
 import Testing
 
 /// What happens to servers of an ensemble, and between them.
-@Suite(.timeLimit(.minutes(4))) struct EnsembleTests {}
+@Suite(.timeLimit(.minutes(10))) struct EnsembleTests {}

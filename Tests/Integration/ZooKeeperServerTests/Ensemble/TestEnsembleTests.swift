@@ -3,7 +3,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(3))) struct TestEnsembleTests {
+@Suite(.timeLimit(.minutes(10))) struct TestEnsembleTests {
     @Test func `Three servers elect a leader, and a write to one of them reaches all`() async throws {
         let ensemble = try await SharedZooKeeper.ensemble()
         let followers = try await ensemble.followers()

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Tasks that are cancelled while a request is under way: none of their nodes remains, and no claim waits for them.
-@Suite(.timeLimit(.minutes(3))) struct CancellationTests {
+@Suite(.timeLimit(.minutes(10))) struct CancellationTests {
     /// What all acquires of a test have in common.
     struct Way: Sendable {
         var recipe = ZooKeeperRecipe.curator

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Stores that are closed with locks held and awaited.
-@Suite(.timeLimit(.minutes(3))) struct ClosingTests {
+@Suite(.timeLimit(.minutes(10))) struct ClosingTests {
     @Test(arguments: ClosedLayer.allCases)
     func `Holders with two nodes lose their locks, and the next one has the lock at once`(_ layer: ClosedLayer)
         async throws

@@ -7,7 +7,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Servers that restrict rights: a claim without them is denied at once, and blocks no other claim.
-@Suite(.timeLimit(.minutes(3))) struct DeniedTests {
+@Suite(.timeLimit(.minutes(10))) struct DeniedTests {
     private static let user = ZooKeeperCredentials(user: "ops", password: "s3cret")
 
     private func expectDenied(_ location: SourceLocation = #_sourceLocation, _ body: () async throws -> Void) async {

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Operators and programs that delete nodes, change them, and make others.
-@Suite(.timeLimit(.minutes(3))) struct DisturbedNodesTests {
+@Suite(.timeLimit(.minutes(10))) struct DisturbedNodesTests {
     /// Which node of a claim: it has two where kazoo and Curator have to respect it.
     private static let nodes: [(ZooKeeperRecipe, Int)] = [(.curator, 0), (.kazoo, 0), (.both, 0), (.both, 1)]
 

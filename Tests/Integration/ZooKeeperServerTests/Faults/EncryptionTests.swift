@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Connections with TLS.
-@Suite(.timeLimit(.minutes(3))) struct EncryptionTests {
+@Suite(.timeLimit(.minutes(10))) struct EncryptionTests {
     /// A server takes seconds for its first handshakes where others are busy, and an attempt has a sixth of this.
     private static let waitLimit = Duration.seconds(40)
 

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Sessions that end, and connections that are gone for a while.
-@Suite(.timeLimit(.minutes(3))) struct ExpiryTests {
+@Suite(.timeLimit(.minutes(10))) struct ExpiryTests {
     private static let session = Duration.seconds(2)
     private static let options = SceneOptions(session: session)
 

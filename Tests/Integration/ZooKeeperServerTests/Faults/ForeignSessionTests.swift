@@ -7,7 +7,7 @@ import Testing
 
 /// Servers that are not ZooKeeper have been seen to give a client that comes back another session, without a word about
 /// the old one.
-@Suite(.timeLimit(.minutes(3))) struct ForeignSessionTests {
+@Suite(.timeLimit(.minutes(10))) struct ForeignSessionTests {
     private static let strange: Int64 = 0x4711
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])

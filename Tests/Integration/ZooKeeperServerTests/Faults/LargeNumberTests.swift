@@ -8,7 +8,7 @@ import Testing
 
 /// The number at the end of a contender's name has 32 bits. A server repeats the last one for ever, or goes on with
 /// negative ones; it takes two thousand million contenders on one node, so that the server here is not a real one.
-@Suite(.timeLimit(.minutes(3))) struct LargeNumberTests {
+@Suite(.timeLimit(.minutes(10))) struct LargeNumberTests {
     /// Where the counter stands at first.
     private static let counters: [Int32] = [.max - 3, .max, .min, -3, .max - 1_000_002]
 

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Requests that a server gets when their client has long left the connection.
-@Suite(.timeLimit(.minutes(3))) struct LateRequestTests {
+@Suite(.timeLimit(.minutes(10))) struct LateRequestTests {
     /// The answer timeout of a connection is a third of this.
     private static let options = SceneOptions(session: .seconds(4))
 

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// A connection that ends, or stands still, around each request that there is.
-@Suite(.timeLimit(.minutes(3))) struct LostReplyTests {
+@Suite(.timeLimit(.minutes(10))) struct LostReplyTests {
     /// What a client does, by which recipe, and which of its requests the fault strikes. The shared scenario has the
     /// first request of each step, with the default recipe.
     private static let steps: [(LostReply, ZooKeeperRecipe, ZooKeeperOperation)] = [

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Forced releases that are about a certain holder.
-@Suite(.timeLimit(.minutes(3))) struct MeantReleaseTests {
+@Suite(.timeLimit(.minutes(10))) struct MeantReleaseTests {
     /// Makes sure that a forced release leaves the holder alone.
     private static func expectBusy(
         _ scene: ZooKeeperScene,

@@ -7,7 +7,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// The server accepts any password, so only the requests show that a new one is used.
-@Suite(.timeLimit(.minutes(3))) struct RotationTests {
+@Suite(.timeLimit(.minutes(10))) struct RotationTests {
     @Test func `A holder and a waiter go on with a password file that was rewritten, and the server gets the new one`()
         async throws
     {

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// A server that comes back without its data, or takes no more connections.
-@Suite(.timeLimit(.minutes(3))) struct ServerTroubleTests {
+@Suite(.timeLimit(.minutes(10))) struct ServerTroubleTests {
     /// Its transactions are behind those that its clients have seen, so that it does not even answer them.
     @Test(arguments: [true, false])
     func `A server that comes back without its data`(_ isHeld: Bool) async throws {

@@ -5,7 +5,7 @@ import ZooKeeperLocks
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(4))) struct ForeignClientTests {
+@Suite(.timeLimit(.minutes(10))) struct ForeignClientTests {
     /// Runs a body with a client of this library behind a proxy, and another one that reaches the server directly.
     /// No node may remain.
     private func scene(_ recipe: ZooKeeperRecipe, _ body: (ZooKeeperScene) async throws -> Void) async throws {

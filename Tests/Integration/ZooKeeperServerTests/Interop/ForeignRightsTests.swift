@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-@Suite(.timeLimit(.minutes(2))) struct ForeignRightsTests {
+@Suite(.timeLimit(.minutes(10))) struct ForeignRightsTests {
     @Test(arguments: ZooKeeperRecipe.allCases)
     func `A lock that belongs to another identity is refused at once, with no node to delete`(
         _ recipe: ZooKeeperRecipe

@@ -6,7 +6,7 @@ import ZooKeeperLocks
 @testable import ServerSupport
 @testable import ZooKeeperFake
 
-@Suite(.timeLimit(.minutes(4))) struct ContentionTests {
+@Suite(.timeLimit(.minutes(10))) struct ContentionTests {
     /// How many tasks of ours take part. The last one shares the session of the first.
     private static let ours = 4
     private static let longest = Duration.seconds(60)

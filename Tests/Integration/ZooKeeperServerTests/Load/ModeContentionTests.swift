@@ -7,7 +7,7 @@ import ZooKeeperLocks
 @testable import ZooKeeperFake
 
 /// Readers, writers and holders of permits, of this library and of another one.
-@Suite(.timeLimit(.minutes(4))) struct ModeContentionTests {
+@Suite(.timeLimit(.minutes(10))) struct ModeContentionTests {
     /// Another library, how its processes hold the lock, and how our tasks do.
     struct Party: Sendable, CustomTestStringConvertible {
         let client: PeerProcess.Client

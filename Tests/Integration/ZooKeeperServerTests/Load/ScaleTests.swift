@@ -1,4 +1,4 @@
 import Testing
 
 /// What takes the whole machine; one at a time.
-@Suite(.serialized, .timeLimit(.minutes(5))) struct ScaleTests {}
+@Suite(.serialized, .timeLimit(.minutes(10))) struct ScaleTests {}

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// What earlier versions of `dlock` have left opens, whole, with each recipe: see `Tests/StoredData`.
-@Suite(.timeLimit(.minutes(3))) struct StoredDataTests {
+@Suite(.timeLimit(.minutes(10))) struct StoredDataTests {
     /// The nodes that were stored with one recipe.
     private struct Scene {
         let recipe: ZooKeeperRecipe

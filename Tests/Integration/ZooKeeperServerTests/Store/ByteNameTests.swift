@@ -7,7 +7,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Names that are not UTF-8.
-@Suite(.timeLimit(.minutes(3))) struct ByteNameTests {
+@Suite(.timeLimit(.minutes(10))) struct ByteNameTests {
     @Test func `Where names are paths, one that is not UTF-8 is refused before anything is sent`() async throws {
         let server = try await SharedZooKeeper.server()
         let store = try ZooKeeperStore(

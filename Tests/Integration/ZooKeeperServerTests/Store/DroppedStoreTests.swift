@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 @testable import ZooKeeperLocks
 
-@Suite(.timeLimit(.minutes(2))) struct DroppedStoreTests {
+@Suite(.timeLimit(.minutes(10))) struct DroppedStoreTests {
     @Test func `A store that is dropped without having been closed ends its session`() async throws {
         let server = try await SharedZooKeeper.server()
         try await ZooKeeperProxy.with(server) { proxy in

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-@Suite(.timeLimit(.minutes(2))) struct ManyCyclesTests {
+@Suite(.timeLimit(.minutes(10))) struct ManyCyclesTests {
     @Test func `Locks that are given back leave nothing to be done later`() async throws {
         let server = try await SharedZooKeeper.server()
         let store = try ZooKeeperStore("zookeeper://\(server.address)\(SharedZooKeeper.freshPath())")

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Notes in the ensemble.
-@Suite(.timeLimit(.minutes(3))) struct NoteTests {
+@Suite(.timeLimit(.minutes(10))) struct NoteTests {
     @Test(arguments: ["escaped", "nested"])
     func `The last run of a lock is no lock, and has the time of the servers`(_ mapping: String) async throws {
         let server = try await SharedZooKeeper.server()

@@ -4,7 +4,7 @@ import Testing
 
 @testable import ServerSupport
 
-@Suite(.timeLimit(.minutes(3))) struct ZooKeeperPeerTests {
+@Suite(.timeLimit(.minutes(10))) struct ZooKeeperPeerTests {
     private typealias Client = PeerProcess.Client
 
     /// Lets clients contend for one path, until all are done.

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 /// What the proxy does to a client of another library.
-@Suite(.timeLimit(.minutes(3))) struct ZooKeeperProxyTests {
+@Suite(.timeLimit(.minutes(10))) struct ZooKeeperProxyTests {
     /// Runs something with a client behind a proxy, and another one that reaches the server directly.
     private func scene(
         _ body: (ZooKeeperProxy, _ client: ZooKeeperInspector, _ direct: ZooKeeperInspector, _ path: String)

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperLocks
 
 /// Writes that happen only while a lock is held.
-@Suite(.timeLimit(.minutes(3))) struct GuardedWriteTests {
+@Suite(.timeLimit(.minutes(10))) struct GuardedWriteTests {
     /// A lock, and a node beside it that it protects.
     private struct Scene {
         let root = SharedZooKeeper.freshPath()

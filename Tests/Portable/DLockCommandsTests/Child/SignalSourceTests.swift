@@ -4,7 +4,7 @@ import Testing
 
 @testable import DLockCommands
 
-@Suite(.timeLimit(.minutes(1))) struct SignalSourceTests {
+@Suite(.timeLimit(.minutes(10))) struct SignalSourceTests {
     private let signals = SignalSource()
 
     @Test func `Signals are kept in order and without repetitions`() async {

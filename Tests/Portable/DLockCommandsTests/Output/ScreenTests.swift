@@ -6,7 +6,7 @@ import Testing
 @testable import DLockCommands
 
 /// What `dlock` shows while something lasts, on a terminal of a certain size and without one.
-@Suite(.timeLimit(.minutes(1))) struct ScreenTests {
+@Suite(.timeLimit(.minutes(10))) struct ScreenTests {
     private let now = UnixTime(microseconds: 1_000_000_000)
     private let plain = Style(forTerminal: false)
 

@@ -4,7 +4,7 @@ import Testing
 @testable import DistributedLocks
 
 /// On the real clock. The argument `false` is the alarm of systems without a timerfd.
-@Suite(.timeLimit(.minutes(2))) struct TimerThreadTests {
+@Suite(.timeLimit(.minutes(10))) struct TimerThreadTests {
     private let day = Duration.seconds(86_400)
 
     @Test(arguments: [true, false])

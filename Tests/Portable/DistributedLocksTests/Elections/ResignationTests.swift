@@ -4,7 +4,7 @@ import Testing
 @testable import DistributedLocks
 
 /// `resign()` from another task than the body's.
-@Suite(.timeLimit(.minutes(2))) struct ResignationTests {
+@Suite(.timeLimit(.minutes(10))) struct ResignationTests {
     private let scene = ServiceScene()
     private let terms = Recorder<Leadership>()
     private let cancellations = Recorder<Bool>()

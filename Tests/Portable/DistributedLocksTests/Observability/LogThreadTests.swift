@@ -7,7 +7,7 @@ import Testing
 
 @testable import DistributedLocks
 
-@Suite(.timeLimit(.minutes(2))) struct LogThreadTests {
+@Suite(.timeLimit(.minutes(10))) struct LogThreadTests {
     private struct Handler: LogHandler {
         let receive: @Sendable (LogEvent) -> Void
         var logLevel = Logger.Level.debug

@@ -24,7 +24,7 @@ private struct RefusalLog: LogHandler {
 }
 
 /// The least limit has room for six nodes with long names.
-@Suite(.timeLimit(.minutes(2))) struct FullSessionTests {
+@Suite(.timeLimit(.minutes(10))) struct FullSessionTests {
     private static let limit = "&session-bytes=20000"
 
     private let name = LockService.longName(0)

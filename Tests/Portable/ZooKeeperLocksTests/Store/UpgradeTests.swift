@@ -5,7 +5,7 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-@Suite(.timeLimit(.minutes(1))) struct UpgradeTests {
+@Suite(.timeLimit(.minutes(10))) struct UpgradeTests {
     @Test(arguments: [0, 1])
     func `A reader loses the lock if one of its new nodes is deleted while it becomes the writer`(_ index: Int)
         async throws

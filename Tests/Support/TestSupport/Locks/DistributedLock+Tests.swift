@@ -3,10 +3,21 @@ package import Testing
 
 extension DistributedLock {
     /// Starts to wait for the lock, and returns the waiter when it is queued behind all others.
-    package func queue(timeout: Duration? = .seconds(60)) async throws -> Task<Lease, any Error> {
+    package func queue(timeout: Duration? = waitTimeout) async throws -> Task<Lease, any Error> {
         let hasQueued = Latch<Void>()
-        let task = Task { try await acquire(timeout: timeout) { _ in hasQueued.open(()) } }
-        try await waitUntil("a waiter for \(name)") { hasQueued.current != nil }
+        let failure = Latch<any Error>()
+        let task = Task {
+            do {
+                return try await acquire(timeout: timeout) { _ in hasQueued.open(()) }
+            } catch {
+                failure.open(error)
+                throw error
+            }
+        }
+        try await waitUntil("a waiter for \(name)") {
+            if let error = failure.current, hasQueued.current == nil { throw error }
+            return hasQueued.current != nil
+        }
         return task
     }
 
@@ -20,10 +31,10 @@ extension DistributedLock {
 
     /// Takes the lock and releases it, again and again until both work: a connection may still be a broken one.
     @discardableResult
-    package func waitForTurn(within limit: Duration = .seconds(20)) async throws -> FencingToken {
+    package func waitForTurn() async throws -> FencingToken {
         var token = FencingToken(rawValue: 0)
-        try await waitUntil("a turn with \(name)", within: limit) {
-            guard let lease = try? await acquire(timeout: limit / 2) else { return false }
+        try await retryUntil("a turn with \(name)") {
+            let lease = try await acquire(timeout: waitTimeout / 2)
             token = lease.fencingToken
             return await lease.release() == .released
         }
@@ -44,6 +55,6 @@ extension LockService {
 
     /// Waits until the store answers. On a busy machine the first attempt may take too long.
     package func waitForConnection() async throws {
-        try await waitUntil("a connection", within: .seconds(40)) { (try? await status(of: "other")) != nil }
+        try await waitForSuccess(of: "a connection") { try await status(of: "other") }
     }
 }

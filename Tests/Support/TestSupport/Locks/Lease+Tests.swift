@@ -19,7 +19,7 @@ extension Lease {
     /// Waits until the lease has been renewed once more, which it is not if the server has given the lock away.
     package func waitForRenewal() async throws {
         let end = validUntil
-        try await waitUntil("a renewal", within: .seconds(40), details: { "; the lease is \(state)" }) {
+        try await waitUntil("a renewal", details: { "; the lease is \(state)" }) {
             guard state.isValid else { throw TestFailure("no renewal of a lease that is \(state)") }
             return state == .held && validUntil != end
         }

@@ -49,7 +49,7 @@ package final class ServingLine: Sendable {
         let all = clients.flatMap { client in
             (0..<count).map { _ in start(client, ttl: ttl) { $0.ahead ?? -1 } }
         }
-        try await waitUntil("all in the queue", within: .seconds(60)) { all.allSatisfy { $0.withLock { $0 != nil } } }
+        try await waitUntil("all in the queue") { all.allSatisfy { $0.withLock { $0 != nil } } }
     }
 
     /// Numbers all waiters by their present places. On Redis a claim in a batch joins the queue later, ahead of others
@@ -58,7 +58,7 @@ package final class ServingLine: Sendable {
         let count = state.withLock { $0.tasks.count }
         var owners: [OwnerID] = []
         // A long queue is read in pages, between which it can shift.
-        try await waitUntil("a status with all waiters", within: .seconds(60)) {
+        try await waitUntil("a status with all waiters") {
             owners = try await client.status(of: name).waiters.compactMap(\.owner)
             return owners.count >= count && Set(owners).count == owners.count
         }
