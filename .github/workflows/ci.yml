@@ -1,11 +1,13 @@
-name: pull request
+name: CI
 on:
+  push:
+    branches: [main]
   pull_request:
 permissions:
   contents: read
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
-  cancel-in-progress: true
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   # What a new user does.
   linux:
