@@ -1,11 +1,13 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
-/// Set by the scripts of this project. It makes warnings errors, and adds the tests that need Linux, servers or a long time.
+/// Set by `.ci/run` alone: a new warning of a newer compiler must not break a user's build.
+let warningsAreErrors = Context.environment["DISTRIBUTED_LOCKS_WARNINGS_AS_ERRORS"] != nil
+
+/// Set by the scripts of this project. It adds what needs Linux, servers, further packages or a long time.
 let isCheck = Context.environment["DISTRIBUTED_LOCKS_CHECK"] != nil
 
-/// Only in the check: a new warning of a newer compiler must not break a user's build.
-let warnings: [SwiftSetting] = isCheck ? [.treatAllWarnings(as: .error)] : []
+let warnings: [SwiftSetting] = warningsAreErrors ? [.treatAllWarnings(as: .error)] : []
 
 /// One set of settings for every Swift target of the package.
 let swiftSettings: [SwiftSetting] =
@@ -34,7 +36,7 @@ extension Target.Dependency {
 
     static var argumentParser: Self { product("ArgumentParser", of: "swift-argument-parser", traits: ["Command"]) }
     static var configuration: Self {
-        product("Configuration", of: "swift-configuration", traits: ["ConfigurationSupport"])
+        product("Configuration", of: "swift-configuration", traits: isCheck ? nil : ["ConfigurationSupport"])
     }
     static var crypto: Self { product("Crypto", of: "swift-crypto", traits: ["Fingerprints"]) }
     static var deque: Self { product("DequeModule", of: "swift-collections") }
@@ -357,31 +359,10 @@ if isCheck {
     ]
 }
 
-/// The names of these targets, and of all targets of this package that they depend on, directly or not.
-@MainActor func allTargets(below roots: [String]) -> [String] {
-    var names = roots
-    var index = 0
-    while index < names.count {
-        for name in directTargets(below: names[index]) where !names.contains(name) { names.append(name) }
-        index += 1
-    }
-    return names
-}
-
-@MainActor func directTargets(below name: String) -> [String] {
-    (package.targets.first { $0.name == name }?.dependencies ?? []).compactMap { dependency in
-        switch dependency {
-        case .byNameItem(let name, _), .targetItem(let name, _): name
-        default: nil
-        }
-    }
-}
-
-// The scripts compile whole modules. SwiftPM then recompiles a target only when a direct dependency has changed, and
-// would link stale code after a change further down.
+// The check also compiles the code of the one trait that is off by default. Enabling the trait would change the options
+// of every target, so that `scripts/test` could not reuse the build of `swift test`.
 if isCheck {
-    for target in package.targets where target.type == .test {
-        let direct = directTargets(below: target.name)
-        target.dependencies += allTargets(below: direct).dropFirst(direct.count).map { .target(name: $0) }
+    for target in package.targets where ["LockStores", "LockStoresTests"].contains(target.name) {
+        target.swiftSettings?.append(.define("ConfigurationSupport"))
     }
 }

@@ -5,34 +5,22 @@
 # everything. This keeps the order.
 export SWIFT_DETERMINISTIC_HASHING=1
 
-# The tests have other traits and options than `swift run` and `swift test`. In one folder, each of these commands would
-# discard the build of the others.
-test_build=$PWD/.build/tests
+# The programs that the tests run. They are kept apart, since a `swift build` during the tests replaces those in
+# .build/debug.
+test_programs=$PWD/.build/test-programs
+test_bundle=$test_programs/swift-distributed-locksPackageTests.xctest
 
-# The program with all tests, which `build_debug --build-tests` makes.
-test_bundle=$test_build/debug/swift-distributed-locksPackageTests.xctest
-
-# with_fast_allocator COMMAND...: runs a compiler with mimalloc, if it is installed.
-with_fast_allocator() {
-    local library
-    library=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so.2
-    if [ -e "$library" ]; then
-        LD_PRELOAD=$library${LD_PRELOAD:+:$LD_PRELOAD} MIMALLOC_LARGE_OS_PAGES=1 "$@"
-    else
-        "$@"
-    fi
-}
-
-# build_with_checks FOLDER [OPTION...]: `swift build` into that folder, with all traits, the integration tests, the
-# examples, and warnings as errors. Of its thousands of lines only the errors are shown, and a summary of its progress.
+# build_with_checks FOLDER [OPTION...]: `swift build` into that folder, with the integration tests and the examples. Of
+# its thousands of lines only errors and warnings are shown, and its progress.
 build_with_checks() {
     local folder=$1 log=$1/build.log
     shift
     mkdir -p "$folder"
     : >"$log"
     # Nothing is written to descriptor 3. It only keeps the pipe open until the build ends.
-    if DISTRIBUTED_LOCKS_CHECK=1 with_fast_allocator swift build --scratch-path "$folder" --enable-all-traits "$@" 3>&1 >"$log" 2>&1 |
-        report_progress "$folder" >&2; then
+    if DISTRIBUTED_LOCKS_CHECK=1 swift build --scratch-path "$folder" "$@" 3>&1 >"$log" 2>&1 | report_progress "$log" >&2; then
+        # The programs of released versions use deprecated names.
+        grep -a '^/.*: warning: ' "$log" | grep -av /PromiseTests/ | sort -u >&2 || true
         return 0
     fi
     grep -a -A 6 'error:' "$log" >&2 || tail -n 30 "$log" >&2
@@ -61,68 +49,32 @@ build_optimized() {
     test_bundle=.build-seeds/release/${test_bundle##*/}
 }
 
-# report_progress FOLDER: prints a line about the build in that folder every 15 seconds, until its input ends.
-# SwiftPM's own counter is no guide: there a module counts as little as a C file.
+# report_progress LOG: prints the time and the last line of the log every 15 seconds, until its input ends.
 report_progress() {
-    local folder=$1 start=$SECONDS size='' text='fetching packages and planning' status elapsed plan
+    local log=$1 start=$SECONDS status elapsed
     while true; do
         status=0
         read -r -t 15 || status=$?
         # Above 128 is a timeout.
         [ "$status" -gt 128 ] || return 0
-        if [ -z "$size" ] && grep -aq '^Building for' "$folder/build.log"; then
-            for plan in "$folder"/{debug,release}.yaml; do
-                [ ! -f "$plan" ] || size=$(awk -f scripts/lib/build-size.awk "$plan")
-            done
-        fi
-        [ -z "$size" ] || text=$(awk -v size="$size" -f scripts/lib/build-progress.awk "$folder/build.log")
         elapsed=$((SECONDS - start))
-        printf 'building %2d:%02d  %s\n' $((elapsed / 60)) $((elapsed % 60)) "$text"
+        printf 'building %2d:%02d  %.100s\n' $((elapsed / 60)) $((elapsed % 60)) "$(tail -n 1 "$log")"
     done
 }
 
-# build_debug [OPTION...]: the debug build of scripts/test. The other scripts share it, since other options would recompile
-# everything. DLOCK_IS_BUILT says that the caller has run `scripts/test --build`, and that other scripts may be using it.
+# build_debug [OPTION...]: a debug build with the folder and the options of `swift test`, so that each reuses the other.
+# DLOCK_IS_BUILT says that the caller has run `scripts/test --build`, and that other scripts may be using that build.
 build_debug() {
     [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
-    precompile_headers "$test_build" -O0
-    local options=(
-        -Xcxx -include-pch -Xcxx "$test_build/std.pch"
-        # A first build is fastest with one compiler run for each module.
-        -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -no-emit-module-separately-wmo
-        # This verifier checks the compiler's output, not our code.
-        -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify
-        # SwiftPM needs an index to discover tests, but none of C++ or of the system's modules.
-        --disable-index-store -Xswiftc -index-ignore-system-modules
-        -Xswiftc -index-store-path -Xswiftc "$(swift build --scratch-path "$test_build" --show-bin-path)/index/store"
-        # For NoBacktraces.swift.
-        -Xlinker --export-dynamic-symbol=backtrace
-    )
-    # Debug information takes time to write and to link.
-    [ -n "${DLOCK_DEBUG_INFO:-}" ] || options+=(-debug-info-format none)
-
-    # The driver would look for its resources and its scanner beside that script.
-    local resources
-    resources=$(swift_resources)
-    options+=(-Xswiftc -driver-use-frontend-path -Xswiftc "$PWD/scripts/lib/test-frontend.sh")
-    options+=(-Xswiftc -resource-dir -Xswiftc "$resources")
-    SWIFT_DRIVER_SWIFTSCAN_LIB=$resources/host/lib_InternalSwiftScan.so \
-        DLOCK_SWIFT_FRONTEND=$resources/../../bin/swift-frontend \
-        build_with_checks "$test_build" "${options[@]}" "$@"
+    build_with_checks "$PWD/.build" "$@"
 }
 
-# precompile_headers FOLDER OPTION...: writes FOLDER/std.pch. The 500 C++ files of BoringSSL spend much of their time in
-# these headers. The options must match those of the build.
-precompile_headers() {
-    local folder=$1
-    shift
-    mkdir -p "$folder"
-    printf '#include <%s>\n' algorithm array atomic functional iterator limits memory new optional string string_view \
-        type_traits utility variant vector >"$folder/std.new"
-    # A newer file would recompile all of them.
-    cmp -s "$folder/std.new" "$folder/std.h" || cp "$folder/std.new" "$folder/std.h"
-    "$(swift_resources)/../../bin/clang" "$@" -fblocks -fPIC -std=c++17 -fpch-instantiate-templates \
-        -x c++-header "$folder/std.h" -o "$folder/std.pch"
+# Builds all tests, and puts their programs into `test_programs`.
+build_tests() {
+    [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
+    build_debug --build-tests
+    mkdir -p "$test_programs"
+    cp --update --remove-destination .build/debug/{dlock,StoreProbe,OrderServer,"${test_bundle##*/}"} "$test_programs"
 }
 
 # run_tests OPTION...: runs tests of the test bundle. A background job of a shell ignores signals, and tests must not

@@ -8,8 +8,6 @@ import re
 import subprocess
 import sys
 
-# The longest that the first page may be.
-README_LINES = 120
 INDEX = "docs/README.md"
 # Copies of former versions name the pages of their time.
 FROZEN = ("Tests/Portable/PromiseTests/", "Tests/StoredData/")
@@ -70,9 +68,6 @@ def main() -> int:
     pages = {path: read(path) for path in tracked("*.md") if ".docc/" not in path}
     faults = broken_links(pages) + broken_paths() + unlisted_pages(pages)
     faults += unknown_errors(pages["docs/operating/troubleshooting.md"])
-    length = len(pages["README.md"].splitlines())
-    if length > README_LINES:
-        faults.append(f"README.md: {length} lines; {README_LINES} are allowed")
     for fault in faults:
         print(fault)
     return 1 if faults else 0

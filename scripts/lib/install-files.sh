@@ -29,5 +29,4 @@ sed "s,/usr/bin/dlock,$prefix/bin/dlock," scripts/lib/package/dlock@.service | p
 put /etc/dlock/store.example <scripts/lib/package/store.example
 mkdir -p "$root/etc/dlock/jobs"
 gzip -9n <CHANGELOG.md | put "$documentation/changelog.gz"
-# DLOCK_BUILD is the folder of the build that has made the program.
-cat scripts/lib/package/copyright "${DLOCK_BUILD:-.build}"/checkouts/*/NOTICE.txt | put "$documentation/copyright"
+cat scripts/lib/package/copyright .build/checkouts/*/NOTICE.txt | put "$documentation/copyright"

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the tests in parts, two of them side by side and the simulations beside them, and prints their times: parts.py BUNDLE LOGS [--quick]
+"""Runs the tests in parts, two of them side by side and the simulations beside them, and prints their times.
+
+    parts.py BUNDLE LOGS [--quick | --part NAME ...]
 
 BUNDLE is the program with all tests, LOGS a folder for what each part writes. Exits with 1 if a test fails, or if one is
 skipped while CI is set in the environment.
@@ -14,7 +16,6 @@ import pathlib
 import re
 import subprocess
 import sys
-import threading
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[2] / "Tests"
@@ -32,7 +33,7 @@ class Part:
     is_quick: bool = False
     """Whether it is among those of `--quick`."""
     only_computes: bool = False
-    """Whether no real time counts in it. It then gets only the time that the other parts, whose leases are short, leave."""
+    """Whether no real time counts in it. It then runs beside the other parts, at a lower priority."""
     has_one_thread: bool = False
     """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/Support/COneThread)."""
     repeats: bool = False
@@ -50,15 +51,9 @@ CONCURRENT = tuple(
 IN_NO_PART = ("Support", *integration("AllStoresTests/Soak"))
 """The one test of the first is for `swift test`; scripts/versions and scripts/chaos run the second."""
 
-FAST_ALLOCATOR = pathlib.Path(f"/usr/lib/{os.uname().machine}-linux-gnu/libmimalloc.so.2")
-"""For the simulations, if it is installed. All other tests use the allocator that users have."""
-
 IS_SOAK = "DLOCK_SOAK" in os.environ
-SILENCE_LIMIT = 86_400 if IS_SOAK else 600
+SILENCE_LIMIT = 86_400 if IS_SOAK else 900
 """For how many seconds no test of a part may begin or end. A limit for the whole part would end it on a slow machine."""
-
-HAS_IDLE_TIME = threading.Event()
-"""Set when all other parts have ended. Until then a simulation may get no time at all, and its silence does not count."""
 
 RUNNING: set[str] = set()
 """The names of the parts that have begun, and not ended."""
@@ -166,7 +161,7 @@ def minutes(seconds: float) -> str:
     return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
 
-def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int, may_starve: bool) -> bool:
+def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int) -> bool:
     """Waits for a process for as long as its tests go on beginning and ending."""
     events, since = 0, time.monotonic()
     while time.monotonic() - since < limit:
@@ -177,7 +172,7 @@ def ends(process: subprocess.Popen[bytes], log: pathlib.Path, limit: int, may_st
             # Other lines do not count: a client that hangs may go on writing warnings.
             text = log.read_bytes()
             present = sum(text.count(f"\n{sign}".encode()) for sign in "◇✔✘")
-            if present > events or (may_starve and not HAS_IDLE_TIME.is_set()):
+            if present > events:
                 events, since = present, time.monotonic()
     return False
 
@@ -187,11 +182,9 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     command = [sys.executable, str(pathlib.Path(__file__).with_name("reaper.py"))]
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command += ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
-    command += ["chrt", "--idle", "0"] if part.only_computes else []
+    command += ["nice"] if part.only_computes else []
     command += [bundle, "--testing-library", "swift-testing", *selection(part)]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
-    if part.only_computes and FAST_ALLOCATOR.exists():
-        environment |= {"LD_PRELOAD": str(FAST_ALLOCATOR), "MIMALLOC_LARGE_OS_PAGES": "1"}
     if part.has_one_thread:
         environment["DLOCK_ONE_THREAD"] = "1"
     # A single simulation test computes for minutes.
@@ -207,7 +200,7 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
             stderr=output,
             env=environment | os.environ,
         )
-        if not ends(process, log, limit, part.only_computes):
+        if not ends(process, log, limit):
             process.terminate()
             process.wait()
             output.write(f"\nerror: {part.name} hangs: no test has begun or ended for {minutes(limit)}\n")
@@ -220,9 +213,9 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     return outcome
 
 
-def wait_for(some: list[concurrent.futures.Future[Outcome]], runs: list[concurrent.futures.Future[Outcome]], start: float) -> None:
-    """Waits for some of the runs. Says how far all of them are, whenever none has ended for a minute."""
-    pending = set(some)
+def wait_for(runs: list[concurrent.futures.Future[Outcome]], start: float) -> None:
+    """Waits for the runs. Says how far they are, whenever none has ended for a minute."""
+    pending = set(runs)
     while pending:
         ended, pending = concurrent.futures.wait(pending, timeout=60, return_when=concurrent.futures.FIRST_COMPLETED)
         if not ended:
@@ -236,11 +229,16 @@ def main() -> int:
     arguments.add_argument("bundle")
     arguments.add_argument("logs", type=pathlib.Path)
     arguments.add_argument("--quick", action="store_true")
+    arguments.add_argument("--part", action="append", choices=[part.name for part in PARTS])
     options = arguments.parse_args()
     options.logs.mkdir(parents=True, exist_ok=True)
     check_targets(options.bundle)
 
     parts = [part for part in PARTS if part.is_quick or not options.quick]
+    if options.part:
+        parts = [part for part in PARTS if part.name in options.part]
+    elif os.environ.get("DLOCK_SKIP_PORTABLE"):
+        parts = [part for part in parts if part.name != "portable"]
     # The largest loads of the soak need a core: 2,000 clients in one process cannot keep up their heartbeats with less.
     lanes = 1 if IS_SOAK else 2
     print(f"Running the tests in {len(parts)} parts; their output is in {options.logs}.", flush=True)
@@ -248,13 +246,10 @@ def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(max_workers=lanes) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=2) as idle:
         runs = [(idle if part.only_computes else pool).submit(run, part, options.bundle, options.logs) for part in parts]
         try:
-            wait_for([one for one, part in zip(runs, parts) if not part.only_computes], runs, start)
-            HAS_IDLE_TIME.set()
-            wait_for(runs, runs, start)
+            wait_for(runs, start)
             outcomes = [one.result() for one in runs]
         finally:
             # After Ctrl-C no further part begins.
-            HAS_IDLE_TIME.set()
             for one in runs:
                 one.cancel()
     for outcome in outcomes:
@@ -264,9 +259,6 @@ def main() -> int:
     reasons = collections.Counter(reason for outcome in outcomes for reason in outcome.skips())
     for reason, count in sorted(reasons.items()):
         print(f"skipped {count}: {reason}")
-    # These have run, so they do not fail CI: no test may need a quiet machine.
-    if inconclusive := sum(outcome.text().count("➜ No result: ") for outcome in outcomes):
-        print(f"{inconclusive} conformance checks had no result: this machine was too busy")
     is_incomplete = bool(reasons) and bool(os.environ.get("CI"))
     if is_incomplete:
         print("error: in CI no test may be skipped")

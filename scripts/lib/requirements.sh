@@ -33,14 +33,6 @@ install_package() {
         apt-get install -y -qq --no-install-recommends "$1" >/dev/null
 }
 
-# offer_package PACKAGE PURPOSE: installs an optional package, if apt knows it and needs no password.
-offer_package() {
-    command -v apt-get >/dev/null 2>&1 || return 0
-    ! dpkg --status "$1" >/dev/null 2>&1 || return 0
-    [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null || return 0
-    install_package "$1" "$2" || echo "continuing without $1"
-}
-
 require_swift() {
     command -v swift >/dev/null 2>&1 && return 0
     echo "missing: swift 6.3 or later; see https://www.swift.org/install" >&2

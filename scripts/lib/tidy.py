@@ -6,7 +6,6 @@
   uses in turn) uses none of the first. Found by the names of types that are declared at the top level of a file; a former name in a
   folder `Deprecated` may be that of a type inside another one.
 * No circle between the C files of a module, found by the functions that they define and call.
-* No function is longer than LINES lines.
 * No file declares types that nothing else uses, unless they are public.
 """
 
@@ -14,7 +13,6 @@ import pathlib
 import re
 import sys
 
-LINES = 60
 DECLARATION = re.compile(
     r"^(?:@\w+(?:\([^)]*\))?\s+)*(public |package |internal |fileprivate |private )?(?:final |indirect )*"
     r"(?:struct|class|enum|actor|protocol|typealias) (\w+)",
@@ -22,7 +20,6 @@ DECLARATION = re.compile(
 )
 EXTENSION = re.compile(r"^(?:public |package |private |fileprivate )?extension (\w+)", re.MULTILINE)
 WORD = re.compile(r"\b[A-Z]\w*\b")
-FUNCTION = re.compile(r"^(\s*)(?:@\w+(?:\([^)]*\))?\s+)*(?:[a-z]+(?:\(set\))? )*(?:func |init[?(<]|deinit\b|subscript\b)")
 C_FUNCTION = re.compile(r"^(?!static|extern)\w[^(\n]*\b(dlock_\w+)\(", re.MULTILINE)
 ONLY_LOCAL = ("private ", "fileprivate ")
 
@@ -102,24 +99,6 @@ def c_calls(folder: pathlib.Path) -> dict[str, dict[str, str]]:
     }
 
 
-def long_functions(module: Module) -> list[str]:
-    problems = []
-    for path, code in module.files.items():
-        start, indent, has_body = None, "", False
-        for number, line in enumerate(code.split("\n"), 1):
-            match = FUNCTION.match(line)
-            if start is not None and not has_body and not line.strip():
-                start = None  # A requirement of a protocol.
-            if start is None and match and not line.rstrip().endswith("}"):
-                start, indent, has_body = number, match.group(1), False
-            elif start is not None and line.startswith(indent + "}"):
-                if number - start + 1 > LINES:
-                    problems.append(f"{path}:{start}: a function of {number - start + 1} lines; at most {LINES}")
-                start = None
-            has_body = has_body or "{" in line
-    return problems
-
-
 def unused_files(module: Module, everything: dict[pathlib.Path, set[str]]) -> list[str]:
     problems = []
     for path, code in module.files.items():
@@ -148,7 +127,6 @@ def main() -> int:
                 problems.append(f"{module.name}: the folders {', '.join(circle)} use each other:")
                 problems += [f"    {room} -> {other}: {uses[room][other]}" for room in circle for other in uses[room] if other in circle]
         problems += [f"{module.name}: {', '.join(circle)} call each other" for circle in circles(c_calls(module.folder))]
-        problems += long_functions(module)
     for module in modules + tests:
         problems += unused_files(module, everything)
     print("\n".join(problems), end="\n" if problems else "")

@@ -1,6 +1,26 @@
 // Appended to Package.swift by scripts/seeds and scripts/optimized: some test targets alone, for a release build that
 // they can import with `@testable`.
 
+/// The names of these targets, and of all targets of this package that they depend on, directly or not.
+@MainActor func allTargets(below roots: [String]) -> [String] {
+    var names = roots
+    var index = 0
+    while index < names.count {
+        for name in directTargets(below: names[index]) where !names.contains(name) { names.append(name) }
+        index += 1
+    }
+    return names
+}
+
+@MainActor func directTargets(below name: String) -> [String] {
+    (package.targets.first { $0.name == name }?.dependencies ?? []).compactMap { dependency in
+        switch dependency {
+        case .byNameItem(let name, _), .targetItem(let name, _): name
+        default: nil
+        }
+    }
+}
+
 let roots = (Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"] ?? "").split(separator: ",").map(String.init)
 let needed = allTargets(below: roots)
 package.targets.removeAll { !needed.contains($0.name) }
@@ -12,4 +32,11 @@ for target in package.targets {
     target.swiftSettings?.append(.unsafeFlags(["-enforce-exclusivity=unchecked"]))
     guard target.type != .test || ["RedisFake", "KubernetesFake"].contains(target.name) else { continue }
     target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-assume-single-threaded"]))
+}
+
+// A release build compiles whole modules. SwiftPM then recompiles a target only when a direct dependency has changed,
+// and would link stale code after a change further down.
+for target in package.targets where target.type == .test {
+    let direct = directTargets(below: target.name)
+    target.dependencies += allTargets(below: direct).dropFirst(direct.count).map { .target(name: $0) }
 }

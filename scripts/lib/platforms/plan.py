@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads from SwiftPM what the modules of this package are, and how it compiles them."""
+"""Reads from the manifest what the modules of this package are, and how they are compiled."""
 
 import dataclasses
-import itertools
 import json
 import os
 import pathlib
-import re
 import subprocess
+from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-BUILD = ROOT / ".build/tests"
+BUILD = ROOT / ".build"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -19,7 +18,7 @@ class Module:
     files: list[pathlib.Path]
     options: list[str]
     needs: set[str]
-    """The Swift modules that it can import."""
+    """The targets that it depends on."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,42 +31,56 @@ class Plan:
     """The module maps of all C modules, also those of dependencies."""
 
 
-def portable_targets() -> dict[str, pathlib.Path]:
-    """The targets of the manifest without the switch of the check, with their folders."""
-    environment = {name: value for name, value in os.environ.items() if name != "DISTRIBUTED_LOCKS_CHECK"}
-    text = subprocess.run(["swift", "package", "--scratch-path", BUILD, "dump-package"], cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE).stdout
-    return {
-        target["name"]: ROOT / (target.get("path") or f"Sources/{target['name']}")
-        for target in json.loads(text)["targets"]
-    }
+def manifest() -> Any:
+    """The manifest as a plain `swift test` reads it."""
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("DISTRIBUTED_LOCKS_")}
+    result = subprocess.run(["swift", "package", "dump-package"], cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE)
+    return json.loads(result.stdout)
 
 
-def language_options(words: list[str]) -> list[str]:
-    options = [word for word in words if re.fullmatch("-D[A-Za-z_]+|-parse-as-library", word)]
-    for word, value in itertools.pairwise(words):
-        if word in ("-enable-upcoming-feature", "-swift-version", "-package-name", "-Wwarning"):
-            options += [word, value]
+def swift_files(target: Any, folder: pathlib.Path) -> list[pathlib.Path]:
+    excluded = [folder / path for path in target["exclude"]]
+    files = [path for path in sorted(folder.rglob("*.swift")) if not any(map(path.is_relative_to, excluded))]
+    if target["resources"]:
+        files.append(BUILD / f"debug/{target['name']}.build/DerivedSources/resource_bundle_accessor.swift")
+    return files
+
+
+def language_options(target: Any) -> list[str]:
+    options = ["-swift-version", "6", "-package-name", "swift_distributed_locks", "-DDEBUG"]
+    for setting in target["settings"]:
+        match setting["kind"]:
+            case {"enableUpcomingFeature": {"_0": feature}}:
+                options += ["-enable-upcoming-feature", feature]
+            case {"treatWarning": {"_0": group, "_1": "warning"}}:
+                options += ["-Wwarning", group]
+            case {"swiftLanguageMode": {"_0": "6"}}:
+                pass
+            case other:
+                raise SystemExit(f"scripts/platforms: {target['name']} has an unknown setting: {other}")
     return options
+
+
+def dependencies(target: Any) -> set[str]:
+    return {entry[kind][0] for entry in target["dependencies"] for kind in ("byName", "target") if kind in entry}
 
 
 def read() -> Plan:
     """Needs a debug build with tests."""
-    targets = portable_targets()
+    package = manifest()
+    traits = [f"-D{trait['name']}" for trait in package["traits"] if trait["name"] != "default"]
     modules: dict[str, Module] = {}
-    c_maps: set[pathlib.Path] = set()
-    inputs: list[pathlib.Path] = []
-    for line in (BUILD / "debug.yaml").read_text().splitlines():
-        if line.startswith("    inputs: "):
-            inputs = [pathlib.Path(path) for path in json.loads(line.partition(": ")[2])]
-        if not (line.startswith("    args: [") and '"-module-name"' in line and '"-emit-module"' in line):
+    c_folders: dict[str, pathlib.Path] = {}
+    for target in package["targets"]:
+        name = target["name"]
+        folder = ROOT / (target.get("path") or f"Sources/{name}")
+        files = swift_files(target, folder)
+        if not files:
+            c_folders[name] = folder
             continue
-        words = json.loads(line.partition(": ")[2])
-        name = words[words.index("-module-name") + 1]
-        if name in targets:
-            c_maps |= {pathlib.Path(word.partition("=")[2]) for word in words if word.startswith("-fmodule-map-file=")}
-            files = [path for path in inputs if path.suffix == ".swift"]
-            modules[name] = Module(name, files, language_options(words), {path.stem for path in inputs if path.suffix == ".swiftmodule"})
-    c_folders = {name: folder for name, folder in targets.items() if any(folder.glob("*.c"))}
-    if missing := set(targets) - set(modules) - set(c_folders):
-        raise SystemExit(f"scripts/platforms: the build plan lacks {', '.join(sorted(missing))}")
+        options = language_options(target) + traits
+        if not (folder / "main.swift").exists():
+            options.append("-parse-as-library")
+        modules[name] = Module(name, files, options, dependencies(target))
+    c_maps = {*BUILD.glob("checkouts/*/Sources/*/include/module.modulemap"), *BUILD.glob("debug/*.build/module.modulemap")}
     return Plan(modules, c_folders, c_maps)

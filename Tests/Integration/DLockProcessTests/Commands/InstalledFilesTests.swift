@@ -11,7 +11,6 @@ import Testing
     private static let preparation = """
         set -e
         folder=$(mktemp -d) && trap 'rm -r "$folder"' EXIT
-        export DLOCK_BUILD=.build/tests
         '\(PackageRoot.path)/scripts/lib/install-files.sh' "$(command -v dlock)" "$folder" /usr
 
         """
