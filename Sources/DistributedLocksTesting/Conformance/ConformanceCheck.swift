@@ -33,6 +33,9 @@ public struct ConformanceCheck: Sendable, Identifiable, CustomStringConvertible 
     ///
     /// The claims of the check are removed, and its clients are closed, before this returns, unless the store is stuck.
     ///
+    /// An attempt has no result if a slow machine let its lease or a short timeout expire. The next one doubles these
+    /// times. A check without a result after five attempts fails.
+    ///
     /// - Parameter fixture: The store; not to be used for another check.
     /// - Returns: Whether the check was run at all.
     /// - Throws: ``ConformanceFailure``; any unexpected error of the store becomes one, too.
@@ -65,30 +68,44 @@ public struct ConformanceCheck: Sendable, Identifiable, CustomStringConvertible 
         } catch {
             return .failure(journal.failure(promised: "the fixture makes clients", seen: "it threw \(error)"))
         }
-        var result = await examine(scene)
-        for again in 1..<Self.tries where result == nil {
+        var attempt = await examine(scene)
+        while case .tooSlow = attempt, !scene.isLastTry {
             await scene.clearAway()
-            guard let next = try? await Scene(scene, again: again) else { break }
-            scene = next
-            result = await examine(scene)
+            do {
+                scene = try await Scene(after: scene)
+                attempt = await examine(scene)
+            } catch {
+                attempt = .failure(journal.failure(promised: "the fixture makes clients", seen: "it threw \(error)"))
+            }
         }
+        let result: Result<ConformanceOutcome, ConformanceFailure> =
+            switch attempt {
+            case .success(let outcome): .success(outcome)
+            case .failure(let failure): .failure(failure)
+            case .tooSlow(let cause): .failure(journal.noResult(after: Self.tries, lastError: cause))
+            }
         if case .failure(let failure) = result { journal.found = failure }
         await scene.cleanUp()
-        return result ?? .success(.skipped(reason: "this machine was too slow for a result, \(Self.tries) times"))
+        return result
     }
 
     static let tries = 5
 
-    /// The result; `nil` if time passed too fast for a result.
-    private func examine(_ scene: Scene) async -> Result<ConformanceOutcome, ConformanceFailure>? {
+    private enum Attempt {
+        case success(ConformanceOutcome)
+        case failure(ConformanceFailure)
+        case tooSlow(any Error)
+    }
+
+    private func examine(_ scene: Scene) async -> Attempt {
         for requirement in requirements {
             if let reason = requirement.unmetReason(scene.capabilities) { return .success(.skipped(reason: reason)) }
         }
         do {
             try await body(scene)
             return .success(.passed)
-        } catch is TooSlow {
-            return nil
+        } catch let slow as TooSlow {
+            return .tooSlow(slow.cause)
         } catch let skip as Skip {
             return .success(.skipped(reason: skip.reason))
         } catch let failure as ConformanceFailure {
@@ -100,7 +117,9 @@ public struct ConformanceCheck: Sendable, Identifiable, CustomStringConvertible 
 }
 
 /// Thrown by a check whose premises no longer hold, since this process was kept from running for too long.
-struct TooSlow: Error {}
+struct TooSlow: Error {
+    let cause: any Error
+}
 
 /// Thrown by a check that finds during its run that it does not apply.
 struct Skip: Error {

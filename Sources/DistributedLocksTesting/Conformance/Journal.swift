@@ -26,6 +26,14 @@ final class Journal: Sendable {
         ConformanceFailure(check: check, promised: promised, seen: seen)
     }
 
+    func noResult(after attempts: Int, lastError: any Error) -> ConformanceFailure {
+        let failure = lastError as? ConformanceFailure
+        let last = failure?.seen ?? "\(lastError)"
+        let seen =
+            "no result in \(attempts) attempts, since the store or this machine is too slow; the last saw: \(last)"
+        return ConformanceFailure(check: check, promised: failure?.promised ?? step, seen: seen)
+    }
+
     func stuck(after limit: Duration) -> ConformanceFailure {
         ConformanceFailure(check: check, promised: step, seen: "nothing of the kind within \(limit)", isStuck: true)
     }

@@ -11,8 +11,8 @@ final class Scene: Sendable {
     let prefix: String
     /// The name that most checks are about.
     let name: LockName
-    /// Whether the check cannot begin again.
-    private let isLastTry: Bool
+    /// How many attempts before this one had no result.
+    private let retries: Int
     private let attempts = Mutex<[PendingAcquire]>([])
     /// The clients that the check has closed itself.
     private let closed = Mutex<Set<Int>>([])
@@ -20,7 +20,7 @@ final class Scene: Sendable {
     init(_ fixture: StoreFixture, journal: Journal) async throws {
         self.fixture = fixture
         self.journal = journal
-        isLastTry = false
+        retries = 0
         var clients: [any LockStore] = []
         for _ in 0..<max(1, fixture.clientCount) { clients.append(try await fixture.makeClient()) }
         self.clients = clients
@@ -29,10 +29,10 @@ final class Scene: Sendable {
     }
 
     /// The same clients again, with fresh names. Clients that the check has closed are made anew.
-    init(_ scene: Scene, again: Int) async throws {
+    init(after scene: Scene) async throws {
         fixture = scene.fixture
         journal = scene.journal
-        isLastTry = again == ConformanceCheck.tries - 1
+        retries = scene.retries + 1
         var clients = scene.clients
         for number in scene.closed.withLock({ $0 }) { clients[number] = try await fixture.makeClient() }
         self.clients = clients
@@ -43,6 +43,9 @@ final class Scene: Sendable {
     /// No prefix extends another one: a closed client of an earlier try may have left claims on any of its names.
     private static func freshPrefix() -> String { "conformance-\(OwnerID(from: .system))" }
 
+    /// Whether the check cannot begin again.
+    var isLastTry: Bool { retries == ConformanceCheck.tries - 1 }
+
     var capabilities: StoreCapabilities { clients[0].capabilities }
     var clock: LeaseClock { clients[0].clock }
 
@@ -50,7 +53,10 @@ final class Scene: Sendable {
     var longTTL: Duration { fit(fixture.limit * 4) }
 
     /// A lease that the check can wait for.
-    var shortTTL: Duration { fit(fixture.shortTTL) }
+    var shortTTL: Duration { fit(scaled(fixture.shortTTL)) }
+
+    /// A short time within which the check has to act. It doubles with each retry.
+    func scaled(_ time: Duration) -> Duration { time * (1 << retries) }
 
     private func fit(_ ttl: Duration) -> Duration {
         guard let range = capabilities.ttlRange else { return ttl }
@@ -139,7 +145,7 @@ final class Scene: Sendable {
         } catch let skip as Skip {
             throw skip
         } catch {
-            throw instant <= clock.now ? TooSlow() : error
+            throw instant <= clock.now ? TooSlow(cause: error) : error
         }
     }
 
@@ -147,9 +153,9 @@ final class Scene: Sendable {
     /// late: `timedOut` if the server has answered other requests meanwhile, and `unreachable` if not. The check begins
     /// again then; the last try counts as it is.
     func repeatIfUnanswered(_ result: Result<some Any, any Error>) throws {
-        guard !isLastTry else { return }
-        switch result {
-        case .failure(LockError.unreachable), .failure(LockError.timedOut): throw TooSlow()
+        guard !isLastTry, case .failure(let error) = result else { return }
+        switch error {
+        case LockError.unreachable, LockError.timedOut: throw TooSlow(cause: error)
         default: return
         }
     }

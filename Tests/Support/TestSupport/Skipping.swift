@@ -11,11 +11,9 @@ package func skipTest(_ reason: String) throws -> Never {
 }
 
 extension ConformanceOutcome {
-    /// Cancels the current case if the check did not run to its end. Most often it does not apply to the store; one
-    /// that had no result on a busy machine is reported.
+    /// Cancels the current case if the check does not apply to the store.
     package func cancelTestIfSkipped() throws {
         guard case .skipped(let reason) = self else { return }
-        if reason.hasPrefix("this machine") { report("➜ No result: \(reason)") }
         try Test.cancel("\(reason)")
     }
 }

@@ -29,7 +29,7 @@ extension StoreConformance {
         ) { scene in
             let held = try await scene.hold()
             let clock = scene.clock
-            let wait = Duration.milliseconds(200)
+            let wait = scene.scaled(.milliseconds(200))
             let deadline = clock.now.advanced(by: wait)
             let ends = Recorder<LeaseClock.Instant>()
             let pacer = Task {
@@ -70,11 +70,12 @@ extension StoreConformance {
         ) { scene in
             let held = try await scene.hold()
             _ = try await scene.queue(3, .exclusive)
-            let deadline = scene.clock.now.advanced(by: .milliseconds(200))
+            let wait = scene.scaled(.milliseconds(200))
+            let deadline = scene.clock.now.advanced(by: wait)
             let last = try await scene.before(deadline) {
                 try await scene.queue(scene.claim(), on: 3, waitLimit: .until(deadline))
             }
-            try await scene.advance(by: .milliseconds(200))
+            try await scene.advance(by: wait)
             scene.journal.step = "a wait ends at its deadline"
             try expectContention(await last.end(), held: held, ahead: 3, scene)
         },
@@ -83,7 +84,7 @@ extension StoreConformance {
             "a claim that was granted in time stays held after the deadline of its wait"
         ) { scene in
             let held = try await scene.hold()
-            let wait = scene.fixture.slack
+            let wait = scene.scaled(scene.fixture.slack)
             let deadline = scene.clock.now.advanced(by: wait)
             let waiter = try await scene.before(deadline) {
                 let waiter = try await scene.queue(scene.claim(), on: 1, waitLimit: .until(deadline))
@@ -101,12 +102,13 @@ extension StoreConformance {
             modes: [.exclusive, .shared]
         ) { scene in
             try await scene.take(scene.claim(.shared))
-            let deadline = scene.clock.now.advanced(by: .milliseconds(200))
+            let wait = scene.scaled(.milliseconds(200))
+            let deadline = scene.clock.now.advanced(by: wait)
             let (writer, reader) = try await scene.before(deadline) {
                 let writer = try await scene.queue(scene.claim(), on: 1, waitLimit: .until(deadline))
                 return (writer, try await scene.queue(scene.claim(.shared), on: 2))
             }
-            try await scene.advance(by: .milliseconds(200))
+            try await scene.advance(by: wait)
             scene.journal.step = "a wait ends at its deadline"
             let result = await writer.end()
             try scene.repeatIfUnanswered(result)

@@ -62,12 +62,13 @@ extension StoreConformance {
             let lease = try await services[0].lock(scene.name.text).acquire()
             let lock = try services[services.count - 1].lock(scene.name.text)
             let ends = Recorder<Bool>()
+            let timeout = scene.scaled(.milliseconds(100))
             let waiter = Task {
                 defer { ends.add(true) }
-                return try await lock.acquire(timeout: .milliseconds(100))
+                return try await lock.acquire(timeout: timeout)
             }
             try await waitsInLine(scene) { !ends.all.isEmpty }
-            try await scene.advance(by: .milliseconds(100))
+            try await scene.advance(by: timeout)
             scene.journal.step = "an acquire ends at its timeout"
             let result = await waiter.result
             guard case .failure(LockError.timedOut) = result else {

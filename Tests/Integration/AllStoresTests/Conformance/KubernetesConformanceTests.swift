@@ -24,7 +24,7 @@ import Testing
                 try await store.awaitConnection(for: LockName("any"), waitLimit: .unlimited)
                 return store
             }
-            (fixture.shortTTL, fixture.slack, fixture.limit) = (.seconds(2), .seconds(5), .seconds(180))
+            (fixture.shortTTL, fixture.slack, fixture.limit) = (.seconds(2), .seconds(5), waitTimeout)
             (fixture.observation, fixture.rounds, fixture.network) = (.milliseconds(200), sized(5, soak: 50), network)
             // `Date` has whole seconds.
             if check.name == "notes.time" { fixture.observation = .milliseconds(1_100) }

@@ -21,7 +21,7 @@ import Testing
         var fixture = StoreFixture { try RedisStore(RedisConfiguration(url: "redis://\(address)"), logger: .quiet) }
         fixture.shortTTL = .milliseconds(600)
         fixture.rounds = 10
-        fixture.limit = .seconds(120)
+        fixture.limit = waitTimeout
         try await check.run(on: fixture).cancelTestIfSkipped()
     }
 

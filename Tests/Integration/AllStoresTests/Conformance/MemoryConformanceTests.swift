@@ -8,7 +8,9 @@ import Testing
     @Test(arguments: StoreConformance.checks)
     func `A memory store with lasting claims conforms`(_ check: ConformanceCheck) async throws {
         let store = MemoryStore()
-        try await check.run(on: StoreFixture { store }).cancelTestIfSkipped()
+        var fixture = StoreFixture { store }
+        fixture.limit = waitTimeout
+        try await check.run(on: fixture).cancelTestIfSkipped()
     }
 
     @Test(arguments: StoreConformance.checks)
@@ -16,6 +18,7 @@ import Testing
         let store = MemoryStore(lifetime: .expiring(.milliseconds(100)...(.seconds(3_600))))
         var fixture = StoreFixture { store }
         fixture.shortTTL = .milliseconds(400)
+        fixture.limit = waitTimeout
         try await check.run(on: fixture).cancelTestIfSkipped()
     }
 }

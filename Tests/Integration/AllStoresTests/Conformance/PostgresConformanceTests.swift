@@ -63,7 +63,7 @@ import Testing
                 try await store.awaitConnection(for: LockName("any"), waitLimit: .unlimited)
                 return store
             }
-            (fixture.shortTTL, fixture.rounds, fixture.limit) = (.milliseconds(600), 20, .seconds(120))
+            (fixture.shortTTL, fixture.rounds, fixture.limit) = (.milliseconds(600), 20, waitTimeout)
             fixture.observation = .milliseconds(100)
             fixture.network = network
             fixture.setClockBack = { try #require(clock).setBack(by: $0) }

@@ -19,7 +19,7 @@ import Testing
                 }
                 fixture.shortTTL = .milliseconds(600)
                 fixture.rounds = 20
-                fixture.limit = .seconds(120)
+                fixture.limit = waitTimeout
                 fixture.network = network
                 fixture.setClockBack = { try #require(clock).setBack(by: $0) }
                 let outcome = try await check.run(on: fixture)

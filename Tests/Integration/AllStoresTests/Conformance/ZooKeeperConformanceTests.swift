@@ -20,7 +20,7 @@ import Testing
                 return try ZooKeeperStore("zookeeper://\(address)\(path)?recipe=\(recipe.rawValue)&session-timeout=9s")
             }
             fixture.rounds = 10
-            fixture.limit = .seconds(120)
+            fixture.limit = waitTimeout
             fixture.network = network
             let outcome = try await check.run(on: fixture)
             try outcome.cancelTestIfSkipped()

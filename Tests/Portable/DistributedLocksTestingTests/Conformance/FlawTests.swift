@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @Suite struct FlawTests {
@@ -18,7 +19,7 @@ import Testing
             for (name, isStuck) in findings {
                 let check = try #require(StoreConformance.checks.first { $0.name == name })
                 group.addTask {
-                    let limit = isStuck ? Duration.seconds(1) : .seconds(30)
+                    let limit = isStuck ? Duration.seconds(1) : waitTimeout
                     let failure = try await self.failure(of: check, flaw, limit: limit)
                     #expect(failure?.check == name)
                     #expect(failure?.isStuck == isStuck, "\(failure.map(String.init(describing:)) ?? "")")
@@ -55,18 +56,14 @@ import Testing
     }
 
     /// How `check` fails for a store with `flaw`; `nil` if it does not.
-    ///
-    /// Checks bear a slow machine, and so can miss a flaw that is a matter of milliseconds while the machine is slow.
     private func failure(of check: ConformanceCheck, _ flaw: Flaw, limit: Duration) async throws -> ConformanceFailure?
     {
-        for _ in 0..<10 {
-            do {
-                _ = try await run(check, flaw, expires: true, limit: limit)
-            } catch let failure as ConformanceFailure {
-                return failure
-            }
+        do {
+            _ = try await run(check, flaw, expires: true, limit: limit)
+            return nil
+        } catch let failure as ConformanceFailure {
+            return failure
         }
-        return nil
     }
 
     private func run(

@@ -11,7 +11,7 @@ import Testing
             try await scene.takeAtOnce(scene.claim(), "a new client can take a lock")
             await scene.close(0)
             attempts.add(())
-            if attempts.count < 3 { throw TooSlow() }
+            if attempts.count < 3 { throw TooSlow(cause: CancellationError()) }
         }
         #expect(try await check.run(on: StoreFixture { MemoryStore() }) == .passed)
         #expect(attempts.count == 3)
@@ -26,7 +26,7 @@ import Testing
                 _ = try await store.acquire(scene.request(scene.claim(of: scene.name("-\(number)"))))
             }
             attempts.add(())
-            if attempts.count < 3 { throw TooSlow() }
+            if attempts.count < 3 { throw TooSlow(cause: CancellationError()) }
         }
         #expect(try await check.run(on: StoreFixture { store }) == .passed)
     }
@@ -49,6 +49,34 @@ import Testing
         for _ in 0..<lateAnswers { try store.inject(nil, .refusal(timeout), into: .acquire) }
         let outcome = try? await check.run(on: StoreFixture { store })
         #expect(outcome == (lateAnswers < 5 ? .passed : nil))
+    }
+
+    @Test func `A check that never has a result fails with what it last saw`() async throws {
+        let leases = Recorder<Duration>()
+        let check = ConformanceCheck("toy.slow", "nothing") { scene in
+            leases.add(scene.shortTTL)
+            try await scene.before(scene.clock.now) { throw scene.failure("one holder", seen: "two holders") }
+        }
+        let failure = await #expect(throws: ConformanceFailure.self) {
+            try await check.run(on: StoreFixture { MemoryStore() })
+        }
+        #expect(failure?.promised == "one holder")
+        #expect(failure?.seen.hasPrefix("no result in 5 attempts") == true)
+        #expect(failure?.seen.hasSuffix("two holders") == true)
+        #expect(leases.all == [.seconds(1), .seconds(2), .seconds(4), .seconds(8), .seconds(16)])
+    }
+
+    @Test func `A check that fails in time is not retried`() async throws {
+        let attempts = Recorder<Void>()
+        let check = ConformanceCheck("toy.wrong", "nothing") { scene in
+            attempts.add(())
+            try await scene.withinLease { throw scene.failure("one holder", seen: "two holders") }
+        }
+        let clock = ManualClock()
+        await #expect(throws: ConformanceFailure(check: "toy.wrong", promised: "one holder", seen: "two holders")) {
+            try await check.run(on: StoreFixture(clock: clock) { MemoryStore(clock: clock.leaseClock) })
+        }
+        #expect(attempts.count == 1)
     }
 
     @Test func `A check that does not apply is skipped, however slow the machine was`() async throws {

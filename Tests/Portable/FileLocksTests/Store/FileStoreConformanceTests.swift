@@ -17,7 +17,7 @@ import Testing
             configuration.kernelReportsChanges = kernelReportsHangUp
             return try FileStore(configuration)
         }
-        fixture.limit = .seconds(120)
+        fixture.limit = waitTimeout
         let outcome = try await check.run(on: fixture)
         try outcome.cancelTestIfSkipped()
     }
