@@ -82,14 +82,16 @@ import Testing
         }
     }
 
-    @Test func `At most four requests run at a time`() async throws {
+    @Test(.timeLimit(.minutes(10))) func `At most four requests run at a time`() async throws {
         let (running, most) = (Counter(), Counter())
         try await withThrowingTaskGroup(of: Void.self) { group in
             for locks in machines + machines {
                 group.addTask {
                     try await askPartner(locks) {
                         most.raise(to: running.add(1))
-                        try await Task.sleep(for: .milliseconds(2))
+                        repeat {
+                            try await Task.sleep(for: .milliseconds(2))
+                        } while most.value < 4
                         running.add(-1)
                     }
                 }

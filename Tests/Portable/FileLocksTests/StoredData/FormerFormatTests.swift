@@ -47,7 +47,7 @@ import Testing
         // By its clock all files are old enough to go.
         let store = try folder.storeInThePast()
         _ = try await store.take(try claim("other"))
-        try await eventually("swept") {
+        try await waitUntil("swept") {
             TemporaryDirectory.entries(folder.room.path + "/locks") == ["other.lock"]
         }
         #expect(try await store.take(try claim("idle")).token.rawValue == 1_797_971_137_470_351)
@@ -94,7 +94,7 @@ import Testing
                 return try await store.release(grant.claim) == .removed
             }
         }
-        try await eventually("all get the report") { reported.all.count == 3 }
+        try await waitUntil("all get the report") { reported.all.count == 3 }
         #expect(reported.all.allSatisfy { $0.holders.map(\.processID) == [12_986] })
         let cancelled = Task { try await store.acquire(try claim("held")) }
         cancelled.cancel()

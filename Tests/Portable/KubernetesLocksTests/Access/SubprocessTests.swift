@@ -14,7 +14,7 @@ import Testing
         try #require(mkfifo(folder.file("pipe"), 0o600) == 0)
         let pipe = open(folder.file("pipe"), O_RDONLY | O_NONBLOCK | O_CLOEXEC)
         defer { close(pipe) }
-        let script = "exec 2>\(folder.file("pipe")); /bin/sleep 90 & (/bin/sleep 90 & echo >&2; wait) & wait"
+        let script = "exec 2>\(folder.file("pipe")); /bin/sleep 900 & (/bin/sleep 900 & echo >&2; wait) & wait"
         let plugin = Subprocess(title: "it", words: ["/bin/sh", "-c", script], variables: [:], advice: "")
         let clock = ManualClock()
         let run = Task { try await blocking { try plugin.run(on: clock.leaseClock) } }

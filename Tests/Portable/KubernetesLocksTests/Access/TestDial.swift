@@ -11,7 +11,7 @@ struct TestDial {
     var cluster: JSON = ["server": "https://api.test"]
     var trusted = [TestChain.intermediate]
     var variables: [String: String] = [:]
-    var timeout = Duration.seconds(60)
+    var timeout = waitTimeout * 2
     /// The only name that resolves, to the peer.
     var peerName = "api.test"
 

@@ -2,21 +2,6 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// Waits until `condition` holds; fails after about `seconds` seconds.
-func eventually(
-    _ what: Comment,
-    seconds: Int = 20,
-    sourceLocation: SourceLocation = #_sourceLocation,
-    _ condition: () async throws -> Bool
-) async throws {
-    for _ in 0..<seconds * 500 {
-        if try await condition() { return }
-        try await Task.sleep(for: .milliseconds(2))
-    }
-    Issue.record(what, sourceLocation: sourceLocation)
-    throw CancellationError()
-}
-
 /// A claim for a fresh owner.
 func claim(_ name: String, _ mode: LockMode = .exclusive) throws -> LockClaim {
     LockClaim(name: try LockName(name), mode: mode, owner: OwnerID(from: .system))
@@ -40,7 +25,7 @@ extension FileStore {
     /// Begins to wait in another task, and returns when the request is in the queue.
     func queue(_ claim: LockClaim) async throws -> Task<Acquisition, any Error> {
         let task = Task { try await acquire(claim) }
-        try await eventually("\(claim.name) is queued") {
+        try await waitUntil("\(claim.name) is queued") {
             try await status(of: claim.name).waiters.contains { $0.owner == claim.owner }
         }
         return task

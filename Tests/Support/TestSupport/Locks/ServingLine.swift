@@ -31,7 +31,7 @@ package final class ServingLine: Sendable {
     ///   - name: The name of the lock.
     ///   - timeout: How long the waiters wait for it.
     ///   - pause: Runs while a waiter holds the lock; the number of the first waiter is 1.
-    package init(_ name: String, timeout: Duration = .seconds(60), pause: (@Sendable (Int) async throws -> Void)? = nil)
+    package init(_ name: String, timeout: Duration = waitTimeout, pause: (@Sendable (Int) async throws -> Void)? = nil)
     {
         self.name = name
         self.timeout = timeout
