@@ -1,4 +1,6 @@
 import DistributedLocks
+import DistributedLocksTesting
+import RedisLocks
 import Testing
 
 @testable import RedisFake
@@ -18,11 +20,7 @@ import Testing
             let line = ServingLine("job")
             for number in 0..<3 { try await line.join(clients[0], number, ttl: .milliseconds(waiterTTL)) }
             try await probe.kill()
-            let killed = MachineTime.now
             let turns = try await line.finish()
-            let wait = MachineTime.of(turns[0].token) - killed
-            print("killed with a lease of \(holderTTL) ms, waiter's \(waiterTTL) ms: \(wait / 1_000) ms")
-            #expect(wait < Int64(holderTTL) * 1_000 + 1_500_000)
             #expect(turns[0].token > token)
             #expect(try MachineTime.ofLastWork(probe, "a") < MachineTime.of(turns[0].token))
             #expect(turns.map(\.number) == [0, 1, 2])
@@ -31,7 +29,7 @@ import Testing
 
     @Test func `Waiters keep their places for much longer than their lease`() async throws {
         try await TestRedisServer.withClients(3) { server, clients in
-            let lease = try await clients[0].acquire("job", ttl: .seconds(10))
+            let lease = try await clients[0].acquire("job", ttl: longLease)
             let line = ServingLine("job")
             for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: .milliseconds(300)) }
             try await ContinuousClock().sleep(for: .seconds(1))
@@ -40,59 +38,39 @@ import Testing
         }
     }
 
-    /// A user with all rights except client-side caching.
-    private static let withoutTracking = "user default on nopass ~* &* +@all -client|tracking"
-
-    @Test(arguments: [["PX", "60000"], []])
-    func `The server reports that another program's lock was deleted`(expiry: [String]) async throws {
-        let median = try await Self.medianDelay(expiry, ttl: .seconds(30))
-        print("from another program's DEL to our grant: \(median / 1_000) ms (median)")
-        #expect(median < 250_000)
-    }
-
-    @Test(
-        arguments: [["PX", "60000"], []]
-    )
+    @Test(arguments: [["PX", "900000"], []])
     func `A waiter looks by itself when the server does not report that another program's lock was deleted`(
         expiry: [String]
     ) async throws {
-        let median = try await Self.medianDelay(expiry, ttl: .milliseconds(1_500), rules: [Self.withoutTracking])
-        print("the same, without tracking, looking every 500 ms: \(median / 1_000) ms (median)")
-        #expect(median < 3_000_000)
-    }
-
-    @Test(arguments: [[], [withoutTracking]])
-    func `A waiter gets the lock when another program's lock expires`(rules: [String]) async throws {
-        try await TestRedisServer.withClients(1, .init(accessRules: rules)) { server, clients in
-            try await server.command(["SET", "job", "a stranger", "NX", "PX", "700"])
-            let start = MachineTime.now
-            let lease = try await clients[0].acquire("job", ttl: .seconds(30))
-            let wait = MachineTime.of(lease.fencingToken) - start
-            print("another program's lock of 700 ms: we have it after \(wait / 1_000) ms")
-            #expect(wait < 2_500_000)
-            await lease.release()
+        let clock = ManualClock()
+        try await OwnStore.with(clock: clock.leaseClock) { own in
+            try await own.server.must("ACL", "SETUSER", "default", "-client|tracking")
+            try await own.server.command(["SET", OwnStore.key, "a stranger"] + expiry)
+            let waiter = try await own.wait(own.makeClaim(), ttl: .seconds(12))
+            // Long enough for its first look.
+            try await Task.sleep(for: .milliseconds(100))
+            #expect(try await own.store.status(of: own.name).waiters.count == 1)
+            try await own.server.must("DEL", OwnStore.key)
+            // A third of its lease.
+            clock.jump(by: .seconds(4))
+            try await waiter.valueOrTimeout()
         }
     }
 
-    /// How long it takes until a waiter has the lock that another program has deleted, in microseconds.
-    private static func medianDelay(_ expiry: [String], ttl: Duration, rules: [String] = []) async throws -> Int64 {
-        try await TestRedisServer.withClients(1, .init(accessRules: rules)) { server, clients in
-            var delays: [Int64] = []
-            let stranger = try await server.connect()
-            for _ in 0..<7 {
-                #expect(try await stranger.command(["SET", "job", "a stranger", "NX"] + expiry) == .status("OK"))
-                let line = ServingLine("job")
-                try await line.join(clients[0], 0, ttl: ttl)
-                // Long enough for whatever it does to notice that.
-                try await ContinuousClock().sleep(for: .milliseconds(50))
-                #expect(line.count == 0)
-                let start = MachineTime.now
-                try await stranger.command(["DEL", "job"])
-                let turns = try await line.finish()
-                delays.append(MachineTime.of(turns[0].token) - start)
+    @Test func `A waiter looks by itself when another program's lock expires`() async throws {
+        let clock = ManualClock()
+        try await OwnStore.with(clock: clock.leaseClock) { own in
+            try await own.server.must("ACL", "SETUSER", "default", "-client|tracking")
+            try await own.server.must("SET", OwnStore.key, "a stranger", "PX", "1500")
+            let waiter = try await own.wait(own.makeClaim())
+            try await waitUntil("the expiry") {
+                try await own.server.command(["GET", OwnStore.key]).text != "a stranger"
             }
-            print("delays in µs: \(delays.sorted())")
-            return delays.sorted()[delays.count / 2]
+            // The replies to its earlier looks come before this one.
+            _ = try await own.store.status(of: own.name)
+            // No heartbeat is due yet.
+            clock.jump(by: .milliseconds(1_600))
+            try await waiter.valueOrTimeout()
         }
     }
 }

@@ -7,7 +7,7 @@ import Testing
 @Suite(.timeLimit(.minutes(10)))
 struct ContentionTests {
     /// How long the contests last at most: a client that looks once a second has its first turn by chance.
-    private static let longest = Duration.seconds(90)
+    private static let longest = waitTimeout
     private static let ours = ["dlock-0", "dlock-1", "dlock-2"]
 
     @Test func `Clients in contention never hold a lock together, and all get turns`() async throws {

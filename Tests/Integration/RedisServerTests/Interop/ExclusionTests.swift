@@ -24,7 +24,7 @@ struct ExclusionTests {
                 let contention = try #require(try await own.acquire(claim, waitLimit: waitLimit).contention)
                 #expect(contention.holders.count == 1)
             }
-            let renewals = await own.store.renew([RenewalRequest(claim: claim, ttl: .seconds(600))])
+            let renewals = await own.store.renew([RenewalRequest(claim: claim, ttl: .seconds(3_600))])
             guard case .refused? = renewals.first else {
                 Issue.record("\(renewals)")
                 return
@@ -121,7 +121,7 @@ struct ExclusionTests {
         try await OwnStore.with { own in
             let (server, service) = (own.server, LockService(own.store))
             let lock = try service.lock(OwnStore.key)
-            let extend = ["EVAL", Self.extendOrMake, "1", OwnStore.key, "token", "60000"]
+            let extend = ["EVAL", Self.extendOrMake, "1", OwnStore.key, "token", "900000"]
             let lease = try await lock.acquire()
             #expect(try await server.command(extend) == .integer(-1))
             try lease.checkHeld()
@@ -133,7 +133,7 @@ struct ExclusionTests {
                 try await service.status(of: OwnStore.key).holders.map(\.holder.label) == ["another program's lock"]
             )
             #expect(try await service.list().isEmpty, "no client of ours wants it")
-            let waiter = try await lock.queue(timeout: .seconds(25))
+            let waiter = try await lock.queue()
             #expect(try await before.isKept(by: own.snapshot()))
             try await server.command(["DEL", OwnStore.key])
             #expect(try await waiter.value.release() == .released)

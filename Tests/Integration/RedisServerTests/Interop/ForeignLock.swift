@@ -45,11 +45,11 @@ enum ForeignLock: String, CaseIterable, Sendable {
     private func commands(_ key: String, _ owner: OwnerID) -> [[String]] {
         let client = OwnerID(from: .system)
         let neighbour = OwnerID(high: owner.high, low: owner.low ^ 1)
-        let expiry = ["PX", "60000"]
+        let expiry = ["PX", "900000"]
         return switch self {
         case .usual: [["SET", key, "3ac6e0fe-0d5c-4f9f-8a4b-5a3f1f0c7b5d"] + expiry]
         case .endless: [["SET", key, "3ac6e0fe-0d5c-4f9f-8a4b-5a3f1f0c7b5d"]]
-        case .hash: [["HSET", key, "3ac6e0fe-0d5c-4f9f-8a4b-5a3f1f0c7b5d:1", "1"], ["PEXPIRE", key, "60000"]]
+        case .hash: [["HSET", key, "3ac6e0fe-0d5c-4f9f-8a4b-5a3f1f0c7b5d:1", "1"], ["PEXPIRE", key, "900000"]]
         case .list: [["RPUSH", key, "\(owner)"]]
         case .empty: [["SET", key, ""]]
         case .ofOurForm: [["SET", key, "\(neighbour) dlock \(client) 1 1700000000000000 elsewhere -"] + expiry]

@@ -15,17 +15,23 @@ struct OwnStore {
     let name: LockName
 
     /// Runs a body with a server, and a store that is closed afterwards.
-    static func with(_ kind: ServerKind = .system, _ body: (OwnStore) async throws -> Void) async throws {
-        try await TestRedisServer.with(kind) { try await with($0, body) }
+    static func with(
+        _ kind: ServerKind = .system,
+        clock: LeaseClock = .continuous,
+        _ body: (OwnStore) async throws -> Void
+    ) async throws {
+        try await TestRedisServer.with(kind) { try await with($0, clock, body) }
     }
 
-    /// Runs a body with another store on the same server.
+    /// Runs a body with another store on the same server and clock.
     func withAnother(_ body: (OwnStore) async throws -> Void) async throws {
-        try await Self.with(server, body)
+        try await Self.with(server, store.clock, body)
     }
 
-    private static func with(_ server: TestRedisServer, _ body: (OwnStore) async throws -> Void) async throws {
-        let store = try RedisStore(server.url)
+    private static func with(_ server: TestRedisServer, _ clock: LeaseClock, _ body: (OwnStore) async throws -> Void)
+        async throws
+    {
+        let store = try server.makeStore(clock: clock)
         try await withCleanup({ await store.close() }) {
             try await body(OwnStore(server: server, store: store, name: LockName(key)))
         }
@@ -47,17 +53,12 @@ struct OwnStore {
     }
 
     /// Adds a waiter for the lock. It is in the queue when this returns, unless it has been granted the lock already.
-    ///
-    /// - Parameter claim: The claim of the waiter.
-    /// - Returns: Its task; the value is the time when it had the lock.
-    /// - Throws: If the server does not answer.
-    func wait(_ claim: LockClaim) async throws -> Task<LeaseClock.Instant, any Error> {
+    func wait(_ claim: LockClaim, ttl: Duration = .seconds(30)) async throws -> Task<Grant, any Error> {
         let task = Task {
-            let end = store.clock.now.advanced(by: .seconds(25))
-            let grant = try #require(try await acquire(claim, waitLimit: .until(end)).grant)
-            let time = store.clock.now
+            let end = store.clock.now.advanced(by: waitTimeout)
+            let grant = try #require(try await acquire(claim, ttl: ttl, waitLimit: .until(end)).grant)
             #expect(grant.claim == claim)
-            return time
+            return grant
         }
         try await waitUntil("\(claim.owner) to queue") {
             let status = try await store.status(of: name)

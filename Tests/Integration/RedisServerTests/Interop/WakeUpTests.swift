@@ -1,4 +1,5 @@
 import DistributedLocks
+import DistributedLocksTesting
 import RedisLocks
 import Testing
 
@@ -20,47 +21,22 @@ struct WakeUpTests {
     )
     func `Our waiter gets the lock as soon as another program releases it`(_ program: PeerProcess.Program) async throws
     {
-        try await withClient { server, service in
-            var delays: [Double] = []
-            for _ in 0..<9 { delays.append(try await delay(of: service, after: program, on: server)) }
-            delays.sort()
-            print("\(program): ours had the lock so many ms after the release:", delays)
-            // The machine may be busy; a waiter that polls or waits for the end of a lease is never so quick.
-            #expect(delays[2] < 50)
+        // On a stopped clock the waiter neither polls nor looks at the end of the lease.
+        try await OwnStore.with(clock: ManualClock().leaseClock) { own in
+            for _ in 0..<9 {
+                let holder = try PeerProcess.hold(program, port: own.server.port, key: OwnStore.key)
+                try await holder.line("held")
+                let claim = own.makeClaim()
+                let waiter = try await own.wait(claim)
+                // Sometimes before ours has asked the server to report the key's end, sometimes after.
+                try await Task.sleep(for: .milliseconds(Double.random(in: 0...30)))
+                #expect(try await own.server.waiterCount(OwnStore.key) == 1)
+                holder.send()
+                try await holder.finished()
+                try await waiter.valueOrTimeout()
+                #expect(try await own.store.release(claim) == .removed)
+            }
         }
-    }
-
-    /// Lets a peer take the lock, a task of ours wait for it, and the peer release it.
-    ///
-    /// - Returns: How much later than the release ours had it, in milliseconds; a peer reports its release a little
-    ///   late, so it can be less than zero.
-    private func delay(
-        of service: LockService,
-        after program: PeerProcess.Program,
-        on server: TestRedisServer
-    ) async throws -> Double {
-        let holder = try PeerProcess.hold(program, port: server.port, key: Self.key)
-        try await holder.line("held")
-        async let taken = takeOnce(service)
-        try await waitUntil("our waiter") { try await service.status(of: Self.key).waiters.count == 1 }
-        // Sometimes before ours has asked the server to report the key's end, sometimes after.
-        try await Task.sleep(for: .milliseconds(Double.random(in: 0...30)))
-        let told = PeerProcess.now
-        holder.send()
-        let (released, acquired) = (try await holder.time("released"), try await taken)
-        try await holder.finished()
-        #expect(told < acquired)
-        return Double((acquired - released) / 1_000) / 1_000
-    }
-
-    /// Waits for the lock, and gives it back.
-    ///
-    /// - Returns: When it had it.
-    private func takeOnce(_ service: LockService) async throws -> Int {
-        let lease = try await service.lock(Self.key).acquire(timeout: .seconds(25))
-        let time = PeerProcess.now
-        await lease.release()
-        return time
     }
 
     @Test(
@@ -68,7 +44,7 @@ struct WakeUpTests {
     )
     func `A program that polls gets the lock when our client releases it`(_ program: PeerProcess.Program) async throws {
         try await withClient { server, service in
-            let lease = try await service.acquire(Self.key, ttl: .seconds(120))
+            let lease = try await service.acquire(Self.key, ttl: longLease)
             let waiter = try PeerProcess.wait(program, port: server.port, key: Self.key)
             try await waitForStranger(on: server)
             #expect(waiter.output == "")
@@ -88,7 +64,7 @@ struct WakeUpTests {
         async throws
     {
         try await withClient { server, service in
-            let lease = try await service.acquire(Self.key, ttl: .seconds(120))
+            let lease = try await service.acquire(Self.key, ttl: longLease)
             let waiter = try PeerProcess.wait(.pythonRedisLock, port: server.port, key: Self.key)
             try await waitForStranger(on: server, doing: ["blpop"])
             await lease.release()

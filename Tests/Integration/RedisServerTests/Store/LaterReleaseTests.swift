@@ -1,4 +1,5 @@
 import DistributedLocks
+import DistributedLocksTesting
 import Testing
 
 @testable import RedisFake
@@ -14,36 +15,37 @@ import Testing
     func `The lock stays its holder's for so long, and then goes to the first waiter`(_ kind: ServerKind)
         async throws
     {
-        try await StoreScene.with(kind) { scene in
+        // The clock is stopped, so no periodic heartbeat finds the free lock.
+        try await StoreScene.with(kind, clock: ManualClock().leaseClock) { scene in
             let name = try LockName(Self.name)
             let request = try StoreScene.request(label: "job")
             let grant = try await scene.take(request, on: 0)
             let losses = Losses(of: grant)
-            // It knows that the holder's lease lasts for a minute.
             let waiter = try await scene.queue(try StoreScene.request(), on: 1)
-            let start = ContinuousClock.now
-            #expect(try await scene.stores[0].release(request.claim, after: .milliseconds(1_500)) == .removed)
+            #expect(try await scene.stores[0].release(request.claim, after: .seconds(600)) == .removed)
             let remaining = try await scene.remaining()
-            #expect(remaining > 0 && remaining <= 1_500)
+            #expect(remaining > 0 && remaining <= 600_000)
             let holder = try #require(try await scene.stores[2].status(of: name).holders.first)
             #expect(holder.owner == request.claim.owner && holder.token == grant.token && holder.holder.label == "job")
             #expect(holder.holder.heldSince != nil)
-            #expect(try #require(holder.remaining) <= .milliseconds(1_500))
+            #expect(try #require(holder.remaining) <= .seconds(600))
             let contention = try #require(
                 try await scene.stores[2].acquire(StoreScene.request(waitLimit: .none)).contention
             )
             #expect(contention.holders.map(\.label) == ["job"])
+            let start = ContinuousClock.now
+            #expect(try await scene.stores[0].release(request.claim, after: .milliseconds(1_500)) == .removed)
             await scene.stores[0].close()
-            let next = try await waiter.value
+            let next = try await waiter.valueOrTimeout()
             let waited = start.duration(to: .now)
-            #expect(waited > .milliseconds(1_450) && waited < .seconds(10), "\(waited)")
+            #expect(waited > .milliseconds(1_450), "\(waited)")
             #expect(next.token > grant.token && losses.all.isEmpty)
         }
     }
 
     @Test func `It lasts longer than its lease, and no renewal or late copy changes that`() async throws {
         try await StoreScene.with { scene in
-            let request = try StoreScene.request(ttl: .milliseconds(300))
+            let request = try StoreScene.request(ttl: .seconds(15))
             _ = try await scene.take(request, on: 0)
             #expect(try await scene.stores[0].release(request.claim, after: .seconds(30)) == .removed)
             let renewals = await scene.stores[1].renew([RenewalRequest(claim: request.claim, ttl: .milliseconds(300))])
@@ -56,8 +58,8 @@ import Testing
             // Sent again it may end earlier, and not later.
             #expect(try await scene.stores[0].release(request.claim, after: .seconds(60)) == .removed)
             #expect(try await scene.remaining() <= 30_000)
-            #expect(try await scene.stores[1].release(request.claim, after: .seconds(2)) == .removed)
-            #expect(try await scene.remaining() <= 2_000)
+            #expect(try await scene.stores[1].release(request.claim, after: .seconds(15)) == .removed)
+            #expect(try await scene.remaining() <= 15_000)
             #expect(try await scene.stores[0].release(request.claim) == .removed)
             #expect(try await scene.server.remainsOfLocks().isEmpty)
         }
@@ -84,7 +86,7 @@ import Testing
             #expect(try await scene.stores[1].release(waiting.claim, after: .seconds(60)) == .notFound)
             _ = await waiter.result
             #expect(try await scene.waiterCount(of: request.claim.name) == 0)
-            #expect(try await scene.remaining() > 50_000 && grant.lossSignal != nil)
+            #expect(try await scene.remaining() > 600_000 && grant.lossSignal != nil)
             #expect(try await scene.stores[0].release(request.claim, after: .zero) == .removed)
             #expect(try await scene.server.remainsOfLocks().isEmpty)
         }
@@ -107,17 +109,16 @@ import Testing
     }
 
     @Test func `If the first waiter leaves, the next one looks when the time has passed`() async throws {
-        try await StoreScene.with { scene in
+        // The clock is stopped, so no periodic heartbeat finds the free lock.
+        try await StoreScene.with(clock: ManualClock().leaseClock) { scene in
             let request = try StoreScene.request()
             _ = try await scene.take(request, on: 0)
             let (first, second) = (try StoreScene.request(), try StoreScene.request())
             let firstWait = try await scene.queue(first, on: 1)
             let secondWait = try await scene.queue(second, on: 2)
-            let start = ContinuousClock.now
             #expect(try await scene.stores[0].release(request.claim, after: .milliseconds(1_500)) == .removed)
             #expect(try await scene.stores[1].release(first.claim) == .removed)
-            #expect(try await secondWait.value.claim == second.claim)
-            #expect(start.duration(to: .now) < .seconds(10), "its next regular look is later")
+            #expect(try await secondWait.valueOrTimeout().claim == second.claim)
             _ = await firstWait.result
         }
     }
@@ -144,13 +145,13 @@ import Testing
             try await fault.strike(in: scene, { $0.runs(.release) }) {
                 try await scene.store.release(request.claim, after: .seconds(4))
             }
-            try await waitUntil("an answer") {
+            try await retryUntil("an answer") {
                 let rest = ContinuousClock.now.duration(to: end)
-                return (try? await scene.store.release(request.claim, after: rest)) == .removed
+                return try await scene.store.release(request.claim, after: rest) == .removed
             }
             let remaining = Duration.milliseconds(try await scene.server.command(["PTTL", Self.name]).number ?? -2)
             #expect(remaining <= ContinuousClock.now.duration(to: end) + .seconds(1), "\(remaining)")
-            let lease = try await scene.otherLock.acquire(timeout: .seconds(20))
+            let lease = try await scene.otherLock.acquire(timeout: waitTimeout)
             #expect(ContinuousClock.now > end - .milliseconds(50) && lease.fencingToken > grant.token)
             await lease.release()
             try await scene.expectHealthy(after: lease.fencingToken)
@@ -163,14 +164,14 @@ import Testing
             configuration.requiredReplicas = 1
             configuration.replicaTimeout = .milliseconds(300)
             let store = try RedisStore(configuration)
-            let request = try StoreScene.request()
+            let request = try StoreScene.request(ttl: .seconds(60))
             // A replica that has only just got the data does not confirm yet.
-            try await waitUntil("a grant") { (try? await store.acquire(request))?.grant != nil }
+            try await retryUntil("a grant") { try await store.acquire(request).grant != nil }
             try await replica.pause()
             await #expect(throws: LockError.self) { try await store.release(request.claim, after: .seconds(90)) }
             replica.resume()
-            try await waitUntil("a confirmation") {
-                (try? await store.release(request.claim, after: .seconds(90))) == .removed
+            try await retryUntil("a confirmation") {
+                try await store.release(request.claim, after: .seconds(90)) == .removed
             }
             #expect(try await replica.command(["GET", Self.name]).text?.contains(" later ") == true)
             #expect(try await replica.command(["PTTL", Self.name]).number ?? 0 > 60_000)

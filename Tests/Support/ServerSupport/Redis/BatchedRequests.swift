@@ -6,7 +6,7 @@ import TestSupport
 /// Requests that leave together as one script.
 enum BatchedRequests {
     typealias Attempt = Task<Acquisition, any Error>
-    static let ttl = Duration.seconds(120)
+    static let ttl = longLease
 
     static func request(_ name: String, _ mode: LockMode = .exclusive, _ limit: WaitLimit = .unlimited) throws
         -> LockRequest

@@ -12,14 +12,14 @@ final class PlainConnection: Sendable {
 
     /// Connects to a port.
     init(port: Int, at host: String = "127.0.0.1") throws {
-        descriptor = try Descriptors.connect(port, at: host, waitLimit: 10)
+        descriptor = try Descriptors.connect(port, at: host, waitLimit: Int(waitTimeout.components.seconds))
     }
 
     deinit {
         close(descriptor)
     }
 
-    /// Sends a command, and waits for the reply, ten seconds at most.
+    /// Sends a command, and waits for the reply, for at most `waitTimeout`.
     @discardableResult
     func command(_ words: [String]) async throws -> Reply {
         try await blocking { [self] in try exchange(words) }
@@ -32,7 +32,7 @@ final class PlainConnection: Sendable {
         }
     }
 
-    /// Waits for the next thing that the server says, ten seconds at most.
+    /// Waits for the next thing that the server says, for at most `waitTimeout`.
     func receive() async throws -> Reply {
         try await blocking { [self] in try next() }
     }

@@ -11,14 +11,19 @@ struct StoreScene: Sendable {
     let stores: [RedisStore]
 
     /// Longer than any of these tests: nothing here is put right by the end of a lease.
-    static let ttl = Duration.seconds(60)
+    static let ttl = longLease
 
     /// Runs all of it as long as the body runs.
-    static func with(_ kind: ServerKind = .system, stores: Int = 3, _ body: (StoreScene) async throws -> Void)
+    static func with(
+        _ kind: ServerKind = .system,
+        stores: Int = 3,
+        clock: LeaseClock = .continuous,
+        _ body: (StoreScene) async throws -> Void
+    )
         async throws
     {
         try await TestRedisServer.with(kind) { server in
-            let stores = try (0..<stores).map { _ in try RedisStore(server.url) }
+            let stores = try (0..<stores).map { _ in try server.makeStore(clock: clock) }
             try await withCleanup({ for store in stores { await store.close() } }) {
                 try await body(StoreScene(server: server, stores: stores))
             }

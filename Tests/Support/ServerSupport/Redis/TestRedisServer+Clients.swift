@@ -6,6 +6,12 @@ import Testing
 @testable import RedisLocks
 
 extension TestRedisServer {
+    /// A store with long timeouts. On a stopped clock it sends no periodic heartbeat, which would hide a missing
+    /// wake-up. The server drops such a waiter after 15 s.
+    func makeStore(clock: LeaseClock) throws -> RedisStore {
+        try RedisStore(RedisConfiguration(url: url + Self.longTimeouts), clock: clock, logger: .quiet)
+    }
+
     /// Runs a server and clients. Afterwards these locks have to be free, and every key has to expire.
     @discardableResult
     static func withClients<Value>(
@@ -38,12 +44,12 @@ func makeClients(_ count: Int, at ports: Int..., requestTimeout: Duration = .sec
 
 extension LockService {
     /// Takes a lock; fails if that takes very long.
-    func acquire(_ name: String, ttl: Duration, timeout: Duration = .seconds(25)) async throws -> Lease {
+    func acquire(_ name: String, ttl: Duration, timeout: Duration = waitTimeout) async throws -> Lease {
         try await lock(name, options: LockOptions(ttl: ttl)).acquire(timeout: timeout)
     }
 
     /// Uses a lock until that works: then there is a connection, and the server knows the scripts.
     func warmUp() async throws {
-        try await lock("warm", options: LockOptions(ttl: .seconds(5))).waitForTurn(within: .seconds(50))
+        try await lock("warm", options: LockOptions(ttl: .seconds(5))).waitForTurn()
     }
 }

@@ -22,6 +22,15 @@ extension TestRedisServer {
         return remains
     }
 
+    /// Waits until no lock and no waiter remains. A waiter has to be removed: its keys do not expire meanwhile.
+    func waitUntilEmpty() async throws {
+        let keys = try await command(["KEYS", "*"]).items.compactMap(\.text)
+        for key in keys where key.hasSuffix(":queue") || key.hasSuffix(":clients") {
+            try await must("PEXPIRE", key, "900000", "GT")
+        }
+        try await waitUntil("an empty server") { try await remainsOfLocks().isEmpty }
+    }
+
     /// How often a command was called, be it by clients or by scripts.
     func calls(_ command: String) async throws -> Int {
         let fields = try await info("cmdstat_\(command)") ?? ""

@@ -61,6 +61,9 @@ final class TestRedisServer: TestServer {
     /// The query of a URL for tests that are not about the speed of this machine.
     static let longTimeouts = "?timeout=1m&connect-timeout=1m"
 
+    /// The query of a URL whose timeouts all outlast `waitTimeout`.
+    static let unreachedTimeouts = "?timeout=10m&connect-timeout=10m&connect-wait=10m"
+
     /// The path of its unix socket.
     var socketPath: String { folder.file("socket") }
 
@@ -99,7 +102,7 @@ final class TestRedisServer: TestServer {
 
     // MARK: A look inside
 
-    /// Sends a command on a connection of its own, and waits for the reply, ten seconds at most.
+    /// Sends a command on a connection of its own, and waits for the reply, for at most `waitTimeout`.
     ///
     /// - Parameter words: The command.
     /// - Returns: The reply, which can be ``Reply/error(_:)``.

@@ -48,7 +48,7 @@ struct TestRedisCluster: TestTopology {
         }
         for (primary, replica) in zip(nodes, nodes[primaries...]) {
             let id = try await primary.nodeID
-            try await waitUntil("a replica", within: .seconds(60), details: { replica.log }) {
+            try await waitUntil("a replica", details: { replica.log }) {
                 try await replica.command(["CLUSTER", "REPLICATE", id]) == .status("OK")
             }
         }
@@ -62,7 +62,7 @@ struct TestRedisCluster: TestTopology {
         let slot = try await slot(of: key)
         var port: Int?
         // During a failover a node may know no primary for a moment.
-        try await waitUntil("a primary", within: .seconds(60), details: { logs }) {
+        try await waitUntil("a primary", details: { logs }) {
             port = try await node.slotMap.first { $0.slots.contains(slot) }?.port
             return port != nil
         }
@@ -129,11 +129,9 @@ struct TestRedisCluster: TestTopology {
     func failOver(_ key: String, _ manner: [String] = []) async throws -> TestRedisServer {
         guard let replica = try await replicas(of: primary(of: key)).first else { throw TestFailure("no replica") }
         // A request may be turned down, or may run out of time.
-        try await waitUntil("a failover", within: .seconds(120), details: { logs }) {
+        try await waitUntil("a failover", details: { logs }) {
             try await replica.command(["CLUSTER", "FAILOVER"] + manner)
-            return
-                (try? await waitUntil("a primary", within: .seconds(6)) { try await replica.info("role") == "master" })
-                != nil
+            return try await poll(for: .seconds(6)) { try await replica.info("role") == "master" }
         }
         try await waitUntilAllKnow(key, isAt: replica)
         return replica
@@ -142,7 +140,7 @@ struct TestRedisCluster: TestTopology {
     private func waitUntilAllKnow(_ key: String, isAt primary: TestRedisServer) async throws {
         let slot = try await slot(of: key)
         for node in servers where node.isAwake {
-            try await waitUntil("the news at \(node.address)", within: .seconds(60), details: { logs }) {
+            try await waitUntil("the news at \(node.address)", details: { logs }) {
                 try await node.slotMap.first { $0.slots.contains(slot) }?.port == primary.port
             }
         }

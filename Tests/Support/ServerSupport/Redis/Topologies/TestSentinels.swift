@@ -81,7 +81,7 @@ struct TestSentinels: TestTopology {
     func forceFailover() async throws -> TestRedisServer {
         let former = try await replicate("")
         // A failover may be turned down, or may run out of time.
-        try await waitUntil("a failover", within: .seconds(120), details: { logs }) {
+        try await waitUntil("a failover", details: { logs }) {
             try await Task.sleep(for: .milliseconds(20))
             let own = try await sentinels[0].command(["SENTINEL", "MASTER", Self.name])
             guard own["port"] == "\(former.port)" else { return true }

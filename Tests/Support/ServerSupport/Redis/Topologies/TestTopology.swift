@@ -68,7 +68,7 @@ extension TestTopology {
 
     /// Waits until the servers agree, and each replica has all data.
     func settle() async throws {
-        try await waitUntil("settled servers", within: .seconds(120), details: { logs }) {
+        try await waitUntil("settled servers", details: { logs }) {
             try await Task.sleep(for: .milliseconds(50))
             for server in servers where try await server.info("master_link_status") == "down" { return false }
             return try await isSettled()
@@ -98,7 +98,7 @@ extension TestTopology {
     @discardableResult
     func successor(of former: TestRedisServer, for key: String) async throws -> TestRedisServer {
         var found = former
-        try await waitUntil("a failover", within: .seconds(120), details: { logs }) {
+        try await waitUntil("a failover", details: { logs }) {
             try await Task.sleep(for: .milliseconds(20))
             found = try await primary(of: key)
             return found !== former
@@ -125,8 +125,8 @@ extension TestTopology {
 extension LockService {
     /// Waits until the client uses a server for a name, and so many waiters are alive there.
     func waitFor(_ server: TestRedisServer, of name: String, waiters: Int? = nil) async throws {
-        try await waitUntil("\(name) at \(server.address)", within: .seconds(60)) {
-            guard let status = try? await status(of: name) else { return false }
+        try await retryUntil("\(name) at \(server.address)") {
+            let status = try await self.status(of: name)
             return status.server == server.address && (waiters == nil || status.waiters.count == waiters)
         }
     }
