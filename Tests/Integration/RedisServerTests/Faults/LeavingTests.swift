@@ -6,7 +6,8 @@ import Testing
 @testable import TestSupport
 
 @Suite struct LeavingTests {
-    /// How long leaving may take on a busy machine: two seconds, and slack.
+    /// How long leaving may take on a busy machine: two seconds, and slack. It has to stay below the 5 s after
+    /// which a client gives up on a silent connection.
     private static let limit = Duration.seconds(4)
 
     @Test(arguments: [true, false])
@@ -33,28 +34,30 @@ import Testing
     @Test func `A claim for which nothing was ever sent needs no withdrawal`() async throws {
         try await TestRedisServer.with { server in
             let store = try RedisStore(server.url)
-            let service = LockService(store)
+            var configuration = LockConfiguration()
+            configuration.cleanupTimeout = waitTimeout
+            let service = LockService(store, configuration: configuration)
             await (try await service.lock("job").acquire()).release()
             try await server.stop()
             try await waitUntil("the end of the connection") { try store.client.current == nil }
-            let start = ContinuousClock.now
+            let request = try RedisScene.request(.until(store.clock.now.advanced(by: .milliseconds(300))))
+            await #expect(throws: LockError.self) { try await store.acquire(request) }
+            // A withdrawal that needed the server would throw.
+            try #require(try await store.release(request.claim) == .notFound)
             await #expect(throws: LockError.self) { try await service.lock("job").acquire(timeout: .milliseconds(300)) }
-            #expect(ContinuousClock.now - start < .seconds(1))
             #expect(store.allClaims.isEmpty)
             await service.close()
         }
     }
 
     @Test(arguments: ["evalsha", "eval"])
-    func `A server that knows no scripts says so in a sentence, within a second`(_ command: String) async throws {
+    func `A server that knows no scripts says so in a sentence, without a retry`(_ command: String) async throws {
         let options = TestRedisServer.Options(arguments: ["--rename-command", command, ""])
         try await TestRedisServer.with(.system, options) { server in
             let store = try RedisStore(server.url)
             let service = LockService(store)
-            let start = ContinuousClock.now
             let error = await LockError.thrown { try await service.lock("job").tryAcquire() }
             await service.close()
-            #expect(ContinuousClock.now - start < .seconds(3))
             let text = "\(error as Any)"
             #expect(text.contains("does not know the command \(command.uppercased())"), "\(text)")
             #expect(!text.contains("args"), "\(text)")
@@ -64,14 +67,13 @@ import Testing
         }
     }
 
-    @Test func `A server that wants replicas says so within a second`() async throws {
+    @Test func `A server that wants replicas says so without waiting for them`() async throws {
         let options = TestRedisServer.Options(arguments: ["--min-replicas-to-write", "1"])
         try await TestRedisServer.with(.system, options) { server in
-            let service = LockService(try RedisStore(server.url))
-            let start = ContinuousClock.now
-            let error = await LockError.thrown { try await service.lock("job").acquire() }
+            let service = LockService(try RedisStore(server.url + TestRedisServer.unreachedTimeouts))
+            let request = Task { try await service.lock("job").acquire() }
+            let error = await LockError.thrown { try await request.valueOrTimeout() }
             await service.close()
-            #expect(ContinuousClock.now - start < .seconds(3))
             let text = "\(error as Any)"
             #expect(text.contains("too few replicas") && !text.contains("user_script"), "\(text)")
         }

@@ -6,14 +6,11 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct RefusalTests {
-    /// Expects that the bare store for a port refuses a lock in time.
-    private func expectRefusal(at port: Int, _ kind: String, saying words: String, within limit: Duration = .seconds(4))
-        async throws
-    {
-        let store = try RedisStore("redis://127.0.0.1:\(port)")
-        let start = ContinuousClock.now
-        await expectError(kind, saying: words) { try await store.acquire(RedisScene.request(.none)) }
-        #expect(ContinuousClock.now - start < limit)
+    /// Expects that the bare store for a port refuses a lock without waiting for a timeout.
+    private func expectRefusal(at port: Int, _ kind: String, saying words: String) async throws {
+        let store = try RedisStore("redis://127.0.0.1:\(port)" + TestRedisServer.unreachedTimeouts)
+        let request = Task { try await store.acquire(RedisScene.request(.none)) }
+        await expectError(kind, saying: words) { try await request.valueOrTimeout() }
         await store.close()
     }
 
@@ -57,7 +54,7 @@ import Testing
                 try await store.acquire(RedisScene.request(.until(end)))
             }
             await store.close()
-            let lease = try await scene.otherLock.acquire(timeout: .seconds(20))
+            let lease = try await scene.otherLock.acquire(timeout: waitTimeout)
             #expect(await lease.release() == .released)
             try await scene.server.command(["FLUSHALL"])
         }
@@ -65,7 +62,11 @@ import Testing
 
     @Test func `A replica is refused`() async throws {
         try await TestRedisServer.withPair { primary, replica in
-            try await expectRefusal(at: replica.port, "unreachable", saying: "read-only replica", within: .seconds(60))
+            let store = try RedisStore(replica.url)
+            await expectError("unreachable", saying: "read-only replica") {
+                try await store.acquire(RedisScene.request(.none))
+            }
+            await store.close()
         }
     }
 
@@ -75,7 +76,7 @@ import Testing
         try await RedisScene.with(ttl: .seconds(5)) { scene in
             try await scene.server.withReplica { replica in
                 let lease = try await scene.lock.acquire()
-                let waiter = try await scene.lock.queue(timeout: .seconds(20))
+                let waiter = try await scene.lock.queue()
                 try await replica.waitUntilCaughtUp(with: scene.server)
                 try await replica.promote()
                 try await scene.server.follow(replica.port)
@@ -87,16 +88,16 @@ import Testing
                 #expect(lease.loss == nil)
                 #expect(await lease.release() == .released)
                 try await waiter.turn(after: lease)
-                try await waitUntil("an empty server") { try await replica.remainsOfLocks().isEmpty }
+                try await replica.waitUntilEmpty()
             }
         }
     }
 
     @Test func `A server without memory grants no lock, but takes locks back`() async throws {
-        try await RedisScene.with(ttl: .seconds(20)) { scene in
+        try await RedisScene.with(ttl: longLease) { scene in
             let alone = try await scene.service.lock("alone").acquire()
             let wanted = try await scene.service.lock("wanted").acquire()
-            let waiter = try await scene.other.lock("wanted").queue(timeout: .seconds(20))
+            let waiter = try await scene.other.lock("wanted").queue()
             try await scene.server.command(["CONFIG", "SET", "maxmemory", "1"])
             await expectError("storeFailed", saying: "raise maxmemory") {
                 try await scene.service.lock("c").tryAcquire()
