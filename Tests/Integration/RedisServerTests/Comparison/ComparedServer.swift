@@ -35,7 +35,7 @@ final class RealComparedServer: ComparedServer {
     }
 
     func open() throws -> Int {
-        let link = Int(try Descriptors.connect(port, waitLimit: 10))
+        let link = Int(try Descriptors.connect(port, waitLimit: Int(waitTimeout.components.seconds)))
         Descriptors.sendAtOnce(Int32(link))
         streams[link] = RESPStream()
         return link

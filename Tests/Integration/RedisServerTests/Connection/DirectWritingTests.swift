@@ -14,7 +14,7 @@ import Testing
             let size = 20_000_000
             let command = RedisCommand("SET", "large", String(repeating: "7", count: size))
             // Only now: a debug build takes seconds to make the command.
-            let deadline = scene.store.clock.now.advanced(by: .seconds(60))
+            let deadline = scene.store.clock.now.advanced(by: waitTimeout)
             let isMade = Latch<Void>()
             scene.proxy.stall(.requests)
             let first = Task {
@@ -41,7 +41,7 @@ import Testing
                     group.addTask {
                         for number in 0..<300 {
                             let text = "\(task) \(number)"
-                            let deadline = scene.store.clock.now.advanced(by: .seconds(30))
+                            let deadline = scene.store.clock.now.advanced(by: waitTimeout)
                             let reply = try await client.reply(to: RedisCommand("ECHO", text), until: deadline)
                             #expect(reply.text == text)
                         }

@@ -153,7 +153,7 @@ import Testing
                 proxy.delay(.replies, by: .milliseconds(100))
                 let far = Task { try await diagnose("redis://\(proxy.address)", ttl: .milliseconds(300)) }
                 // The round trip is measured before the first script; the rest need not be slow.
-                try await waitUntil("a script", within: .seconds(120)) { proxy.counts["EVAL"] != nil }
+                try await waitUntil("a script") { proxy.counts["EVAL"] != nil }
                 proxy.delay(.replies, by: .zero)
                 try await far.value.expect(.unfit, "round-trip")
             }

@@ -49,7 +49,7 @@ import Testing
     {
         try await RedisScene.with(kind, requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
             let group = try await scene.service.lock(all: ["a", "b", "c", "d"]).acquire()
-            let waiter = try await scene.other.lock("b").queue(timeout: .seconds(60))
+            let waiter = try await scene.other.lock("b").queue()
             scene.proxy.forget()
             // The client hears nothing of the loss before it has sent the releases.
             scene.proxy.stall(.replies)
@@ -124,7 +124,7 @@ import Testing
             try await waitUntil("the grant") {
                 try await scene.server.command(["EXISTS", RedisScene.name]).number == 1
             }
-            let later = try await scene.other.lock(RedisScene.name).queue(timeout: .seconds(60))
+            let later = try await scene.other.lock(RedisScene.name).queue()
             rule.letGo()
             try await scene.waitUntilQueued(4)
             let status = try await scene.store.status(of: requests[0].claim.name)
@@ -149,7 +149,7 @@ import Testing
             let requests = try [RedisScene.name, "free"].map { try BatchedRequests.request($0) }
             let attempts = await BatchedRequests.send(requests, to: scene.store)
             try await batch.happened()
-            let later = try await lock.queue(timeout: .seconds(60))
+            let later = try await lock.queue()
             batch.letGo()
             try await cut.happened()
             try await scene.waitUntilQueued(2)
@@ -187,7 +187,7 @@ import Testing
     @Test func `A batch does not pass a waiter whose place is ahead of the server's clock`() async throws {
         try await RedisScene.with(requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
             let lock = try scene.other.lock(RedisScene.name)
-            let (obstacle, first) = (try await lock.acquire(), try await lock.queue(timeout: .seconds(60)))
+            let (obstacle, first) = (try await lock.acquire(), try await lock.queue())
             let queue = "{\(RedisScene.name)}:dlock:queue"
             let owner = try #require(try await scene.server.command(["ZRANGE", queue, "0", "0"]).items.first?.text)
             try await scene.server.must("ZADD", queue, "8000000000000000", owner)

@@ -23,7 +23,7 @@ import Testing
                 try await scene.store.acquire(request)
             }
             result.expectCancelled()
-            try await waitUntil("a release") { (try? await scene.store.release(request.claim)) != nil }
+            try await waitForSuccess(of: "a release") { try await scene.store.release(request.claim) }
             #expect(try await scene.store.release(request.claim) == .notFound)
             try await scene.waitUntilQueued(0)
             #expect(try await scene.remains() == (isTaken ? [RedisScene.name] : []))

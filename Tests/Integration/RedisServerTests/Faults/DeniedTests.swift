@@ -24,7 +24,7 @@ import Testing
         try await TestRedisServer.with(.system, options) { server in
             try await closing(RedisScene.makeService(try makeStore(server, Self.alice, prefix: prefix))) { service in
                 try await body(server, service)
-                try await waitUntil("an empty server") { try await server.remainsOfLocks().isEmpty }
+                try await server.waitUntilEmpty()
             }
         }
     }
@@ -80,7 +80,7 @@ import Testing
             let rules = try DocumentedRights.recommended().replacingOccurrences(of: omission, with: "")
             try await with(Self.rules(rules), prefix: "app:") { server, service in
                 let lease = try await service.lock(RedisScene.name).acquire()
-                let waiter = try await service.lock(RedisScene.name).queue(timeout: .seconds(10))
+                let waiter = try await service.lock(RedisScene.name).queue()
                 let keys = try LockKeys(LockName(RedisScene.name), prefix: "app:")
                 #expect(try await service.list().map(\.name.text) == [RedisScene.name])
                 #expect(await lease.release() == .released)
@@ -99,8 +99,8 @@ import Testing
             let pool = try service.semaphore("pool", permits: 2).permit
             let readers = [try await document.read.acquire(), try await document.read.acquire()]
             let permits = [try await pool.acquire(), try await pool.acquire()]
-            let writer = try await document.write.queue(timeout: .seconds(10))
-            let next = try await pool.queue(timeout: .seconds(10))
+            let writer = try await document.write.queue()
+            let next = try await pool.queue()
             // They are renewed as well.
             for lease in readers + permits { try await lease.waitForRenewal() }
             for lease in readers + permits { #expect(await lease.release() == .released) }
@@ -118,7 +118,7 @@ import Testing
             try await waitUntil("the loss") { lease.loss != nil }
             #expect(lease.loss?.denial?.contains("evalsha") == true, "\(lease.state)")
             try await server.command(["ACL", "SETUSER", "alice", "+evalsha"])
-            let next = try await service.lock(RedisScene.name).acquire(timeout: .seconds(10))
+            let next = try await service.lock(RedisScene.name).acquire(timeout: waitTimeout)
             #expect(next.fencingToken > lease.fencingToken)
             #expect(await next.release() == .released)
         }

@@ -5,7 +5,7 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct FailoverTests {
-    private static let ttl = Duration.seconds(60)
+    private static let ttl = longLease
 
     /// Runs a primary, its replica, and clients that know both. Afterwards these locks have to be free on the replica.
     private func withClients(
@@ -54,8 +54,8 @@ import Testing
             for number in 1..<4 { try await line.join(clients[1], number, ttl: Self.ttl) }
             try await primary.kill()
             try await replica.promote()
-            // Its next renewal would be twenty seconds away.
-            try await waitUntil("the loss", within: .seconds(10)) { young.state == .lost(.removed) }
+            // Its next renewal would be minutes away.
+            try await waitUntil("the loss") { young.state == .lost(.removed) }
             let next = try #require(try await clients[1].lock("young").tryAcquire())
             #expect(next.fencingToken > young.fencingToken)
             await next.release()
@@ -77,7 +77,7 @@ import Testing
             let second = try await clients[1].acquire("job", ttl: Self.ttl)
             try await primary.kill()
             try await replica.promote()
-            try await waitUntil("the loss", within: .seconds(10)) { second.state == .lost(.removed) }
+            try await waitUntil("the loss") { second.state == .lost(.removed) }
             // The replica still has the lock of the first holder, which costs a lease.
             let third = try await clients[2].acquire("job", ttl: Self.ttl)
             #expect(third.fencingToken > second.fencingToken)
@@ -120,7 +120,7 @@ import Testing
                     try await replica.promote()
                     proxy.redirect(to: replica)
                     proxy.cut()
-                    try await waitUntil("the loss", within: .seconds(10)) { young.state == .lost(.removed) }
+                    try await waitUntil("the loss") { young.state == .lost(.removed) }
                     let turns = try await line.finish()
                     #expect(turns.map(\.number) == [0, 1, 2])
                     #expect(turns.allSatisfy { $0.token > young.fencingToken })

@@ -23,9 +23,9 @@ import Testing
     }
 
     @Test func `A waiter that asks again and is granted the lock twice keeps it`() async throws {
-        try await RedisScene.with(ttl: .seconds(20)) { scene in
+        try await RedisScene.with(ttl: longLease) { scene in
             try await scene.server.command(["SET", RedisScene.name, "theirs"])
-            let waiter = try await scene.lock.queue(timeout: .seconds(10))
+            let waiter = try await scene.lock.queue()
             // The server forgets the waiters.
             try await scene.server.command(["DEL", keys.clients, keys.queue])
             try await scene.server.command(["DEL", RedisScene.name])
@@ -62,7 +62,10 @@ import Testing
             for key in [keys.queue, keys.clients] { try await server.command(["PEXPIRE", key, "50000"]) }
             try await waitUntil("the next heartbeat") {
                 for key in [keys.queue, keys.clients] {
-                    guard try await server.command(["PTTL", key]).number ?? 0 > 55_000 else { return false }
+                    let remaining = try await server.command(["PTTL", key]).number ?? 0
+                    // After an expiry the waiter would join again, with new keys.
+                    try #require(remaining > 5_000)
+                    guard remaining > 55_000 else { return false }
                 }
                 return true
             }
@@ -70,7 +73,7 @@ import Testing
     }
 
     @Test func `Many waiters that ask again get the lock one after the other, each alone`() async throws {
-        try await RedisScene.with(ttl: .seconds(20)) { scene in
+        try await RedisScene.with(ttl: longLease) { scene in
             let history = LockHistory()
             for round in 0..<5 {
                 let obstacle = try await scene.otherLock.acquire()
@@ -78,7 +81,7 @@ import Testing
                     for _ in 0..<12 {
                         group.addTask {
                             let id = history.ask(process: "p", name: RedisScene.name)
-                            try await scene.lock.withLock(timeout: .seconds(10)) { lease in
+                            try await scene.lock.withLock(timeout: waitTimeout) { lease in
                                 history.grant(id, lease)
                                 await Task.yield()
                                 #expect(lease.state == .held, "round \(round)")

@@ -11,12 +11,12 @@ import Testing
             try await closing(all: makeClients(2, at: server.port)) { clients in
                 for number in 0..<50 {
                     let name = "job/\(number)"
-                    let lease = try await clients[0].acquire(name, ttl: .seconds(1))
+                    let lease = try await clients[0].acquire(name, ttl: longLease)
                     #expect(try await clients[1].lock(name).tryAcquire() == nil)
                     await #expect(throws: LockError.self) {
-                        try await clients[1].acquire(name, ttl: .seconds(1), timeout: .milliseconds(number / 5))
+                        try await clients[1].acquire(name, ttl: longLease, timeout: .milliseconds(number / 5))
                     }
-                    let waiter = Task { try await clients[1].acquire(name, ttl: .seconds(1)) }
+                    let waiter = Task { try await clients[1].acquire(name, ttl: longLease) }
                     if number % 2 == 0 {
                         try await waitUntil("the waiter") { try await server.waiterCount(name) == 1 }
                     }

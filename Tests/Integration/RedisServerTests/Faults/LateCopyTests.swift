@@ -9,7 +9,7 @@ import Testing
 /// the claim has been given back.
 @Suite struct LateCopyTests {
     /// Longer than any of these tests: nothing here is put right by the end of a lease.
-    private static let ttl = Duration.seconds(20)
+    private static let ttl = longLease
 
     /// Puts a copy of an acquire that `start` sends into a network that holds it back, while the client goes on with
     /// another connection; then runs `meanwhile`, and lets the copy go.

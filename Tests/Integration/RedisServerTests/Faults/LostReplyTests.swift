@@ -9,7 +9,7 @@ import Testing
     @Test func `The old token of a repeated acquire does not let other old tokens count on`() async throws {
         try await RedisScene.with { scene in
             let lease = try await NetworkFault.replyLost.strike(in: scene, { $0.runs(.acquire) }) {
-                try await scene.lock.acquire(timeout: .seconds(20))
+                try await scene.lock.acquire(timeout: waitTimeout)
             }.get()
             // What a replica that lagged knew of another name.
             try await scene.server.must("SET", "{b}:dlock:fence", "\(lease.number + 1)")
@@ -41,7 +41,7 @@ import Testing
     func `The first connection is opened in spite of the loss`(_ fault: NetworkFault, _ command: String) async throws {
         try await RedisScene.with(requestTimeout: fault.requestTimeout, isConnected: false) { scene in
             let outcome = try await fault.strike(in: scene, { $0.name == command }) {
-                try await scene.lock.acquire(timeout: .seconds(5))
+                try await scene.lock.acquire(timeout: waitTimeout)
             }
             try await scene.finish(outcome.get())
         }

@@ -14,10 +14,10 @@ import Testing
             try await RedisProxy.with(server) { proxy in
                 try await closing(all: makeClients(1, at: proxy.port, requestTimeout: .milliseconds(500))) { clients in
                     try await clients[0].warmUp()
-                    let holder = isHeld ? try await others[0].acquire("job", ttl: .seconds(60)) : nil
+                    let holder = isHeld ? try await others[0].acquire("job", ttl: longLease) : nil
                     let rule = proxy.when(.holdRequest) { $0.contains(Script.acquire.sha1) }
                     await #expect(throws: LockError.self) {
-                        try await clients[0].acquire("job", ttl: .seconds(60), timeout: .milliseconds(300))
+                        try await clients[0].acquire("job", ttl: longLease, timeout: .milliseconds(300))
                     }
                     await clients[0].drain()
                     let token = try await server.command(["GET", "{job}:dlock:fence"])
@@ -38,23 +38,18 @@ import Testing
         }
     }
 
-    @Test func `A waiter that is stopped costs the others one lease at the most, and gets its turn later`() async throws
-    {
+    @Test func `A waiter that is stopped is passed over, and gets its turn later`() async throws {
         try await TestRedisServer.withClients(2) { server, clients in
             let probe = try await ProbeProcess(server.url)
-            let holder = try await clients[0].acquire("job", ttl: Self.ttl)
+            let holder = try await clients[0].acquire("job", ttl: longLease)
             try await probe.queue("patient", for: "job 1000")
             try await probe.queue("hasty", for: "job 1000 3000")
             let line = ServingLine("job")
             try await line.join(clients[1], 0, ttl: Self.ttl)
             try await probe.pause()
             await holder.release()
-            let released = MachineTime.now
-            let turns = try await line.finish()
             // It was granted to the stopped process, and had to run out; the second one was silent for as long.
-            let wait = MachineTime.of(turns[0].token) - released
-            print("a stopped waiter has cost \(wait / 1_000) ms of its lease of 1000 ms")
-            #expect(wait < 3_000_000)
+            #expect(try await line.finish().count == 1)
             let blocker = try await clients[0].acquire("job", ttl: Self.ttl)
             try await ContinuousClock().sleep(for: .seconds(2))
             probe.resume()

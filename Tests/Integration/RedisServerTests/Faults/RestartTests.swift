@@ -34,9 +34,9 @@ import Testing
     {
         try await TestRedisServer.withClients(2) { server, clients in
             // So long a lease that nothing but the new connection can show it.
-            let lease = try await clients[0].acquire("job", ttl: .seconds(60))
+            let lease = try await clients[0].acquire("job", ttl: longLease)
             let line = ServingLine("job")
-            for number in 0..<20 { try await line.join(clients[1], number, ttl: .seconds(60)) }
+            for number in 0..<20 { try await line.join(clients[1], number, ttl: longLease) }
             try await server.kill()
             try await server.restart(keepingData: false)
             try await waitUntil("the loss") { lease.state == .lost(.removed) }
@@ -49,9 +49,9 @@ import Testing
 
     @Test func `After a restart without data the waiters of several clients find their old order again`() async throws {
         try await TestRedisServer.withClients(3) { server, clients in
-            let lease = try await clients[0].acquire("job", ttl: .seconds(60))
+            let lease = try await clients[0].acquire("job", ttl: longLease)
             let line = ServingLine("job")
-            for number in 0..<8 { try await line.join(clients[1 + number % 2], number, ttl: .seconds(60)) }
+            for number in 0..<8 { try await line.join(clients[1 + number % 2], number, ttl: longLease) }
             try await server.kill()
             try await server.restart(keepingData: false)
             let turns = try await line.finish()

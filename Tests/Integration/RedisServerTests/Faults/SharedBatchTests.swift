@@ -88,11 +88,11 @@ import Testing
             let (early, late) = (try requests([.shared, .shared]), try requests([.shared, .shared]))
             _ = try await tokens(early, scene)
             let lock = try scene.other.lock(RedisScene.name)
-            let writer = try await lock.queue(timeout: .seconds(60))
+            let writer = try await lock.queue()
             let rule = scene.proxy.when(.holdReply) { $0.runs(.share) }
             let attempts = await BatchedRequests.send(late, to: scene.store)
             try await rule.happened()
-            let last = try await lock.queue(timeout: .seconds(60))
+            let last = try await lock.queue()
             rule.letGo()
             try await scene.waitUntilQueued(4)
             let waiters = try await scene.other.status(of: RedisScene.name).waiters

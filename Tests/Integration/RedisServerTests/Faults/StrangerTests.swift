@@ -19,7 +19,7 @@ import Testing
     func `A holder learns at once that another client has removed its lock`(_ deed: [String], _ kind: ServerKind)
         async throws
     {
-        try await RedisScene.with(kind, ttl: .seconds(60)) { scene in
+        try await RedisScene.with(kind, ttl: longLease) { scene in
             // Nothing else can show it: the first renewal is far away.
             let lease = try await scene.lock.acquire()
             try await scene.waitFor(.renew)
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test func `A holder learns of the eviction of its key`() async throws {
-        try await RedisScene.with(ttl: .seconds(60)) { scene in
+        try await RedisScene.with(ttl: longLease) { scene in
             let lease = try await scene.lock.acquire()
             try await scene.waitFor(.renew)
             _ = try await scene.service.status(of: "other")
@@ -60,8 +60,8 @@ import Testing
     func `The first waiter gets the lock after all keys were deleted`(_ kind: ServerKind) async throws {
         try await RedisScene.with(kind) { scene in
             let obstacle = try await scene.otherLock.acquire()
-            let first = try await scene.lock.queue(timeout: .seconds(10))
-            let second = try await scene.lock.queue(timeout: .seconds(10))
+            let first = try await scene.lock.queue()
+            let second = try await scene.lock.queue()
             try await scene.server.command(["FLUSHALL"])
             let one = try await first.value
             try await waitUntil("the loss") { obstacle.loss != nil }
@@ -109,7 +109,7 @@ import Testing
             #expect(status.holders.first?.holder.label == "a key of type hash" && status.waiters.isEmpty)
             #expect(try await scene.remains() == [RedisScene.name])
             #expect(try await scene.server.command(["HGET", RedisScene.name, "a"]).number == 1)
-            let waiter = try await scene.lock.queue(timeout: .seconds(10))
+            let waiter = try await scene.lock.queue()
             try await scene.server.command(["DEL", RedisScene.name])
             #expect(await (try waiter.value).release() == .released)
             try await scene.expectHealthy()
@@ -121,22 +121,22 @@ import Testing
     )
     func `A waiter notices the end of another program's lock, with an expiry or without`(_ expires: Bool) async throws {
         try await RedisScene.with { scene in
-            try await scene.server.command(["SET", RedisScene.name, "theirs"] + (expires ? ["PX", "700"] : []))
-            let waiter = try await scene.lock.queue(timeout: .seconds(10))
+            try await scene.server.command(["SET", RedisScene.name, "theirs"] + (expires ? ["PX", "900000"] : []))
+            let waiter = try await scene.lock.queue()
             let status = try await scene.service.status(of: RedisScene.name)
             #expect(status.holders.first?.holder.label == "another program's lock" && status.waiters.count == 1)
             #expect((status.holders.first?.remaining == nil) == !expires)
-            if !expires { try await scene.server.command(["DEL", RedisScene.name]) }
+            try await scene.server.command(expires ? ["PEXPIRE", RedisScene.name, "700"] : ["DEL", RedisScene.name])
             #expect(await (try waiter.value).release() == .released)
             try await scene.expectHealthy()
         }
     }
 
     @Test func `A holder and a waiter go on after their connection was killed`() async throws {
-        try await RedisScene.with(ttl: .seconds(20)) { scene in
+        try await RedisScene.with(ttl: longLease) { scene in
             let lease = try await scene.service.lock("held").acquire()
             let obstacle = try await scene.otherLock.acquire()
-            let waiter = try await scene.lock.queue(timeout: .seconds(20))
+            let waiter = try await scene.lock.queue()
             for _ in 0..<3 {
                 let count = scene.proxy.acceptedCount
                 scene.proxy.cut()
@@ -154,7 +154,7 @@ import Testing
     }
 
     @Test func `A holder notices after the reconnect that its key was deleted meanwhile`() async throws {
-        try await RedisScene.with(ttl: .seconds(60)) { scene in
+        try await RedisScene.with(ttl: longLease) { scene in
             let lease = try await scene.lock.acquire()
             scene.proxy.refuse()
             scene.proxy.cut()
@@ -174,7 +174,7 @@ import Testing
             let flush = ["SCRIPT", "FLUSH"]
             try await scene.server.command(flush)
             let lease = try await scene.lock.acquire()
-            let waiter = try await scene.otherLock.queue(timeout: .seconds(10))
+            let waiter = try await scene.otherLock.queue()
             for _ in 0..<5 {
                 // First: a renewal may come right after the flush.
                 scene.proxy.forget()

@@ -121,7 +121,7 @@ import Testing
             }
             try scene.setClock(Self.ttl + .seconds(1))
             for name in names {
-                let lease = try await scene.service.lock(name).acquire(timeout: .seconds(30))
+                let lease = try await scene.service.lock(name).acquire(timeout: waitTimeout)
                 #expect(lease.fencingToken > (try #require(scene.tokens[name])), "\(name)")
                 await lease.release()
             }

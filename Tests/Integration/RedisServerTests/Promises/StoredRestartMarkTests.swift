@@ -22,7 +22,7 @@ import Testing
             try await closing(LockService(store)) { locks in
                 #expect(try await locks.lock("job").withLockIfAvailable { _ in true } == nil)
                 try clock.set(ahead: behind + .seconds(3_700))
-                try await locks.withLock("job", timeout: .seconds(60)) {}
+                try await locks.withLock("job", timeout: waitTimeout) {}
             }
         }
     }

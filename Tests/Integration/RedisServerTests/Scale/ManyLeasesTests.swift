@@ -97,7 +97,7 @@ extension ScaleTests {
                         try await clients[0].lock("x").acquire { _ in queued.withLock { $0 += 1 } }
                     }
                 }
-                try await waitUntil("all to queue", within: .seconds(60)) { queued.withLock { $0 } == count }
+                try await waitUntil("all to queue") { queued.withLock { $0 } == count }
                 let each = (ProcessUse.now.memory - before) / count
                 print("\(count) waiters for one name: \(each) bytes each")
                 #expect(each < 50_000)

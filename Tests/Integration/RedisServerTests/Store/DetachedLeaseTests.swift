@@ -9,7 +9,7 @@ import Testing
 @Suite struct DetachedLeaseTests {
     private static let name = RedisScene.name
 
-    private func detach(_ scene: StoreScene, ttl: Duration = .seconds(60)) async throws -> DetachedLease {
+    private func detach(_ scene: StoreScene, ttl: Duration = longLease) async throws -> DetachedLease {
         let service = LockService(scene.stores[2])
         let lease = try await service.lock(Self.name, options: LockOptions(ttl: ttl)).acquire()
         // For so long that the server reports changes.
@@ -40,9 +40,9 @@ import Testing
 
     @Test func `It is renewed by another client, and expires unless it is`() async throws {
         try await StoreScene.with { scene in
-            let lease = try await detach(scene, ttl: .seconds(2))
+            let lease = try await detach(scene, ttl: .seconds(30))
             let service = LockService(scene.stores[0])
-            try await service.renew(lease, ttl: .seconds(60))
+            try await service.renew(lease, ttl: longLease)
             #expect(try await service.remainingTime(of: lease) > .seconds(50))
             let waiter = try await scene.queue(try StoreScene.request(), on: 1)
             try await service.renew(lease, ttl: .milliseconds(200))
@@ -58,7 +58,7 @@ import Testing
 
     @Test func `A client that takes it up learns of its loss long before its next renewal`() async throws {
         try await StoreScene.with { scene in
-            let detached = try await detach(scene, ttl: .seconds(600))
+            let detached = try await detach(scene)
             let service = LockService(scene.stores[0])
             let lease = try await service.attach(detached)
             _ = try await scene.stores[1].forceRelease(lease.name, from: .any)

@@ -86,7 +86,7 @@ import Testing
             let victim = try await scene.otherLock.acquire()
             let owner = try await scene.holdingOwner()
             let third = RedisScene.makeService(try RedisStore(scene.server.url))
-            let waiter = try await third.lock(RedisScene.name).queue(timeout: .seconds(20))
+            let waiter = try await third.lock(RedisScene.name).queue()
             let outcome = try await fault.strike(in: scene, { $0.runs(.force) }) {
                 try await scene.forceRelease(from: .owner(owner))
             }

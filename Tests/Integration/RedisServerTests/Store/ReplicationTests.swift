@@ -10,7 +10,7 @@ import Testing
     /// A service that wants one replica to confirm, at the port of a server.
     private static func makeService(
         _ port: Int,
-        ttl: Duration = .seconds(20),
+        ttl: Duration = longLease,
         connectWait: Duration = .seconds(30)
     ) throws -> LockService {
         var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(port)")
@@ -71,7 +71,7 @@ import Testing
             try await waitUntil("the loss") { lease.state == .lost(.expired) }
             replica.resume()
             await lease.release()
-            let next = try await service.lock("job").acquire(timeout: .seconds(20))
+            let next = try await service.lock("job").acquire(timeout: waitTimeout)
             #expect(next.fencingToken > lease.fencingToken)
             await service.close()
         }
@@ -81,7 +81,7 @@ import Testing
         try await TestRedisServer.with { primary in
             let service = try Self.makeService(primary.port)
             let waiter = Task {
-                try await service.lock(all: ["a", "b"]).withLock(timeout: .seconds(60)) { $0.leases.count }
+                try await service.lock(all: ["a", "b"]).withLock(timeout: waitTimeout) { $0.leases.count }
             }
             try await waitUntil("a retry") {
                 let calls = try await primary.command(["INFO", "commandstats"]).text?.firstMatch(

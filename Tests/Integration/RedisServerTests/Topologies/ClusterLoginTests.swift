@@ -26,7 +26,7 @@ import Testing
                 // Of the holder's connection, and of the one that reads the map.
                 #expect(count <= 2 * (4 + Int(start.duration(to: .now) / .seconds(4))))
                 try await change("on")
-                try await waitUntil("a login", within: .seconds(60)) { (try? await service.status(of: "a")) != nil }
+                try await waitForSuccess(of: "a login") { try await service.status(of: "a") }
                 #expect(await lease.release() == .released)
             }
         }

@@ -55,7 +55,7 @@ import Testing
                     try await withClient([first.servers[0].address, slow.address]) { client in
                         try await client.lock("job").expectFree()
                         slow.flow()
-                        try await waitUntil("the refusal", within: .seconds(60)) {
+                        try await waitUntil("the refusal") {
                             let error = await LockError.thrown { try await client.status(of: "job") }
                             return error?.description.contains("nodes of two different clusters") == true
                         }
@@ -78,7 +78,7 @@ import Testing
             }
             try await node.must("CONFIG", "SET", "cluster-announce-hostname", "node.invalid")
             try await withClient([node.address], "?address-map=node.invalid:\(node.port)=\(node.address)") { client in
-                try await client.lock("job").waitForTurn(within: .seconds(60))
+                try await client.lock("job").waitForTurn()
                 #expect(try await client.status(of: "job").server == "node.invalid:\(node.port)")
             }
         }
@@ -137,17 +137,17 @@ import Testing
             let log = WarningLog()
             let store = try RedisStore(RedisConfiguration(url: cluster.url + "?timeout=1s"), logger: log.logger)
             try await closing(LockService.quiet(store)) { client in
-                let leases = try await client.lock(all: ["job", "other"]).acquire(timeout: .seconds(60))
+                let leases = try await client.lock(all: ["job", "other"]).acquire(timeout: waitTimeout)
                 var waiter: Task<FencingToken, any Error>?
                 try await cluster.migrate("job", to: cluster.otherPrimary(than: "job")) {
-                    waiter = Task { try await client.lock("{job}:new").waitForTurn(within: .seconds(120)) }
+                    waiter = Task { try await client.lock("{job}:new").waitForTurn() }
                     // On a busy machine the last attempt may run out of time instead.
-                    try await waitUntil("a list", within: .seconds(60)) {
-                        (try? await client.list())?.map(\.name.text) == ["other"]
+                    try await retryUntil("a list") {
+                        try await client.list().map(\.name.text) == ["other"]
                     }
                     await waitForLogMessages()
                     #expect(log.all.contains("Cannot read a lock"))
-                    try await waitUntil("the warning", within: .seconds(60)) {
+                    try await waitUntil("the warning") {
                         log.all.contains { $0.hasPrefix("waiting for the store") && $0.contains("is being moved") }
                     }
                 }

@@ -7,7 +7,7 @@ import Testing
 @testable import TestSupport
 
 @Suite struct ClusterTests {
-    private static let ttl = Duration.seconds(120)
+    private static let ttl = longLease
     private static let names = (0..<20).map { "job-\($0)" }
 
     @Test func `One replica in the URL leads to all nodes, for groups, lists, forced releases and slots`() async throws
@@ -16,7 +16,7 @@ import Testing
             let url = "redis+cluster://\(cluster.servers[5].address)"
             try await closing(all: (0..<2).map { _ in LockService.quiet(try RedisStore(url)) }) { clients in
                 let names = Self.names + ["{job-1}:part", "a{b"]
-                let leases = try await clients[0].lock(all: names).acquire(timeout: .seconds(60))
+                let leases = try await clients[0].lock(all: names).acquire(timeout: waitTimeout)
                 let listed = try await clients[1].list()
                 #expect(listed.map(\.name.text) == names.sorted())
                 for status in listed {
@@ -58,7 +58,7 @@ import Testing
                             while !isDone.withLock({ $0 }) {
                                 await history.takeTurn(
                                     lock,
-                                    waitLimit: .seconds(100),
+                                    waitLimit: waitTimeout,
                                     hold: .milliseconds(60),
                                     cancelledAfter: nil
                                 )
@@ -72,7 +72,7 @@ import Testing
                     }
                     for name in Self.names {
                         let token = history.lastToken(of: name)
-                        try await waitUntil("a turn", within: .seconds(60)) { history.lastToken(of: name) != token }
+                        try await waitUntil("a turn") { history.lastToken(of: name) != token }
                     }
                 }
                 history.finish()
@@ -87,12 +87,12 @@ import Testing
         try await TestRedisCluster.with { cluster in
             try await cluster.withClients(3, query: "?timeout=3s") { clients in
                 let lease = try await clients[0].acquire("job", ttl: Self.ttl)
-                let line = ServingLine("job", timeout: .seconds(120))
+                let line = ServingLine("job", timeout: waitTimeout)
                 for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: Self.ttl) }
                 let (source, target) = try await (cluster.primary(of: "job"), cluster.otherPrimary(than: "job"))
                 try await cluster.migrate("job", to: target) {
                     // The last attempt may run out of time instead.
-                    try await waitUntil("the reason", within: .seconds(60)) {
+                    try await waitUntil("the reason") {
                         await expectError("unreachable", saying: source.address) {
                             try await clients[1].lock("job").tryAcquire()
                         }.contains("is being moved")
@@ -101,7 +101,7 @@ import Testing
                     // A new name is sent on to the target, and spends its time in the pauses between redirections.
                     try await target.must("CONFIG", "RESETSTAT")
                     let cancelled = Task { try await clients[2].lock("{job}:new").acquire() }
-                    try await waitUntil("a redirection", within: .seconds(60)) {
+                    try await waitUntil("a redirection") {
                         try await target.info("errorstat_TRYAGAIN") != nil
                     }
                     cancelled.cancel()
@@ -136,7 +136,7 @@ import Testing
                 try await replica.must("CLUSTER", "FAILOVER", "TAKEOVER")
                 // As if the replica had never got this lock.
                 try await replica.must("DEL", "{job}:young")
-                try await waitUntil("the loss", within: .seconds(30)) { young.state == .lost(.removed) }
+                try await waitUntil("the loss") { young.state == .lost(.removed) }
                 try await clients[0].waitFor(replica, of: "job", waiters: 4)
                 #expect(await lease.release() == .released)
                 let turns = try await line.finish()
@@ -158,11 +158,11 @@ import Testing
                 }
                 let long = try await clients[0].acquire("{job-0}:long", ttl: Self.ttl)
                 try await frozen.pause()
-                try await waitUntil("the losses", within: .seconds(30)) { own.allSatisfy { !$0.state.isValid } }
+                try await waitUntil("the losses") { own.allSatisfy { !$0.state.isValid } }
                 for lease in others { try await lease.waitForRenewal() }
                 try await frozen.kill()
                 try await frozen.restart(keepingData: false)
-                try await waitUntil("the loss", within: .seconds(30)) { long.state == .lost(.removed) }
+                try await waitUntil("the loss") { long.state == .lost(.removed) }
                 #expect(try await clients[0].acquire("{job-0}:long", ttl: Self.ttl).fencingToken > long.fencingToken)
             }
         }
@@ -183,7 +183,7 @@ import Testing
                     try await client.lock("job").tryAcquire()
                 }
                 try await node.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-                let lease = try await client.acquire("job", ttl: Self.ttl, timeout: .seconds(60))
+                let lease = try await client.acquire("job", ttl: Self.ttl, timeout: waitTimeout)
                 let waiter = try await client.lock("job").queue()
                 #expect(try await client.list().map(\.server) == [address])
                 await lease.release()

@@ -33,7 +33,7 @@ import Testing
             try await machine.setPlugged(true)
             try await outside.release("second")
             inside.send("acquire third \(Self.name) 9000")
-            let third = try await inside.granted("third", within: .seconds(120))
+            let third = try await inside.granted("third")
             #expect(third.rawValue > grant[0])
         }
     }

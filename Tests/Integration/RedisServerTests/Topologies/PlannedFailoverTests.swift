@@ -13,7 +13,7 @@ import Testing
                 let former = try await group.replicate("job")
                 let replicas = try await group.replicas(of: former)
                 async let successor = group.forceFailover()
-                try await waitUntil("the promotion", within: .seconds(120)) {
+                try await waitUntil("the promotion") {
                     for replica in replicas where try await replica.info("role") == "master" { return true }
                     return false
                 }

@@ -23,7 +23,7 @@ import Testing
                 for lease in leases { #expect(await lease.release() == .released) }
                 #expect(try await replica.command(["EXISTS", "job", "read"]).number == 2)
                 try await primary.kill()
-                try await waitUntil("the releases", within: .seconds(60)) {
+                try await waitUntil("the releases") {
                     try await replica.command(["EXISTS", "job", "read"]).number == 0
                 }
                 #expect(await held.release() == .released)

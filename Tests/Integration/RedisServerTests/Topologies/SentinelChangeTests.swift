@@ -8,7 +8,7 @@ import Testing
 /// Sentinels as operators set them up and change them.
 @Suite struct SentinelChangeTests {
     /// No lease ends within a test.
-    private static let ttl = Duration.seconds(600)
+    private static let ttl = longLease
 
     private func withClient(_ addresses: [String], query: String = "", _ body: (LockService) async throws -> Void)
         async throws
@@ -38,7 +38,7 @@ import Testing
                 try await withClient(sentinels.map(\.address)) { client in
                     let lease = try await client.acquire("job", ttl: Self.ttl)
                     for sentinel in sentinels { try await sentinel.repoint(to: new) }
-                    try await waitUntil("the loss", within: .seconds(60)) { lease.state == .lost(.removed) }
+                    try await waitUntil("the loss") { lease.state == .lost(.removed) }
                     try await client.waitFor(new, of: "job")
                 }
             }
@@ -52,12 +52,12 @@ import Testing
                     try await withClient([proxy.address]) { client in
                         let lease = try await client.acquire("job", ttl: Self.ttl)
                         try await TestRedisServer.withSentinels([[old.monitorLine], [old.monitorLine]]) { later in
-                            try await waitUntil("a client that knows both", within: .seconds(60)) {
+                            try await waitUntil("a client that knows both") {
                                 proxy.replies.contains { $0.items.compactMap { $0["port"] }.count == 2 }
                             }
                             try await first[0].kill()
                             for sentinel in later { try await sentinel.repoint(to: new) }
-                            try await waitUntil("the loss", within: .seconds(60)) { lease.state == .lost(.removed) }
+                            try await waitUntil("the loss") { lease.state == .lost(.removed) }
                         }
                     }
                 }
@@ -81,11 +81,11 @@ import Testing
                 let ports = sentinels.map(\.port)
                 try await RedisProxy.with(ports: [ports[0], ports[0], ports[0], ports[1], ports[2]]) { balancer in
                     try await withClient([balancer.address]) {
-                        try await $0.lock("job").waitForTurn(within: .seconds(60))
+                        try await $0.lock("job").waitForTurn()
                     }
                 }
                 try await withClient([sentinels[0].address]) { client in
-                    try await waitUntil("one vote for one sentinel", within: .seconds(60)) {
+                    try await waitUntil("one vote for one sentinel") {
                         await expectError("unreachable") { try await client.lock("job").tryAcquire() }
                             .contains("2 of 3 must agree")
                     }
@@ -100,7 +100,7 @@ import Testing
             let former = "known-sentinel main 127.0.0.1 0 \(String(repeating: "a", count: 40))"
             try await TestRedisServer.withSentinels([named, [server.monitorLine, former]]) { sentinels in
                 try await withClient(sentinels.map(\.address)) { client in
-                    try await client.lock("job").waitForTurn(within: .seconds(60))
+                    try await client.lock("job").waitForTurn()
                     #expect(try await client.status(of: "job").server == "localhost:\(server.port)")
                 }
             }
@@ -112,7 +112,7 @@ import Testing
             try await TestRedisServer.withSentinels([[]]) { sentinels in
                 try await RedisProxy.with(sentinels[0]) { proxy in
                     try await withClient([proxy.address]) { client in
-                        async let turn = client.lock("job").waitForTurn(within: .seconds(60))
+                        async let turn = client.lock("job").waitForTurn()
                         try await waitUntil("a second question") { proxy.replies.count { $0 == .null } > 1 }
                         try await sentinels[0].must("SENTINEL", "MONITOR", "main", server.host, "\(server.port)", "1")
                         _ = try await turn

@@ -27,7 +27,7 @@ import Testing
                 try await group.settle()
                 for other in try await group.replicas(of: second) where other !== first {
                     try await other.must("CONFIG", "SET", "replica-priority", "0")
-                    try await waitUntil("the news", within: .seconds(60)) {
+                    try await waitUntil("the news") {
                         let replicas = try await group.sentinels[0].command(["SENTINEL", "REPLICAS", "main"]).items
                         return replicas.contains { $0["slave-priority"] == "0" }
                     }
@@ -55,11 +55,11 @@ import Testing
                     // The sentinels must not make a replica of it.
                     try await stale.must("ACL", "SETUSER", "default", "-slaveof", "-replicaof", "-client|kill")
                     let fresh = try await group.forceFailover()
-                    try await waitUntil("a primary without replicas", within: .seconds(60)) {
+                    try await waitUntil("a primary without replicas") {
                         try await stale.info("connected_slaves") == "0"
                     }
                     // This is the window.
-                    let doomed = try await clients[0].acquire("job", ttl: Self.ttl)
+                    let doomed = try await clients[0].acquire("job", ttl: longLease)
                     #expect(try await fresh.command(["EXISTS", "job"]) == .integer(0))
                     await expectError("storeFailed", saying: "0 of 1 required replicas") {
                         try await clients[1].lock("other").tryAcquire()
@@ -69,7 +69,7 @@ import Testing
                         try proxies.before(sentinel).cut()
                         try proxies.before(sentinel).flow()
                     }
-                    try await waitUntil("the loss", within: .seconds(30)) { doomed.state == .lost(.removed) }
+                    try await waitUntil("the loss") { doomed.state == .lost(.removed) }
                     #expect(try await clients[1].acquire("job", ttl: Self.ttl).fencingToken > doomed.fencingToken)
                     #expect(try await stale.info("role") == "master")
                 }
@@ -161,14 +161,14 @@ import Testing
         try await TestSentinels.with { group in
             try await TopologyProxies.with(group) { proxies in
                 // No limit for silence ends these connections within the time of the test.
-                try await closing(LockService.quiet(try proxies.store(group.url + "?timeout=200s"))) { client in
+                try await closing(LockService.quiet(try proxies.store(group.url + "?timeout=10m"))) { client in
                     try await client.warmUp()
                     let silences = try group.sentinels.map { sentinel in
                         try proxies.before(sentinel).when(.holdRequest) { $0.name == "SENTINEL" }
                     }
                     try proxies.before(group.servers[0]).cut()
                     for silence in silences { try await silence.happened() }
-                    try await client.lock("job").waitForTurn(within: .seconds(60))
+                    try await client.lock("job").waitForTurn()
                 }
             }
         }

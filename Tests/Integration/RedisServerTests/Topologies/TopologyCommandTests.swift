@@ -30,7 +30,7 @@ import Testing
             let shell = try PeerProcess([
                 "sh", "-c", Self.script, "sh", PackageRoot.program("dlock"), servers.url, primary,
             ])
-            try await shell.line("finished", within: .seconds(120))
+            try await shell.line("finished")
             #expect(shell.output.contains("\"server\""))
         }
     }

@@ -18,7 +18,7 @@ import Testing
     private func waitUntilFit(_ servers: any TestTopology, except problems: Set<String> = []) async throws -> [Finding]
     {
         var findings: [Finding] = []
-        try await waitUntil("no finding", within: .seconds(120), details: { findings.text }) {
+        try await waitUntil("no finding", details: { findings.text }) {
             findings = try await diagnose(servers.url, Self.confirmed)
             return Set(findings.problems) == problems.union(["warning persistence"])
         }
@@ -74,7 +74,7 @@ import Testing
     /// Waits until a check has a warning with these words, and returns all findings.
     private func warning(_ check: String, _ words: String, at url: String) async throws -> [Finding] {
         var findings: [Finding] = []
-        try await waitUntil(words, within: .seconds(120), details: { findings.text }) {
+        try await waitUntil(words, details: { findings.text }) {
             findings = try await diagnose(url, Self.confirmed)
             return findings.has(.warning, check, saying: words)
         }
@@ -122,7 +122,7 @@ import Testing
             try await group.settle()
             try await tell(sentinels, "SENTINEL SET main quorum 2")
             var last: [Finding] = []
-            try await waitUntil("no finding", within: .seconds(120), details: { last.text }) {
+            try await waitUntil("no finding", details: { last.text }) {
                 last = try await diagnose(group.url, Self.confirmed)
                 return last.problems.isEmpty
             }
@@ -130,7 +130,7 @@ import Testing
             try await group.servers[0].kill()
             try await group.setDownAfter(milliseconds: 500)
             try await group.withClients(1, query: "?replicas=1") { clients in
-                let lease = try await clients[0].lock("job").acquire(timeout: .seconds(120))
+                let lease = try await clients[0].lock("job").acquire(timeout: waitTimeout)
                 #expect(lease.state.isValid)
             }
         }
@@ -148,7 +148,7 @@ import Testing
         for node in cluster.servers {
             try await node.must("CONFIG", "SET", "cluster-preferred-endpoint-type", "hostname")
         }
-        try await waitUntil("the replica's name", within: .seconds(120)) {
+        try await waitUntil("the replica's name") {
             try await diagnose(cluster.url).servers(with: "clock").contains("localhost:\(replica.port)")
         }
         for node in cluster.servers { try await node.must("CONFIG", "SET", "cluster-preferred-endpoint-type", "ip") }
@@ -158,7 +158,7 @@ import Testing
         let arguments = ["--rename-command", "ASKING", "X", "--cluster-announce-ip", "127.0.0.1"]
         try await TestRedisServer.with(.system, .init(role: .node, arguments: arguments)) { node in
             try await node.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-            try await waitUntil("a cluster", within: .seconds(60)) {
+            try await waitUntil("a cluster") {
                 try await node.command(["CLUSTER", "INFO"]).text?.contains("cluster_state:ok") == true
             }
             let findings = try await diagnose("redis+cluster://\(node.address)")

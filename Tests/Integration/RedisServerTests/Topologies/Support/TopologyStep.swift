@@ -73,7 +73,7 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
                 ]
                 try await closing(all: stores.map(LockService.quiet)) { try await play(servers, proxies, $0) }
             }
-            try await waitUntil("empty servers", within: .seconds(90)) { try await servers.remainsOfLocks().isEmpty }
+            try await waitUntil("empty servers") { try await servers.remainsOfLocks().isEmpty }
         }
     }
 
@@ -82,7 +82,7 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         let locks = try clients.map { try $0.lock(Self.name, options: LockOptions(ttl: Self.ttl)) }
         let primary = try await servers.primary(of: Self.name)
         for script in Script.all { try await primary.must("SCRIPT", "LOAD", script.source) }
-        for lock in locks { try await lock.waitForTurn(within: .seconds(60)) }
+        for lock in locks { try await lock.waitForTurn() }
         let rule = try proxies.before(primary).when(isCarriedOut ? .holdReply : .holdRequest, isStep)
         let (mayRelease, isHeld) = (Latch<Void>(), Latch<Void>())
         var turns = [Task { try await turn(locks[0], history, isHeld: isHeld, until: mayRelease) }]
@@ -161,7 +161,7 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
     ) async throws {
         for _ in 0..<5 {
             let id = history.ask(process: "client", name: Self.name, .limited)
-            let lease = try await lock.acquire(timeout: .seconds(150))
+            let lease = try await lock.acquire(timeout: waitTimeout)
             guard history.grant(id, lease) else { continue }
             isHeld?.open(())
             try await mayRelease?.value()
