@@ -135,7 +135,9 @@ import Testing
             try await RedisProxy.with(server) { first in
                 try await RedisProxy.with(replica) { second in
                     second.stall()
-                    let url = "redis://\(first.address),\(second.address)?connect-timeout=\(silence)s"
+                    // With two hosts, an attempt to connect gets at most a third of the request timeout.
+                    let query = "connect-timeout=\(silence)s&timeout=\(3 * silence)s"
+                    let url = "redis://\(first.address),\(second.address)?\(query)"
                     try await body(url, first, second, server)
                 }
             }
