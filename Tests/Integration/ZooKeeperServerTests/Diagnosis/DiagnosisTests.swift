@@ -64,7 +64,7 @@ import Testing
             let url = "zookeepers://localhost:\(try await server.securePort())"
             var findings: [Finding] = []
             // The first handshakes of a new server can take longer than an attempt may.
-            try await waitUntil("a connection", within: .seconds(120), details: { findings.text }) {
+            try await waitUntil("a connection", details: { findings.text }) {
                 findings = try await StoreKind.diagnose(zooKeeper: url, "&acl=creator&\(certificates.query)")
                 return findings.has(.ok, "connection", saying: "ZooKeeper 3.")
             }
@@ -86,7 +86,7 @@ import Testing
             proxy.delay(.replies, by: .seconds(1))
             let far = Task { try await StoreKind.zooKeeper.diagnose("zookeeper://\(proxy.address)\(path)") }
             // The round trip is measured before the first node is made; the rest need not be slow.
-            try await waitUntil("a node", within: .seconds(120)) { proxy.requests.contains(where: Self.isAboutOwnNode) }
+            try await waitUntil("a node") { proxy.requests.contains(where: Self.isAboutOwnNode) }
             proxy.delay(.replies, by: .zero)
             let verdicts = try await far.value.filter { $0.check.name == "round-trip" }.map(\.verdict)
             #expect(verdicts == [.warning] || verdicts == [.unfit])
@@ -97,11 +97,17 @@ import Testing
 
     @Test(arguments: [1, 3, 6, 9])
     func `A diagnosis that is cancelled in its probe or trial leaves nothing behind`(_ nth: Int) async throws {
-        let server = try await SharedZooKeeper.server()
+        // The shared server deletes empty containers by itself, once a minute.
+        try await TestZooKeeperServer.with(.init(containerInterval: 1_000_000_000)) { server in
+            try await expectCleanCancellation(atRequest: nth, on: server)
+        }
+    }
+
+    private func expectCleanCancellation(atRequest nth: Int, on server: TestZooKeeperServer) async throws {
         try await server.inspector().create(path)
         try await ZooKeeperProxy.with(server) { proxy in
             let rule = proxy.when(nth: nth, .holdReply, Self.isAboutOwnNode)
-            let diagnosis = Task { try await StoreKind.zooKeeper.diagnose("zookeeper://\(proxy.address)\(path)") }
+            let diagnosis = Task { try await StoreKind.diagnose(zooKeeper: "zookeeper://\(proxy.address)\(path)") }
             try await rule.happened()
             diagnosis.cancel()
             rule.letGo()

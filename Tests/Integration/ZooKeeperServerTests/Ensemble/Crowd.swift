@@ -53,7 +53,6 @@ final class Crowd: Sendable {
         let before = state.withLock { $0.turns }
         try await waitUntil(
             "turns for all",
-            within: .seconds(60),
             details: { "\(before), \(self.state.withLock { $0.turns })" }
         ) {
             zip(before, state.withLock { $0.turns }).allSatisfy { $0 + 3 <= $1 }
@@ -64,7 +63,7 @@ final class Crowd: Sendable {
         let lock = try service.lock(EnsembleScene.name)
         while !state.withLock({ $0.isOver }) {
             do {
-                try await lock.withLock(timeout: .seconds(30)) { lease in
+                try await lock.withLock(timeout: waitTimeout) { lease in
                     try await self.scene.log.hold(as: "crowd-\(number)", token: lease.number)
                 }
                 state.withLock { $0.turns[number] += 1 }

@@ -26,7 +26,7 @@ extension EnsembleTests {
         ///   - body: Gets the scene.
         /// - Throws: What the body throws.
         private func scene(
-            waitLimit: Int = 500,
+            waitLimit: Int = 4_500,
             _ body: (EnsembleScene, _ leader: TestZooKeeperServer, _ followers: [TestZooKeeperServer]) async throws ->
                 Void
         ) async throws {

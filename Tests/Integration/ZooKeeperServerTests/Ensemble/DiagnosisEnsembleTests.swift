@@ -11,7 +11,7 @@ extension EnsembleTests {
             func quorum(_ addresses: String, _ verdict: Finding.Verdict, _ words: String) async throws {
                 var findings: [Finding] = []
                 // A busy machine can cause an election.
-                try await waitUntil(words, within: .seconds(120), details: { findings.text }) {
+                try await waitUntil(words, details: { findings.text }) {
                     findings = try await StoreKind.diagnose(zooKeeper: "zookeeper://\(addresses)")
                     return findings.has(verdict, "quorum", saying: words) && findings.has(.ok, "trial")
                 }

@@ -23,7 +23,7 @@ extension EnsembleTests {
             let start = ContinuousClock.now
             let words = [PackageRoot.program("dlock"), "run", "--store", url] + options + [name, "--", "true"]
             let child = try ChildProgram(words, output: output, errors: output)
-            try await waitUntil("the end of dlock", within: .seconds(120)) { !child.isRunning }
+            try await waitUntil("the end of dlock") { !child.isRunning }
             let status = child.exitStatus ?? 0
             return (status & 0x7f == 0 ? status >> 8 : nil, folder.text("output"), ContinuousClock.now - start)
         }

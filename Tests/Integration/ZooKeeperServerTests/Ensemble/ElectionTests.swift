@@ -30,7 +30,7 @@ extension EnsembleTests {
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     for number in 0..<20 {
                         group.addTask {
-                            let patient = try await Self.request(number, at: url, timeout: .seconds(60))
+                            let patient = try await Self.request(number, at: url, timeout: waitTimeout)
                             #expect(patient.outcome.value != nil, "\(patient)")
                         }
                         group.addTask {

@@ -94,7 +94,7 @@ struct EnsembleScene: Sendable {
     /// - Returns: The token.
     @discardableResult
     func warmUp(_ service: LockService) async throws -> Int {
-        Int(try await service.lock(Self.name).waitForTurn(within: .seconds(40)).rawValue)
+        Int(try await service.lock(Self.name).waitForTurn().rawValue)
     }
 
     // MARK: Looking
@@ -109,7 +109,7 @@ struct EnsembleScene: Sendable {
     /// Waits until so many claims hold the lock, or wait for it.
     func waitFor(claims: Int) async throws {
         var found: [Int64] = []
-        try await waitUntil("\(claims) claims", within: .seconds(40), details: { "\(found)" }) {
+        try await waitUntil("\(claims) claims", details: { "\(found)" }) {
             found = try await nodes().map(\.czxid)
             return Set(found).count == claims
         }

@@ -23,7 +23,7 @@ extension EnsembleTests {
 
                 // The followers read the transaction from the leader, and a restarted server from its log.
                 for server in ensemble.servers {
-                    try await waitUntil("the nodes to go", within: .seconds(90)) {
+                    try await waitUntil("the nodes to go") {
                         try await server.reply(to: "mntr").contains("zk_ephemerals_count\t0")
                     }
                 }

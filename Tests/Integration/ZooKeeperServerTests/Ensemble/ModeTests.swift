@@ -45,7 +45,7 @@ extension EnsembleTests {
                 }
                 let turns = Task { try await Self.takeTurns(50, services, history) }
                 var waiting = 0
-                try await waitUntil("fifty waiters", within: .seconds(40), details: { "\(waiting)" }) {
+                try await waitUntil("fifty waiters", details: { "\(waiting)" }) {
                     waiting = 0
                     for name in [EnsembleScene.name, "permits"] {
                         waiting += try await services[1].status(of: name).waiters.count
@@ -83,8 +83,8 @@ extension EnsembleTests {
                 }
                 try await Self.takeTurns(30, services, history)
                 let stranger = LockService(try ZooKeeperStore("zookeeper://\(ensemble.addresses)/locks"))
-                await #expect(throws: LockError.self) {
-                    _ = try await stranger.lock(EnsembleScene.name).acquire(timeout: .seconds(20))
+                await expectError("denied") {
+                    try await stranger.lock(EnsembleScene.name).acquire(timeout: waitTimeout)
                 }
                 for service in services + [stranger] { await service.close() }
             }

@@ -32,7 +32,7 @@ final class Stay: Sendable {
         as name: String,
         onQueued: (@Sendable (Contention) -> Void)? = nil
     ) async throws -> Stay {
-        let lease = try await service.lock(EnsembleScene.name).acquire(timeout: .seconds(60), onQueued: onQueued)
+        let lease = try await service.lock(EnsembleScene.name).acquire(timeout: waitTimeout, onQueued: onQueued)
         return Stay(lease, scene.log, name)
     }
 
@@ -48,7 +48,7 @@ final class Stay: Sendable {
 
     /// Waits until its holder knows that the lock is lost, and has left. Returns until when it relied on the lock.
     func waitForLoss() async throws -> LeaseClock.Instant {
-        try await waitUntil("a loss", within: .seconds(40), details: { "; the lease is \(lease.state)" }) {
+        try await waitUntil("a loss", details: { "; the lease is \(lease.state)" }) {
             !lease.state.isValid
         }
         _ = await presence.result

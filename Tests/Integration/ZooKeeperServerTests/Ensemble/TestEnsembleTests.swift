@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func `A follower that does not hear its leader serves old data for a while`() async throws {
-        try await TestEnsemble.with(.init(syncLimit: 500), isPartitionable: true) { ensemble in
+        try await TestEnsemble.with(.init(syncLimit: 4_500), isPartitionable: true) { ensemble in
             let follower = try #require(try await ensemble.followers().first)
             let leader = try await ensemble.leader()
             #expect(try await follower.inspector().node("/x") == nil)

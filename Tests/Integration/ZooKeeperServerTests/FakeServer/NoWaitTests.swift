@@ -25,7 +25,7 @@ import Testing
     private static func outcome(when operation: @escaping (String) -> Operation) async throws -> Acquisition? {
         var outcome: Acquisition?
         try await withStores { store, other, _ in
-            let deadline = other.clock.now.advanced(by: .seconds(60))
+            let deadline = other.clock.now.advanced(by: waitTimeout)
             let first = try FakeStores.request("job")
             _ = try await other.acquire(first)
             _ = try await other.release(first.claim)
@@ -81,7 +81,7 @@ import Testing
             let first = try #require(try await store.acquire(FakeStores.request("job")).grant)
             let waiter = Task { [next] in try await other.acquire(next) }
             try await waitUntil("a watch") { try await other.client.watchCount() == 2 }
-            let deadline = store.clock.now.advanced(by: .seconds(60))
+            let deadline = store.clock.now.advanced(by: waitTimeout)
             guard case .children(let nodes) = try await store.client.send(.getChildren(path: "/job"), until: deadline)
             else { return }
             let order = try #require(ContenderOrder.order(of: nodes))

@@ -55,7 +55,7 @@ import Testing
         try await FakeStores.with { store, server in
             let other = try ZooKeeperStore("zookeeper://\(server.addresses)/locks?timeout=30s")
             let name = try LockName("pool")
-            let deadline = store.clock.now.advanced(by: .seconds(60))
+            let deadline = store.clock.now.advanced(by: waitTimeout)
             func make(_ path: String, _ mode: CreateMode, by client: ZooKeeperStore) async throws {
                 let made = Operation.create(path: "/pool" + path, mode: mode)
                 _ = try await client.client.send(made, until: deadline)
@@ -96,7 +96,7 @@ import Testing
             _ = await waiter.result
             try await server.command { $0.cutAll(of: 0) }
             let other = try LockName("b")
-            try await waitUntil("another connection") { (try? await store.status(of: other)) != nil }
+            try await waitForSuccess(of: "another connection") { try await store.status(of: other) }
             #expect(try await server.command { $0.requestCounts[.setWatches] } == 4)
         }
     }

@@ -11,7 +11,7 @@ import Testing
     func `Holders with two nodes lose their locks, and the next one has the lock at once`(_ layer: ClosedLayer)
         async throws
     {
-        try await ZooKeeperScene.with(.init(session: .seconds(40), recipe: .both)) {
+        try await ZooKeeperScene.with(.init(session: longLease, recipe: .both)) {
             try await $0.expectCleanClose(of: layer)
         }
     }
@@ -91,7 +91,7 @@ import Testing
             if operation != .delete { #expect(result.errorKind == "closed") }
             await holder?.release()
             try await scene.waitUntilRemaining(0)
-            let next = try await scene.otherLock.acquire(timeout: .seconds(20))
+            let next = try await scene.otherLock.acquire(timeout: waitTimeout)
             await next.release()
         }
     }

@@ -33,7 +33,7 @@ import Testing
             try await scene.server.inspector().protect(scene.directory, user: "ops", password: "s3cret")
             await expectDenied { _ = try await scene.lock.acquire() }
             await expectDenied { _ = try await scene.lock.tryAcquire() }
-            await expectDenied { _ = try await scene.lock.acquire(timeout: .seconds(20)) }
+            await expectDenied { _ = try await scene.lock.acquire(timeout: waitTimeout) }
             await expectDenied { _ = try await scene.service.status(of: ZooKeeperScene.name) }
             await expectDenied { _ = try await scene.service.forceRelease(ZooKeeperScene.name) }
             // Nothing was made, and nothing is looked for.
@@ -140,7 +140,7 @@ import Testing
             let service = LockService(try ZooKeeperScene.makeStore(port: server.port, "/locks", options))
             await expectDenied { _ = try await service.lock("a").acquire() }
             await expectDenied { _ = try await service.lock("a").tryAcquire() }
-            await expectDenied { _ = try await service.lock("a").acquire(timeout: .seconds(20)) }
+            await expectDenied { _ = try await service.lock("a").acquire(timeout: waitTimeout) }
             await expectDenied { _ = try await service.status(of: "a") }
             await service.close()
         }

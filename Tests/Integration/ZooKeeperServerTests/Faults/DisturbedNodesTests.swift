@@ -110,7 +110,7 @@ import Testing
                 let lock = try scene.service.lock(name)
                 let task = Task {
                     defer { hasEnded.open(()) }
-                    return try await lock.acquire(timeout: .seconds(20))
+                    return try await lock.acquire(timeout: waitTimeout)
                 }
                 try await waitUntil("a request, or the end") { rule.count > 0 || hasEnded.current != nil }
                 let isEnd = rule.count == 0

@@ -72,8 +72,8 @@ import Testing
             let task = Task {
                 try await scene.lock.withLock { lease in
                     isWorking.open(lease.fencingToken)
-                    // As long as it is not cancelled.
-                    try? await Task.sleep(for: .seconds(60))
+                    try? await Task.sleep(for: waitTimeout)
+                    #expect(Task.isCancelled)
                 }
             }
             try await waitUntil("the body") { isWorking.current != nil }

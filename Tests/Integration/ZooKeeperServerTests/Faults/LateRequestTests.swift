@@ -52,7 +52,7 @@ import Testing
         try await ZooKeeperScene.with(.init(session: Self.options.session, recipe: recipe)) { scene in
             var task: Task<Lease, any Error>?
             try await delay(recipe == .both ? .multi : .create2, moment, in: scene) {
-                task = Task { try await scene.lock.acquire(timeout: .seconds(20)) }
+                task = Task { try await scene.lock.acquire(timeout: waitTimeout) }
             }
             let lease = try #require(try await task?.value)
             #expect(lease.state == .held)
@@ -67,7 +67,7 @@ import Testing
     func `A node that is made late is removed if its claim has ended`(_ moment: Moment) async throws {
         try await ZooKeeperScene.with(Self.options) { scene in
             try await delay(.create2, moment, in: scene) {
-                let task = Task { try await scene.lock.acquire(timeout: .seconds(20)) }
+                let task = Task { try await scene.lock.acquire(timeout: waitTimeout) }
                 try await waitUntil("the request") { scene.proxy.counts[.create2] == 1 }
                 task.cancel()
                 await task.result.expectCancelled()
@@ -95,7 +95,7 @@ import Testing
     @Test func `A node that would be made after its session has ended is not made`() async throws {
         try await ZooKeeperScene.with(.init(session: .seconds(1))) { scene in
             let rule = scene.proxy.when(.create2, .holdRequest)
-            let task = Task { try await scene.lock.acquire(timeout: .seconds(30)) }
+            let task = Task { try await scene.lock.acquire(timeout: waitTimeout) }
             try await rule.happened()
             scene.proxy.refuse()
             let session = try #require(scene.proxy.sessions.last?.number)

@@ -36,7 +36,7 @@ import Testing
         options.hasDirectory = false
         try await ZooKeeperScene.with(options) { scene in
             let outcome = try await fault.strike(in: scene, operation.requests) {
-                try await scene.lock.acquire(timeout: .seconds(20))
+                try await scene.lock.acquire(timeout: waitTimeout)
             }
             let lease = try outcome.get()
             #expect(try await scene.contenders().map(\.czxid) == [Int64(lease.fencingToken.rawValue)])
@@ -58,7 +58,7 @@ import Testing
             }
             defer { release.cancel() }
             let outcome = try await fault.strike(in: scene, operation.requests) {
-                try await scene.lock.acquire(timeout: .seconds(20))
+                try await scene.lock.acquire(timeout: waitTimeout)
             }
             let lease = try outcome.get()
             try await release.value
@@ -95,7 +95,7 @@ import Testing
                     _ = try await scene.lock.tryAcquire()
                     scene.proxy.cut()
                 }
-                return try await scene.lock.acquire(timeout: .seconds(20))
+                return try await scene.lock.acquire(timeout: waitTimeout)
             }
             #expect(await (try outcome.get()).release() == .released)
             try await scene.expectHealthy()
@@ -152,8 +152,8 @@ import Testing
             // The outcome is unknown then; another attempt may cut the next holder off.
             let isToBeRepeated = outcome.isUnreachable && lease.loss == nil
             if isToBeRepeated {
-                try await waitUntil("a connection") {
-                    (try? await scene.service.forceRelease(ZooKeeperScene.name)) != nil
+                try await waitForSuccess(of: "a connection") {
+                    try await scene.service.forceRelease(ZooKeeperScene.name)
                 }
             }
             try await waitUntil("the loss") { lease.loss == .revoked || lease.loss == .removed }

@@ -59,7 +59,7 @@ import Testing
                 let modes: [LockMode] = [.exclusive, .shared, .permit(of: 1)]
                 for mode in modes where recipe.modes.contains(mode.kind) {
                     let name = "\(mode.kind)"
-                    let lease = try await services[0].lock(name, in: mode).acquire(timeout: .seconds(30))
+                    let lease = try await services[0].lock(name, in: mode).acquire(timeout: waitTimeout)
                     var refused = try await Self.refused("\(folder)/\(name)", probes)
                     #expect(refused == Self.excluded(by: mode, recipe), "\(recipe), held as \(mode)")
                     if mode != .permit(of: 1), recipe.modes.isSuperset(of: [.exclusive, .shared]) {

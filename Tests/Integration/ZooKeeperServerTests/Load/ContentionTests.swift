@@ -9,7 +9,7 @@ import ZooKeeperLocks
 @Suite(.timeLimit(.minutes(10))) struct ContentionTests {
     /// How many tasks of ours take part. The last one shares the session of the first.
     private static let ours = 4
-    private static let longest = Duration.seconds(60)
+    private static let longest = waitTimeout
 
     /// Lets our tasks contend for one lock with two processes of each other library, until the log has what is looked
     /// for.

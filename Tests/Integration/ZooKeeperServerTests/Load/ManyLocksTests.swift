@@ -31,10 +31,9 @@ extension ScaleTests {
                 try await probe.line("ready")
                 let before = ProcessUse(of: probe.pid)
                 probe.send("hold \(load.count)")
-                // Thousands of round trips of unoptimized code take as long as the machine needs.
-                try await probe.line("held \(load.count)", within: .seconds(240))
+                try await probe.line("held \(load.count)")
                 let inspector = try server.inspector()
-                try await waitUntil("all watches", within: .seconds(60)) {
+                try await waitUntil("all watches") {
                     try await server.number("zk_watch_count") >= load.count
                 }
                 let (start, packets) = (ProcessUse(of: probe.pid), try await server.packetsReceived())
@@ -58,7 +57,7 @@ extension ScaleTests {
                 try await probe.line("has \(load.count)")
                 #expect(try await inspector.children("/locks").count == load.count)
                 probe.send("release")
-                try await probe.line("released \(load.count)", within: .seconds(240))
+                try await probe.line("released \(load.count)")
                 #expect(try await server.number("zk_ephemerals_count") == 0)
             }
         }

@@ -40,7 +40,7 @@ extension ScaleTests {
             try await lock.withWriteLock { _ in }
             try await change(store, 0..<Self.count, while: guarding) { .create(path: $0, data: []) }
 
-            let reader = try await lock.read.acquire(timeout: .seconds(20))
+            let reader = try await lock.read.acquire(timeout: waitTimeout)
             #expect(try await lock.write.tryAcquire() == nil)
             #expect(try await service.semaphore("x", permits: 2).permit.tryAcquire() == nil)
             #expect(try await !reader.tryUpgrade())
@@ -48,7 +48,7 @@ extension ScaleTests {
 
             let isHeld = Shared(false)
             let writer = Task {
-                let lease = try await lock.write.acquire(timeout: .seconds(60))
+                let lease = try await lock.write.acquire(timeout: waitTimeout)
                 isHeld.withLock { $0 = true }
                 return lease
             }

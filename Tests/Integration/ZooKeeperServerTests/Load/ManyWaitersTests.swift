@@ -59,7 +59,7 @@ extension ScaleTests {
             try await scene(waiters: 300) { scene, line, holder in
                 scene.proxy.forget()
                 await line.cancel(100)
-                try await waitUntil("their nodes to go", within: .seconds(60)) {
+                try await waitUntil("their nodes to go") {
                     try await scene.contenders().count == 201
                 }
                 let order = try await scene.contenders().map(\.czxid)

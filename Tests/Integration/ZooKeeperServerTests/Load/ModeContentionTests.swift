@@ -44,7 +44,7 @@ import ZooKeeperLocks
         ]
     }
 
-    private static let longest = Duration.seconds(60)
+    private static let longest = waitTimeout
 
     @Test(arguments: Party.all)
     func `No reader is beside a writer, no permit is held too often, and all clients get turns`(_ party: Party)

@@ -55,7 +55,7 @@ import Testing
 
     /// Makes the nodes again that were below a root.
     private static func load(_ commit: String, below root: String, _ store: ZooKeeperStore) async throws {
-        let end = store.clock.now.advanced(by: .seconds(60))
+        let end = store.clock.now.advanced(by: waitTimeout)
         try await store.client.makeChroot(access: .open, until: end)
         let nodes = try StoredData("\(commit)/zookeeper/nodes").lines.map(StoredNode.init)
         let own = nodes.compactMap { $0.below("/\(root)") }
@@ -103,7 +103,7 @@ import Testing
             try await withThrowingTaskGroup(of: (String, FencingToken).self) { group in
                 for name in last.keys {
                     group.addTask {
-                        let lease = try await scene.service.lock(name).acquire(timeout: .seconds(40))
+                        let lease = try await scene.service.lock(name).acquire(timeout: waitTimeout)
                         let token = lease.fencingToken
                         await lease.release()
                         return (name, token)

@@ -15,7 +15,7 @@ import Testing
         )
         let locks = LockService(store)
         let name = try LockName(bytes: [0x61, 0xFF])
-        await expectError("invalid", saying: "UTF-8") { try await locks.lock(name).acquire(timeout: .seconds(5)) }
+        await expectError("invalid", saying: "UTF-8") { try await locks.lock(name).acquire(timeout: waitTimeout) }
         #expect(store.claimCount == 0)
         await locks.close()
     }

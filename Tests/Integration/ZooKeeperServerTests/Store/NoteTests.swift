@@ -18,13 +18,13 @@ import Testing
         await #expect(throws: ServerError.noNode) {
             try await second.client.send(
                 .getData(path: "/dlock-notes"),
-                until: second.clock.now.advanced(by: .seconds(20))
+                until: second.clock.now.advanced(by: waitTimeout)
             )
         }
         let before = try await second.note(of: LockName("jobs/nightly"))
         #expect(before.bytes.isEmpty)
         #expect(abs(before.storeTime.microseconds - WallClock.system.now.microseconds) < 60_000_000)
-        #expect(try await own.lock("jobs/nightly").once(in: "1", timeout: .seconds(20)) { _ in 1 } == .ran(1))
+        #expect(try await own.lock("jobs/nightly").once(in: "1", timeout: waitTimeout) { _ in 1 } == .ran(1))
         guard case .alreadyDone(let run) = try await other.lock("jobs/nightly").once(in: "1", { _ in 2 }) else {
             Issue.record("it ran twice")
             return

@@ -63,7 +63,9 @@ import Testing
         try await TestZooKeeperServer.with(.init(containerInterval: 50)) { server in
             let inspector = try server.inspector()
             #expect(try await inspector.create("/c", .container) == "/c")
-            let child = try await inspector.create("/c/x")
+            // Each check deletes one level, so the default of one check a minute would outlast the wait.
+            for path in ["/c/c", "/c/c/c", "/c/c/c/c", "/c/c/c/c/c"] { try await inspector.create(path, .container) }
+            let child = try await inspector.create("/c/c/c/c/c/x")
             try await inspector.delete(child)
             try await waitUntil("the end of the container") { try await inspector.node("/c") == nil }
         }

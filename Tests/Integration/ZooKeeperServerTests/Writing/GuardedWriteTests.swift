@@ -25,7 +25,7 @@ import Testing
         }
 
         func lease(_ store: ZooKeeperStore? = nil) async throws -> Lease {
-            try await LockService(store ?? self.store).lock("x").acquire(timeout: .seconds(30))
+            try await LockService(store ?? self.store).lock("x").acquire(timeout: waitTimeout)
         }
 
         /// Replaces the data under a lease.
@@ -73,7 +73,7 @@ import Testing
         var configuration = LockConfiguration()
         configuration.tokenOffset = 1_000_000
         let service = LockService(scene.store, configuration: configuration)
-        let lease = try await service.readWriteLock("x").write.acquire(timeout: .seconds(30))
+        let lease = try await service.readWriteLock("x").write.acquire(timeout: waitTimeout)
         try await scene.write("raised", while: lease)
         #expect(try await scene.text() == "raised")
         try await lease.downgrade()

@@ -89,7 +89,7 @@ extension PeerProcess {
         try PeerProcess(try await client.command("hold") + ["--session", "\(session)", addresses, path])
     }
 
-    /// Starts one that waits for a lock, 30 seconds at most: it writes `acquired` with the time, and gives the lock
+    /// Starts one that waits for a lock, 180 seconds at most: it writes `acquired` with the time, and gives the lock
     /// back.
     static func wait(_ client: Client, _ addresses: String, path: String) async throws -> PeerProcess {
         try PeerProcess(try await client.command("wait") + [addresses, path])

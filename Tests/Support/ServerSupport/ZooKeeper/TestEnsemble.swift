@@ -89,7 +89,7 @@ final class TestEnsemble: Sendable {
         let candidates = candidates ?? servers
         var found: TestZooKeeperServer?
         var modes: [TestZooKeeperServer.Mode?] = []
-        try await waitUntil("a leader", within: .seconds(40), details: { "\(modes)" }) {
+        try await waitUntil("a leader", details: { "\(modes)" }) {
             modes = try await self.modes(of: candidates)
             let leaders = zip(candidates, modes).filter { $0.1 == .leader }
             found = leaders.first?.0
@@ -107,7 +107,7 @@ final class TestEnsemble: Sendable {
         let running = servers.filter { $0.pid != nil }
         let leader = try await leader(among: running)
         let others = running.filter { $0 !== leader }
-        try await waitUntil("all to follow", within: .seconds(40)) {
+        try await waitUntil("all to follow") {
             try await self.modes(of: others).allSatisfy { $0 == .follower || $0 == .observer }
         }
         return others
@@ -115,7 +115,7 @@ final class TestEnsemble: Sendable {
 
     /// Waits until none of these serves clients: those that run see no majority.
     func waitUntilNoneServes(_ servers: [TestZooKeeperServer]? = nil) async throws {
-        try await waitUntil("the end of all service", within: .seconds(40)) {
+        try await waitUntil("the end of all service") {
             try await self.modes(of: servers ?? self.servers).allSatisfy { $0 == nil }
         }
     }

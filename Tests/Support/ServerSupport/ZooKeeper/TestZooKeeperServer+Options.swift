@@ -6,7 +6,7 @@ extension TestZooKeeperServer {
         /// The unit of all times of the server, in milliseconds. Sessions end at a multiple of it.
         var tickTime = 200
         /// The longest session timeout that a client gets, in milliseconds.
-        var maxSessionTimeout = 40_000
+        var maxSessionTimeout = Int(longLease / .milliseconds(1))
         /// How many connections one address may have; any number if 0.
         var maxConnections = 0
         /// How often empty containers are looked for, in milliseconds; once a minute if `nil`.

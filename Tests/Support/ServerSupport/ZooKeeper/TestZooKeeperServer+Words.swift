@@ -13,13 +13,13 @@ extension TestZooKeeperServer {
     ///
     /// - Parameter word: The word.
     /// - Returns: The reply.
-    /// - Throws: If no server listens, or there is no reply within ten seconds.
+    /// - Throws: If no server listens, or there is no reply within `waitTimeout`.
     func reply(to word: String) async throws -> String {
         try await blocking { [self] in try ask(word) }
     }
 
     /// As ``reply(to:)``. Blocks, for that many seconds at most.
-    func ask(_ word: String, waitLimit: Int = 10) throws -> String {
+    func ask(_ word: String, waitLimit: Int = Int(waitTimeout.components.seconds)) throws -> String {
         let connection = try Descriptors.connect(port, waitLimit: waitLimit)
         defer { close(connection) }
         _ = Descriptors.send(Array(word.utf8), to: connection)
@@ -34,7 +34,7 @@ extension TestZooKeeperServer {
     }
 
     /// What it is at the moment; `nil` if it does not serve. Blocks.
-    func mode(waitLimit: Int = 10) throws -> Mode? {
+    func mode(waitLimit: Int = Int(waitTimeout.components.seconds)) throws -> Mode? {
         try field("Mode: ", in: ask("srvr", waitLimit: waitLimit)).flatMap { Mode(rawValue: $0) }
     }
 

@@ -58,7 +58,7 @@ final class TestZooKeeperServer: TestServer {
     /// The port with TLS, once the server listens there.
     func securePort() async throws -> Int {
         guard let tlsPort else { throw TestFailure("the server has no TLS") }
-        try await waitUntil("the port") { (try? Descriptors.connect(tlsPort)).map { close($0) } != nil }
+        try await waitForSuccess(of: "the port") { close(try Descriptors.connect(tlsPort)) }
         return tlsPort
     }
 

@@ -13,7 +13,7 @@ extension ZooKeeperScene {
     /// - Throws: What the lock throws.
     func turn(of service: LockService, _ isQueued: Shared<Bool> = Shared(false)) async throws -> (time: Int, token: Int)
     {
-        let lease = try await service.lock(Self.name).acquire(timeout: .seconds(40)) { _ in
+        let lease = try await service.lock(Self.name).acquire(timeout: waitTimeout) { _ in
             isQueued.withLock { $0 = true }
         }
         let turn = (time: PeerProcess.now, token: lease.number)
@@ -23,7 +23,7 @@ extension ZooKeeperScene {
 
     /// Waits until the lock is held, and so many wait for it.
     func waitUntilQueued(_ waiters: Int) async throws {
-        try await waitUntil("\(waiters) waiters", within: .seconds(40)) {
+        try await waitUntil("\(waiters) waiters") {
             let status = try await other.status(of: Self.name)
             return status.holders.count == 1 && status.waiters.count == waiters
         }

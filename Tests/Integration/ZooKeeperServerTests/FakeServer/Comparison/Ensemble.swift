@@ -33,7 +33,7 @@ final class RealEnsemble: Ensemble {
     }
 
     func open() throws -> Int {
-        let link = Int(try Descriptors.connect(port, waitLimit: 10))
+        let link = Int(try Descriptors.connect(port, waitLimit: Int(waitTimeout.components.seconds)))
         Descriptors.sendAtOnce(Int32(link))
         decoders[link] = FrameDecoder(limit: 1 << 24)
         return link

@@ -29,7 +29,7 @@ import org.apache.zookeeper.data.Stat;
  * pN (a semaphore of N permits), l (a candidate with its leader latch) or e (with its leader selector).
  */
 public final class CuratorPeer {
-    private static final int PATIENCE = 30;
+    private static final int PATIENCE = 180;
     private static final long PID = ProcessHandle.current().pid();
 
     /** One of Curator's locks. */

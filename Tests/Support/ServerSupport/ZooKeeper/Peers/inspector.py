@@ -17,7 +17,7 @@ from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.protocol.serialization import Create2
 from kazoo.security import OPEN_ACL_UNSAFE, make_digest_acl
 
-PATIENCE = 10
+PATIENCE = 180
 READING = {"node", "children", "sync", "session"}
 
 

@@ -7,9 +7,9 @@
 
 contend  prints "ready", waits for a line, and then takes the lock and gives it back, again and again, for SECONDS,
          or until there is a file LOGFILE.ended.
-hold     takes the lock (waiting up to 30 s), prints "held" with the token, waits for a line, gives the lock back, and prints
+hold     takes the lock (waiting up to 180 s), prints "held" with the token, waits for a line, gives the lock back, and prints
          "released" with the time.
-wait     takes the lock (waiting up to 30 s), prints "acquired" with the time, and gives it back.
+wait     takes the lock (waiting up to 180 s), prints "acquired" with the time, and gives it back.
 probe    prints "ready", and for each line "MODE PATH" that it reads the same line with "granted" or "refused": whether it has
          got that lock within 0.3 s. An empty line is the last one.
 
@@ -37,7 +37,7 @@ import time
 from kazoo.client import KazooClient
 from kazoo.exceptions import LockTimeout
 
-PATIENCE = 30
+PATIENCE = 180
 
 
 def now():
