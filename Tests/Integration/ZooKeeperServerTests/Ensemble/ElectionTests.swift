@@ -9,15 +9,11 @@ import ZooKeeperLocks
 extension EnsembleTests {
     /// Clients that come while the servers have no leader, and refuse all clients.
     @Suite struct ElectionTests {
-        /// What becomes of a client's first request, and how long that takes.
-        private static func request(_ number: Int, at url: String, timeout: Duration) async throws -> (
-            outcome: Result<Lease.ReleaseResult, any Error>, time: Duration
-        ) {
+        /// Takes a lock with a new client, and releases it.
+        private static func request(_ number: Int, at url: String, timeout: Duration) async throws {
             try await closing(LockService(try ZooKeeperStore(url))) { service in
-                let start = ContinuousClock.now
-                let outcome = await Task { try await service.lock("job-\(number)").acquire(timeout: timeout).release() }
-                    .result
-                return (outcome, ContinuousClock.now - start)
+                let lease = try await service.lock("job-\(number)").acquire(timeout: timeout)
+                await lease.release()
             }
         }
 
@@ -25,19 +21,14 @@ extension EnsembleTests {
             async throws
         {
             try await EnsembleScene.with { scene in
-                let url = "zookeeper://\(scene.ensemble.addresses)\(scene.folder)"
-                try await scene.ensemble.leader().kill()
+                let url = "zookeeper://\(scene.ensemble.addresses)\(scene.folder)?connect-wait=1h"
+                let follower = try await scene.ensemble.stallElection()
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     for number in 0..<20 {
-                        group.addTask {
-                            let patient = try await Self.request(number, at: url, timeout: waitTimeout)
-                            #expect(patient.outcome.value != nil, "\(patient)")
-                        }
-                        group.addTask {
-                            let impatient = try await Self.request(100 + number, at: url, timeout: .zero)
-                            #expect(impatient.time < .seconds(20), "\(impatient)")
-                        }
+                        group.addTask { try await Self.request(number, at: url, timeout: waitTimeout) }
                     }
+                    await expectError("unreachable") { try await Self.request(100, at: url, timeout: .zero) }
+                    try await follower.start()
                     try await group.waitForAll()
                 }
             }

@@ -85,10 +85,14 @@ import Testing
             }
             // The limits below are too short for a first connection on a busy machine.
             _ = try await store.status(of: LockName("a"))
-            for _ in 0..<3 {
+            // A waiter that expires before it has set its watch does not count.
+            try await waitUntil("three expired watchers") {
                 let end = store.clock.now.advanced(by: .milliseconds(20))
                 let outcome = try await store.acquire(FakeStores.request("a", waitLimit: .until(end)))
                 try #require(outcome.contention != nil)
+                // The server has counted all earlier requests when it answers this one.
+                _ = try await store.status(of: LockName("a"))
+                return try await server.command { $0.requestCounts[.setWatches] } == 3
             }
             let waiter = Task { try await store.acquire(FakeStores.request("a")) }
             try await waitUntil("a watch") { try await server.command { $0.requestCounts[.setWatches] } == 4 }

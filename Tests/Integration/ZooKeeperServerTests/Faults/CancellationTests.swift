@@ -187,7 +187,7 @@ import Testing
                 }
             }
             try await scene.waitUntilNothingIsWatched()
-            #expect(try await scene.contenders().count == 1)
+            try await scene.waitUntilRemaining(1)
             try await scene.finish(holder)
         }
     }

@@ -37,7 +37,7 @@ import Testing
 
     @Test(arguments: NetworkFault.allCases)
     func `The end of the session gets lost: it ends by itself`(_ fault: NetworkFault) async throws {
-        try await ZooKeeperScene.with(fault.options(session: .seconds(2))) { scene in
+        try await ZooKeeperScene.with(fault.options(session: .seconds(6))) { scene in
             let lease = try await scene.lock.acquire()
             let waiter = try await scene.lock.queue()
             let next = try await scene.otherLock.queue()
@@ -53,7 +53,7 @@ import Testing
     func `Closing ends in time although no server can be reached`(_ layer: ClosedLayer, _ silence: ExpiryTests.Silence)
         async throws
     {
-        try await ZooKeeperScene.with(.init(session: .seconds(2))) { scene in
+        try await ZooKeeperScene.with(.init(session: .seconds(6))) { scene in
             let lease = try await scene.lock.acquire()
             let waiter = try await scene.lock.queue()
             let next = try await scene.otherLock.queue()

@@ -107,7 +107,7 @@ import Testing
     }
 
     @Test func `A holder without the right to delete gives up its lock with the session`() async throws {
-        try await ZooKeeperScene.with(.init(session: .seconds(2))) { scene in
+        try await ZooKeeperScene.with(.init(session: .seconds(6))) { scene in
             let options = SceneOptions(credentials: Self.user)
             let next = LockService(try ZooKeeperScene.makeStore(port: scene.server.port, scene.root, options))
             var configuration = LockConfiguration()

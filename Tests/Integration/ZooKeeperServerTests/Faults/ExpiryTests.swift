@@ -7,7 +7,8 @@ import Testing
 
 /// Sessions that end, and connections that are gone for a while.
 @Suite(.timeLimit(.minutes(10))) struct ExpiryTests {
-    private static let session = Duration.seconds(2)
+    /// Short, since tests wait for its end; long enough for a stall during their set-up.
+    private static let session = Duration.seconds(6)
     private static let options = SceneOptions(session: session)
 
     /// What must hold whenever a lock goes to another claim without a release: its holder has known of the loss before.
@@ -151,14 +152,14 @@ import Testing
 
     @Test(arguments: Silence.allCases)
     func `A connection that is lost for a short time loses nothing`(_ silence: Silence) async throws {
-        try await ZooKeeperScene.with(.init(session: .seconds(8))) { scene in
+        try await ZooKeeperScene.with(.init(session: .seconds(20))) { scene in
             let lease = try await scene.lock.acquire()
             let obstacle = try await scene.other.lock("b").acquire()
             let waiter = try await scene.service.lock("b").queue()
             let last = try await scene.other.lock("b").queue()
             silence.begin(scene)
-            // Longer than the client is patient with one connection.
-            try await Task.sleep(for: .seconds(3))
+            // Longer than the client is patient with one connection, and well within the lease.
+            try await Task.sleep(for: .seconds(7))
             await obstacle.release()
             #expect(lease.loss == nil)
             try silence.end(scene)

@@ -12,13 +12,14 @@ import Testing
 
     @Test(arguments: [ZooKeeperRecipe.curator, .both])
     func `A holder learns that its session has expired`(_ recipe: ZooKeeperRecipe) async throws {
-        try await ZooKeeperScene.with(.init(session: .seconds(2), recipe: recipe)) { scene in
+        try await ZooKeeperScene.with(.init(session: .seconds(6), recipe: recipe)) { scene in
             let lease = try await scene.lock.acquire()
             let next = try await scene.otherLock.queue()
             let rule = scene.proxy.when(.handshake, .answerSession(Self.strange)) { $0.connection > 1 }
             scene.proxy.cut()
             try await rule.happened()
             try await waitUntil("the loss") { lease.loss == .sessionEnded }
+            // A bound on real time. A longer session would delay the next holder below.
             #expect(try #require(lease.validUntil) > LeaseClock.continuous.now, "long before its time")
             // The server knows of no such session, and ends the true one when it is silent for long enough.
             scene.proxy.cut()
@@ -30,7 +31,7 @@ import Testing
     }
 
     @Test func `A waiter queues anew`() async throws {
-        try await ZooKeeperScene.with(.init(session: .seconds(2))) { scene in
+        try await ZooKeeperScene.with(.init(session: .seconds(6))) { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue()
             let old = try #require(try await scene.contenders().last)

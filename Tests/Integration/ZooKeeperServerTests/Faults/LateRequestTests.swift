@@ -8,7 +8,7 @@ import Testing
 /// Requests that a server gets when their client has long left the connection.
 @Suite(.timeLimit(.minutes(10))) struct LateRequestTests {
     /// The answer timeout of a connection is a third of this.
-    private static let options = SceneOptions(session: .seconds(4))
+    private static let options = SceneOptions(session: .seconds(8))
 
     /// When what was held back is delivered.
     enum Moment: CaseIterable {
@@ -93,7 +93,7 @@ import Testing
     }
 
     @Test func `A node that would be made after its session has ended is not made`() async throws {
-        try await ZooKeeperScene.with(.init(session: .seconds(1))) { scene in
+        try await ZooKeeperScene.with(Self.options) { scene in
             let rule = scene.proxy.when(.create2, .holdRequest)
             let task = Task { try await scene.lock.acquire(timeout: waitTimeout) }
             try await rule.happened()

@@ -10,7 +10,7 @@ import Testing
     /// Its transactions are behind those that its clients have seen, so that it does not even answer them.
     @Test(arguments: [true, false])
     func `A server that comes back without its data`(_ isHeld: Bool) async throws {
-        try await ZooKeeperScene.with(.init(session: .seconds(2), hasOwnServer: true)) { scene in
+        try await ZooKeeperScene.with(.init(session: .seconds(6), hasOwnServer: true)) { scene in
             for _ in 0..<100 { await (try await scene.lock.acquire()).release() }
             let lease = isHeld ? try await scene.lock.acquire() : nil
             try await scene.server.restart(keepingData: false)

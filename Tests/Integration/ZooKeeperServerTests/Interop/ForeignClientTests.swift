@@ -100,7 +100,7 @@ import ZooKeeperLocks
     ) async throws {
         try await scene(pairing.recipe) { scene in
             let client = pairing.clients[0]
-            let holder = try await PeerProcess.hold(client, scene.server.address, path: scene.directory, session: 2)
+            let holder = try await PeerProcess.hold(client, scene.server.address, path: scene.directory, session: 6)
             let token = try await holder.time("held")
             let session = try #require(try await scene.contenders().first?.ephemeralOwner)
             async let turn = scene.turn(of: scene.service)
@@ -119,7 +119,7 @@ import ZooKeeperLocks
         try await scene(pairing.recipe) { scene in
             let lease = try await scene.otherLock.acquire()
             let client = pairing.clients[0]
-            let waiter = try await PeerProcess.hold(client, scene.server.address, path: scene.directory, session: 2)
+            let waiter = try await PeerProcess.hold(client, scene.server.address, path: scene.directory, session: 6)
             try await scene.waitUntilQueued(1)
             async let turn = scene.turn(of: scene.service)
             try await scene.waitUntilQueued(2)

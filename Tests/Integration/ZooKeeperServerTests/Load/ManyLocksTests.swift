@@ -36,10 +36,11 @@ extension ScaleTests {
                 try await waitUntil("all watches") {
                     try await server.number("zk_watch_count") >= load.count
                 }
+                let began = ContinuousClock.now
                 let (start, packets) = (ProcessUse(of: probe.pid), try await server.packetsReceived())
                 try await Task.sleep(for: load.time)
                 let (end, after) = (ProcessUse(of: probe.pid), try await server.packetsReceived())
-                let time = load.time / .seconds(1)
+                let time = began.duration(to: .now) / .seconds(1)
                 let share = (end.processor - start.processor) / time
                 print(
                     """

@@ -109,7 +109,7 @@ import Testing
         let certificates = try await TestCertificates.make()
         let tls = TLSPort(certificates: certificates, clients: .must)
         try await TestZooKeeperServer.with(.init(tls: tls)) { server in
-            let tlsPort = try #require(server.tlsPort)
+            let tlsPort = try await server.securePort()
             #expect(try await isAnswered(tlsPort, certificates, hasCertificate: true), "\(server.log)")
             #expect(try await !isAnswered(tlsPort, certificates, hasCertificate: false))
             #expect(try await !isAnswered(server.port, certificates, hasCertificate: true))

@@ -7,25 +7,30 @@ import Testing
 @Suite(.timeLimit(.minutes(10))) struct ZooKeeperPeerTests {
     private typealias Client = PeerProcess.Client
 
-    /// Lets clients contend for one path, until all are done.
-    private func contest(_ clients: [Client], isFirstBroken: Bool = false) async throws -> ContestLog {
+    /// Lets clients contend for one path, until the log has what is looked for.
+    private func contest(
+        _ clients: [Client],
+        isFirstBroken: Bool = false,
+        until isDone: (ContestLog) -> Bool
+    ) async throws -> ContestLog {
         let (log, path) = (try ContestLog(), SharedZooKeeper.freshPath())
         let server = try await SharedZooKeeper.server()
+        let seconds = waitTimeout / .seconds(1)
         var peers: [PeerProcess] = []
         for (index, client) in clients.enumerated() {
             let isBroken = isFirstBroken && index == 0
             peers.append(
-                try await .contend(client, server.address, path: path, seconds: 2, log: log, isBroken: isBroken)
+                try await .contend(client, server.address, path: path, seconds: seconds, log: log, isBroken: isBroken)
             )
         }
         try await PeerProcess.begin(peers)
-        for peer in peers { try await peer.finished() }
+        try await log.run([], against: peers, lasting: Duration.seconds(2)...waitTimeout) { isDone(log) }
         return log
     }
 
     @Test(arguments: PeerProcess.Client.allCases)
     func `A client excludes itself, and is fair`(_ client: PeerProcess.Client) async throws {
-        let log = try await contest([client, client])
+        let log = try await contest([client, client]) { $0.handOvers >= 2 }
         #expect(log.overlaps == [])
         #expect(log.disorder == [])
         #expect(log.errors == [])
@@ -35,7 +40,9 @@ import Testing
     }
 
     @Test func `kazoo and Curator do not exclude each other, and that is noticed`() async throws {
-        let log = try await contest([.kazoo, .curator])
+        let log = try await contest([.kazoo, .curator]) { log in
+            ["OVERLAP", "took it while"].allSatisfy { sign in log.overlaps.contains { $0.contains(sign) } }
+        }
         #expect(log.overlaps.contains { $0.hasPrefix("OVERLAP") }, "by the file")
         #expect(log.overlaps.contains { $0.contains("took it while") }, "by the times")
         #expect(log.errors == [])
@@ -43,7 +50,9 @@ import Testing
 
     @Test(arguments: [PeerProcess.Client.kazoo, .curator])
     func `One that does not take the lock is noticed`(_ client: PeerProcess.Client) async throws {
-        let log = try await contest([client, client], isFirstBroken: true)
+        let log = try await contest([client, client], isFirstBroken: true) { log in
+            log.overlaps.contains { $0.hasPrefix("OVERLAP") }
+        }
         #expect(log.overlaps.contains { $0.hasPrefix("OVERLAP") })
         #expect(log.errors == [])
     }

@@ -15,7 +15,7 @@ import Testing
         var data: String { "\(root)-data" }
         let server: TestZooKeeperServer
 
-        init(_ address: String? = nil, session: Int = 4) async throws {
+        init(_ address: String? = nil, session: Int = 30) async throws {
             server = try await SharedZooKeeper.server()
             store = try ZooKeeperStore(
                 "zookeeper://\(address ?? "127.0.0.1:\(server.port)")\(root)?session-timeout=\(session)s"
@@ -143,7 +143,7 @@ import Testing
     @Test func `A write that is late by a session does not change the data of the next holder`() async throws {
         let server = try await SharedZooKeeper.server()
         try await ZooKeeperProxy.with(server) { proxy in
-            let scene = try await Scene(proxy.address, session: 2)
+            let scene = try await Scene(proxy.address, session: 6)
             let lease = try await scene.lease()
             let late = proxy.when(.multi, .holdRequest) { $0.contains("after") }
             let write = Task { try await scene.write(while: lease) }

@@ -126,6 +126,18 @@ final class TestEnsemble: Sendable {
 
     // MARK: Faults between the servers
 
+    /// Kills the leader and a follower, which leaves the third server in an election.
+    ///
+    /// - Returns: The follower. The election lasts until it is started again.
+    /// - Throws: ``TimedOut``
+    func stallElection() async throws -> TestZooKeeperServer {
+        let follower = try await followers()[0]
+        try await follower.kill()
+        try await leader().kill()
+        try await waitUntilNoneServes()
+        return follower
+    }
+
     /// From now on, nothing that one server sends to another one arrives. Connections stay.
     func silence(from sender: TestZooKeeperServer, to receiver: TestZooKeeperServer) {
         guard let from = sender.place?.number, let to = receiver.place?.number else { return }
