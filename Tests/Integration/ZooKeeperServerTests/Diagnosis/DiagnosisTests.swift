@@ -62,12 +62,11 @@ import Testing
         options.settings["4lw.commands.whitelist"] = "srvr"
         try await TestZooKeeperServer.with(options) { server in
             let url = "zookeepers://localhost:\(try await server.securePort())"
-            var findings: [Finding] = []
             // The first handshakes of a new server can take longer than an attempt may.
-            try await waitUntil("a connection", details: { findings.text }) {
-                findings = try await StoreKind.diagnose(zooKeeper: url, "&acl=creator&\(certificates.query)")
-                return findings.has(.ok, "connection", saying: "ZooKeeper 3.")
-            }
+            let first = LockService(try ZooKeeperStore("\(url)/locks?timeout=1m&\(certificates.query)"))
+            try await closing(first) { try await $0.waitForConnection() }
+            let findings = try await StoreKind.diagnose(zooKeeper: url, "&acl=creator&\(certificates.query)")
+            findings.expect(.ok, "connection", saying: "ZooKeeper 3.")
             #expect(findings.problems == ["unseen ticks", "unseen connections"], "\(findings.text)")
             findings.expect(.ok, "tls", saying: "is encrypted")
         }

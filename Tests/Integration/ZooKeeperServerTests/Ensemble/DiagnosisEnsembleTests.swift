@@ -8,13 +8,18 @@ extension EnsembleTests {
     @Suite struct DiagnosisEnsembleTests {
         @Test func `An ensemble passes, unless the URL lacks a server, or names one that is down`() async throws {
             let ensemble = try await SharedZooKeeper.ensemble()
+            func elections() -> [Int] { ensemble.servers.map { $0.log.ranges(of: "LOOKING").count } }
             func quorum(_ addresses: String, _ verdict: Finding.Verdict, _ words: String) async throws {
                 var findings: [Finding] = []
                 // A busy machine can cause an election.
-                try await waitUntil(words, details: { findings.text }) {
+                try await waitUntil("a diagnosis without an election", details: { findings.text }) {
+                    let before = elections()
+                    _ = try await ensemble.followers()
                     findings = try await StoreKind.diagnose(zooKeeper: "zookeeper://\(addresses)")
-                    return findings.has(verdict, "quorum", saying: words) && findings.has(.ok, "trial")
+                    return elections() == before
                 }
+                findings.expect(verdict, "quorum", saying: words)
+                findings.expect(.ok, "trial")
             }
             try await quorum(ensemble.addresses, .ok, "3 servers vote, of which 1 may fail")
             try await quorum(ensemble.servers[0].address, .warning, "leads to 1 of 3")
