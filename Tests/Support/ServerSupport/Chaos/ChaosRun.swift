@@ -61,7 +61,8 @@ package final class ChaosRun: Sendable {
         let ended = PeerProcess.now
         let failures = await run.calm()
         var left: [String] = []
-        try? await waitUntil("an empty store", within: options.ttl + .seconds(30)) {
+        // The report names what is left.
+        _ = try? await poll(for: waitTimeout) {
             do { left = try await remains() } catch { left = ["something unknown (\(error))"] }
             return left.isEmpty
         }
@@ -99,11 +100,11 @@ package final class ChaosRun: Sendable {
         }
     }
 
-    /// On a busy machine a short run has too few grants to be checked. It then lasts up to two minutes longer.
+    /// On a busy machine a short run has too few grants to be checked. It then lasts up to `waitTimeout` longer.
     private func goesOn(plannedEnd end: ContinuousClock.Instant) -> Bool {
         let now = ContinuousClock.now
         if now < end { return true }
-        guard now < end + .seconds(120) else { return false }
+        guard now < end + waitTimeout else { return false }
         let grants = state.withLock { $0.workers }.reduce(0) { $0 + $1.transcript.holds.count }
         return grants < ChaosReport.fewestGrants
     }
@@ -183,7 +184,7 @@ package final class ChaosRun: Sendable {
     /// - Returns: What went wrong with peers.
     private func calm() async -> [String] {
         for worker in living { worker.stop() }
-        try? await waitUntil("the end of all processes", within: options.livenessLimit) {
+        _ = try? await poll(for: options.livenessLimit) {
             living.allSatisfy(\.isFinished)
         }
         var failures: [String] = []

@@ -40,7 +40,7 @@ extension ContestLog {
         let length = Duration.milliseconds(lock.mode.kind == .permit ? 50 : 1)
         while !hasEnded {
             let invoked = PeerProcess.now
-            try await lock.withLock(timeout: .seconds(30)) { lease in
+            try await lock.withLock(timeout: waitTimeout) { lease in
                 let token = modes.allSatisfy { $0 == .exclusive } ? lease.number : nil
                 try await self.hold(as: name, token: token, invoked: invoked, mode: lease.mode) {
                     try await Task.sleep(for: length)

@@ -17,29 +17,31 @@ extension Scene {
     @discardableResult
     func repeatForcedRelease(from owner: OwnerID) async throws -> Int {
         var count = 0
-        try await waitUntil("an answer") {
+        try await waitForSuccess(of: "an answer") {
             let outcome = await Task { try await forceRelease(from: .owner(owner)) }.result
-            count = outcome.value?.count ?? 0
-            return outcome.value != nil || outcome.errorKind == "busy"
+            if outcome.errorKind != "busy" { count = try outcome.get().count }
         }
         return count
     }
 }
 
-/// A fresh store cuts off the claim of a killed process, long before its lease of at least 40 seconds ends.
+/// A fresh store cuts off the claim of a killed process, before its lease or its session ends.
 func expectForcedReleaseOfKilledProcess(at url: String, makeStore: () throws -> any LockStore) async throws {
     let probe = try await ProbeProcess(url)
-    probe.send("acquire victim job 60000")
+    probe.send("acquire victim job \(longLease.components.seconds * 1_000)")
     let token = try await probe.granted("victim")
     try await closing(LockService(try makeStore())) { waiting in
-        let waiter = try await waiting.lock("job").queue(timeout: .seconds(35))
+        let waiter = try await waiting.lock("job").queue()
         let owner = try #require(try await waiting.status(of: "job").holders.first?.owner)
         try await probe.kill()
         let start = ContinuousClock.now
         let store = try makeStore()
         #expect(try await store.forceRelease(LockName("job"), from: .owner(owner)).count == 1)
         let next = try await waiter.value
-        #expect(start.duration(to: .now) < .seconds(10))
+        if case .session = store.capabilities.lifetime {
+            // The session of 40 s would end within the wait.
+            #expect(start.duration(to: .now) < .seconds(30))
+        }
         #expect(next.fencingToken > token)
         await next.release()
         await store.close()

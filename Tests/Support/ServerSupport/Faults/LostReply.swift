@@ -49,7 +49,7 @@ extension Scene {
     }
 
     private func acquire(_ fault: NetworkFault, _ matches: @escaping Match) async throws {
-        let lease = try await fault.strike(in: self, matches) { try await lock.acquire(timeout: .seconds(20)) }.get()
+        let lease = try await fault.strike(in: self, matches) { try await lock.acquire(timeout: waitTimeout) }.get()
         #expect(lease.state == .held)
         #expect(try await remains().count == target.remainsPerHolder)
         #expect(try await otherLock.tryAcquire() == nil)
@@ -82,7 +82,10 @@ extension Scene {
         }
         #expect(next.state == .held)
         // A repeated release must not release the lock of another owner.
-        #expect(try await lock.tryAcquire() == nil)
+        try await waitForSuccess(of: "an answer within the request timeout") {
+            let rival = try await lock.tryAcquire()
+            #expect(rival == nil)
+        }
         try await finish(next)
     }
 
@@ -102,8 +105,8 @@ extension Scene {
         // The request changes nothing, so it is repeated, unless its time has ended.
         #expect(outcome.isUnreachable == fault.isLate, "\(outcome)")
         #expect(fault.isLate || outcome.value?.holders.map(\.token) == [lease.fencingToken])
-        try await waitUntil("an answer") {
-            (try? await service.list())?.first?.holders.first?.token == lease.fencingToken
+        try await retryUntil("an answer") {
+            try await service.list().first?.holders.first?.token == lease.fencingToken
         }
         try await lease.waitUntilConfirmed()
         await lease.release()

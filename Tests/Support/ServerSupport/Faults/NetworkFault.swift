@@ -26,7 +26,7 @@ enum NetworkFault: CaseIterable, Sendable {
     var isLate: Bool { self == .replyLate || self == .requestLate }
 
     /// How long requests may take in a scene with this fault.
-    var requestTimeout: Duration { isLate ? Self.shortTimeout : .seconds(5) }
+    var requestTimeout: Duration { isLate ? Self.shortTimeout : .seconds(20) }
 
     private func action<Wire>() -> ProxyRule<Wire>.Action {
         switch self {

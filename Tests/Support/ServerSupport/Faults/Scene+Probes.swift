@@ -18,7 +18,7 @@ extension Scene {
             let process = probe.process
             let token = try await process.work("a", under: probe.request)
             try await process.pause()
-            let next = try await lock.acquire(timeout: .seconds(20))
+            let next = try await lock.acquire(timeout: waitTimeout)
             let start = PeerProcess.now
             #expect(next.fencingToken > token)
             #expect(try #require(process.lastWork("a")) < start)
@@ -41,7 +41,7 @@ extension Scene {
             let token = try await probe.process.work("a", under: probe.request)
             try await probe.process.queue("b", for: probe.request)
             try await probe.process.kill()
-            let next = try await lock.acquire(timeout: .seconds(20))
+            let next = try await lock.acquire(timeout: waitTimeout)
             #expect(next.fencingToken > token)
             #expect(await next.release() == .released)
         }

@@ -36,8 +36,8 @@ extension Scene {
 
     /// Waits until so many wait for the lock.
     func waitForWaiters(_ count: Int) async throws {
-        try await waitUntil("\(count) waiters", within: .seconds(60)) {
-            (try? await other.claims(on: LockName(name)))?.waiters.count == count
+        try await retryUntil("\(count) waiters") {
+            try await other.claims(on: LockName(name)).waiters.count == count
         }
     }
 
@@ -47,18 +47,21 @@ extension Scene {
     /// Waits until the server has so many keys, fields or nodes of holders and waiters.
     func waitUntilRemaining(_ count: Int) async throws {
         var found: [String] = []
-        try await waitUntil("\(count) remains", within: Target.recoveryLimits.cleanup, details: { "\(found)" }) {
+        let isReached = try await poll(for: Target.cleanupLimit) {
             found = try await remains()
             return found.count == count
         }
+        guard isReached else { throw TimedOut(what: "\(count) remains \(found)") }
     }
 
     /// What must hold after every fault: another client gets the lock in time, with a token that is larger than the
     /// last one, nothing is left in the server, and the store goes on as if nothing had happened.
+    ///
+    /// It finds a leaked grant only if the lease outlasts `waitTimeout`.
     func expectHealthy(after last: FencingToken? = nil, sourceLocation: SourceLocation = #_sourceLocation)
         async throws
     {
-        let lease = try await otherLock.acquire(timeout: Target.recoveryLimits.handOver)
+        let lease = try await otherLock.acquire(timeout: waitTimeout)
         #expect(await lease.release() == .released, sourceLocation: sourceLocation)
         try await waitUntilRemaining(0)
         let tokens = [last, lease.fencingToken, try await lock.waitForTurn()].compactMap(\.self)

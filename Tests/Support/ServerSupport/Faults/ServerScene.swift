@@ -10,6 +10,9 @@ struct ServerScene<Target: ServerUnderTest>: Scene {
     let other: LockService
 
     /// Runs the proxy and the clients as long as the body runs. The other client has the default lease at least.
+    ///
+    /// Unless the client names a lease, both have `longLease`, so that no expiry hides a leaked claim. A ZooKeeper
+    /// session keeps its default timeout: its nodes do not expire while the client lives.
     static func run(on target: Target, client: ClientOptions, isConnected: Bool, _ body: (Self) async throws -> Void)
         async throws
     {
@@ -17,19 +20,23 @@ struct ServerScene<Target: ServerUnderTest>: Scene {
         var direct = client
         direct.lease = client.lease.map { max($0, LockConfiguration().ttl) }
         direct.requestTimeout = .seconds(20)
+        var directConfiguration = direct.configuration
+        directConfiguration.ttl = direct.lease ?? longLease
         // The cleanup behind a cancelled request goes on in the background.
         var configuration = client.configuration
         configuration.cleanupTimeout = .milliseconds(200)
+        configuration.ttl = client.lease ?? longLease
         try await run(
             on: target,
             isConnected: isConnected,
             configuration: configuration,
             makeStore: { port in
                 var proxied = client
+                proxied.requestTimeout = client.requestTimeout ?? .seconds(20)
                 proxied.hosts = "127.0.0.1:\(port)"
                 return try target.open(proxied)
             },
-            other: LockService(try target.open(direct), configuration: direct.configuration),
+            other: LockService(try target.open(direct), configuration: directConfiguration),
             body
         )
     }
@@ -57,7 +64,7 @@ struct ServerScene<Target: ServerUnderTest>: Scene {
             // A ZooKeeper client leaves a silent server only after seconds. The usual limit leaves little time after
             // that.
             var configuration = configuration
-            configuration.releaseTimeout = Target.recoveryLimits.cleanup
+            configuration.releaseTimeout = .seconds(30)
             let service = LockService(store, configuration: configuration)
             try await closing(all: [service, other]) { _ in
                 defer { proxy.flow() }

@@ -106,7 +106,7 @@ package final class ChildProgram: Sendable {
     /// Stops it (`SIGSTOP`), and waits until it has stopped. Blocks for that long.
     package func pause() {
         signal(SIGSTOP)
-        blockUntil(within: .seconds(30)) { !isRunning || isStopped }
+        blockUntil { !isRunning || isStopped }
     }
 
     private var isStopped: Bool {
@@ -136,7 +136,7 @@ package final class ChildProgram: Sendable {
         }
     }
 
-    /// Runs a program to its end. Blocks for that long, two minutes at most.
+    /// Runs a program to its end. Blocks for that long, `waitTimeout` at most.
     ///
     /// - Parameter words: The program and its arguments.
     /// - Throws: ``TestFailure``, with what it has written, if it does not end well.
@@ -145,7 +145,7 @@ package final class ChildProgram: Sendable {
         let output = try Descriptors.appending(to: folder.file("output"))
         defer { close(output) }
         let child = try ChildProgram(words, output: output, errors: output)
-        blockUntil(within: .seconds(120)) { !child.isRunning }
+        blockUntil { !child.isRunning }
         guard child.exitStatus == 0 else {
             throw TestFailure("\(words.joined(separator: " ")):\n\(folder.text("output"))")
         }

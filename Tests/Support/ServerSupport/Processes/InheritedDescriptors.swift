@@ -40,7 +40,7 @@ package enum InheritedDescriptors {
         let copied = Descriptors.connected(to: port)
         let nothing = open("/dev/null", O_RDWR | O_CLOEXEC)
         defer { close(nothing) }
-        let child = try ChildProgram(["sleep", "60"], input: copied.first, output: nothing, errors: nothing)
+        let child = try ChildProgram(["sleep", "900"], input: copied.first, output: nothing, errors: nothing)
         guard copied.count == 1, !Descriptors.hasEnded(peer) else {
             throw TestFailure("the connection has ended before the store is closed")
         }

@@ -28,7 +28,7 @@ package final class NetworkNamespace: Sendable {
         let place = number % 64 * 4
         (self.keeper, cable, address) = (keeper, "dlock\(number)", "\(network).\(place + 1)")
         ownAddress = "\(network).\(place + 2)"
-        for _ in 0..<5_000 where keeper.isRunning && !Self.isApart(keeper.pid) { usleep(1_000) }
+        blockUntil { !keeper.isRunning || Self.isApart(keeper.pid) }
         guard keeper.isRunning else { return nil }
         do {
             try run("link add \(cable) type veth peer name eth0 netns \(number)")

@@ -56,13 +56,12 @@ package final class PeerProcess: Sendable {
     /// - Parameters:
     ///   - prefix: How the line begins.
     ///   - count: Which of such lines it is: the first one, the second one, and so on.
-    ///   - limit: How long to wait.
     /// - Returns: The rest, without the space before it.
     /// - Throws: ``TimedOut``, with all that it has written.
     @discardableResult
-    package func line(_ prefix: String, count: Int = 1, within limit: Duration = .seconds(40)) async throws -> String {
+    package func line(_ prefix: String, count: Int = 1) async throws -> String {
         var found: String?
-        try await waitUntil("\"\(prefix)\" from process \(pid)", within: limit, details: { details }) {
+        try await waitUntil("\"\(prefix)\" from process \(pid)", details: { details }) {
             let hasEnded = !child.isRunning
             found = lines.filter { $0.hasPrefix(prefix) }.dropFirst(count - 1).first.map(String.init)
             guard found == nil, hasEnded else { return found != nil }
@@ -78,7 +77,7 @@ package final class PeerProcess: Sendable {
         return text.hasSuffix("\n") ? lines : lines.dropLast()
     }
 
-    /// As ``line(_:count:within:)``, for a line with a time: nanoseconds, to be compared with ``now``.
+    /// As ``line(_:count:)``, for a line with a time: nanoseconds, to be compared with ``now``.
     @discardableResult
     package func time(_ prefix: String) async throws -> Int {
         let text = try await line(prefix)
@@ -92,14 +91,14 @@ package final class PeerProcess: Sendable {
     }
 
     /// Waits until it ends by itself, and returns its status as `waitpid` does.
-    package func status(within limit: Duration = .seconds(60)) async throws -> Int32 {
-        try await waitUntil("the end of process \(pid)", within: limit, details: { details }) { !child.isRunning }
+    package func status() async throws -> Int32 {
+        try await waitUntil("the end of process \(pid)", details: { details }) { !child.isRunning }
         return child.exitStatus ?? 0
     }
 
     /// Waits until it ends by itself; throws ``TestFailure`` if it ends with an error.
-    package func finished(within limit: Duration = .seconds(60)) async throws {
-        let status = try await status(within: limit)
+    package func finished() async throws {
+        let status = try await status()
         guard status == 0 else { throw TestFailure("process \(pid) ended with \(status)\(details)") }
     }
 

@@ -45,8 +45,8 @@ package final class ProbeProcess: Sendable {
     }
 
     /// Waits for a grant.
-    package func granted(_ key: String, within limit: Duration = .seconds(40)) async throws -> FencingToken {
-        let words = try await process.line("granted \(key) ", within: limit).split(separator: " ")
+    package func granted(_ key: String) async throws -> FencingToken {
+        let words = try await process.line("granted \(key) ").split(separator: " ")
         return FencingToken(rawValue: UInt64(words.first ?? "") ?? 0)
     }
 

@@ -35,10 +35,10 @@ package final class ServerProcess: Sendable {
         }
     }
 
-    /// Blocks until the server is ready. Throws with its log if it ends instead, or takes longer than 90 seconds.
+    /// Blocks until the server is ready. Throws with its log if it ends instead, or exceeds `waitTimeout`.
     package func wait(until isReady: () -> Bool) throws {
         let program = child.withLock { $0 }
-        let isInTime = blockUntil(within: .seconds(90)) { program?.isRunning != true || isReady() }
+        let isInTime = blockUntil { program?.isRunning != true || isReady() }
         if isInTime, program?.isRunning == true { return }
         let trouble =
             program?.isRunning == true ? "does not serve" : "has ended with status \(program?.exitStatus ?? 0)"

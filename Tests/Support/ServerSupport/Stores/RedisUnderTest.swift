@@ -73,5 +73,6 @@ struct RedisUnderTest: ServerUnderTest {
     /// What a store keeps in the end is checked by the simulations.
     static func isIdle(_ store: RedisStore) -> Bool { true }
 
-    static var recoveryLimits: (handOver: Duration, cleanup: Duration) { (RedisScene.ttl + .seconds(3), .seconds(10)) }
+    /// A waiter expires after three heartbeats, or 15 s, however long its lease is.
+    static var cleanupLimit: Duration { .seconds(10) }
 }

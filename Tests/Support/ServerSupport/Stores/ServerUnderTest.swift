@@ -55,15 +55,14 @@ protocol ServerUnderTest: Sendable {
     var remainsPerHolder: Int { get }
     /// Whether a store has forgotten all its claims and watches.
     static func isIdle(_ store: Store) async throws -> Bool
-    /// How long it may take after a fault until another client has the lock, and until the server has nothing left.
-    static var recoveryLimits: (handOver: Duration, cleanup: Duration) { get }
+    /// How long a client may take to remove its claims after a fault. No expiry may do that for it in this time.
+    static var cleanupLimit: Duration { get }
 }
 
 extension ServerUnderTest {
     var remainsPerHolder: Int { 1 }
 
-    /// Shorter than the default lease: no expiry may put things right.
-    static var recoveryLimits: (handOver: Duration, cleanup: Duration) { (.seconds(20), .seconds(20)) }
+    static var cleanupLimit: Duration { waitTimeout }
 
     func kill() async throws { try await server.kill() }
     func pause() async throws { try await server.pause() }

@@ -85,7 +85,7 @@ package struct StoredScene: Sendable {
         let lock = try service.lock("release")
         #expect(try await lock.highestSequence() == 416)
         let error = await #expect(throws: SupersededError.self) {
-            _ = try await lock.acquire(sequence: 415, timeout: .seconds(60))
+            _ = try await lock.acquire(sequence: 415, timeout: waitTimeout)
         }
         #expect(error?.supersededBy == 416)
     }
@@ -118,7 +118,7 @@ package struct StoredScene: Sendable {
     package func expectEnded(in service: LockService) async throws {
         for (name, last) in try lastTokens() { try await expectToken(of: name, above: last, in: service) }
         let pool = try service.pool("gpu", of: 0...1)
-        #expect(try await pool.withResources(count: 2, timeout: .seconds(60)) { pair, _ in pair } == [0, 1])
+        #expect(try await pool.withResources(count: 2, timeout: waitTimeout) { pair, _ in pair } == [0, 1])
         try await expectLowerSequenceIsSuperseded(in: service)
         try await expectHistoryGoesOn(in: service)
         try await expectJobs(in: service)
@@ -133,14 +133,14 @@ package struct StoredScene: Sendable {
     }
 
     private func expectToken(of name: String, above last: UInt64, in service: LockService) async throws {
-        let token = try await service.lock(name).withLock(timeout: .seconds(60)) { $0.fencingToken }
+        let token = try await service.lock(name).withLock(timeout: waitTimeout) { $0.fencingToken }
         #expect(token.rawValue > last, "\(name)")
     }
 
     private func expectHistoryGoesOn(in service: LockService) async throws {
         // The second record begins a new page.
         for number: UInt64 in [417, 418] {
-            try await service.lock("release").withLock(sequence: number, timeout: .seconds(60)) { lease in
+            try await service.lock("release").withLock(sequence: number, timeout: waitTimeout) { lease in
                 try await service.record(lease) {}
             }
         }

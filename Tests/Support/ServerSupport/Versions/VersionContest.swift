@@ -30,8 +30,6 @@ package struct VersionContest: Sendable {
     private static let name = "contested"
     /// For so long that there is always a queue: the other users start their processes meanwhile.
     private static let hold = Duration.milliseconds(100)
-    /// A user who waits for longer was forgotten.
-    private static let waitLimit = Duration.seconds(60)
 
     /// Lets all contend for a while.
     ///
@@ -74,7 +72,7 @@ package struct VersionContest: Sendable {
         let dlock = try PeerProcess([program, "run", "--store", store] + mode.options + [Self.name, "--"] + command)
         var isQueued = false
         let details = { "; \(process) wrote \"\(dlock.errors)\"" }
-        try await waitUntil("the lock for \(process)", within: Self.waitLimit, details: details) {
+        try await waitUntil("the lock for \(process)", details: details) {
             if !isQueued, dlock.errors.contains("waiting for \"\(Self.name)\"") {
                 isQueued = true
                 history.record(.queued(id))
