@@ -12,17 +12,16 @@ import Testing
     private let named = ClientOptions(hosts: "localhost:1")
     private static let stores = Scenario.missingServer.stores
 
-    /// Its attempts time out after 20 s or more. A first lock takes ten round trips on PostgreSQL, and each of
-    /// them waits for the other tests on the event loop.
+    /// All its timeouts exceed `waitTimeout`. On ZooKeeper an attempt gets a sixth of the lease.
     private func patientClient(of hosts: String) -> ClientOptions {
-        ClientOptions(hosts: hosts, lease: .seconds(600), requestTimeout: .seconds(60))
+        ClientOptions(hosts: hosts, lease: longLease * 2, requestTimeout: longLease, connectWait: longLease)
     }
 
     /// A request that does not wait tries all addresses, and no attempt has to time out.
     private func expectLockBeforeAnyTimeout(_ service: LockService) async throws {
         let start = ContinuousClock.now
         try await service.lock("job").expectFree()
-        #expect(ContinuousClock.now - start < .seconds(15))
+        #expect(ContinuousClock.now - start < waitTimeout)
     }
 
     @Test(arguments: Scenario.severalAddresses.stores, BadServer.allCases)
@@ -61,7 +60,7 @@ import Testing
             defer { new.end() }
             let resolver = try FixedResolver("localhost", ("127.0.0.1", old.port))
             try await target.withService(named, resolver: resolver) { service in
-                let lease = try await service.lock("job").acquire(timeout: .seconds(20))
+                let lease = try await service.lock("job").acquire(timeout: waitTimeout)
                 try resolver.set("localhost", ("127.0.0.1", new.port))
                 old.end()
                 #expect(await lease.release() == .released)
@@ -100,12 +99,13 @@ import Testing
             let port = try Descriptors.freePort()
             let resolver = try FixedResolver("localhost", ("127.0.0.2", port))
             try await bad.serve(at: "127.0.0.2", port) {
-                try await target.withService(named, resolver: resolver) { service in
+                let client = ClientOptions(hosts: named.hosts, connectWait: longLease)
+                try await target.withService(client, resolver: resolver) { service in
                     let start = ContinuousClock.now
                     let text = await expectError("unreachable") {
                         try await service.lock("job").acquire(timeout: .seconds(3))
                     }
-                    #expect((Duration.seconds(3) ..< .seconds(8)).contains(ContinuousClock.now - start))
+                    #expect((Duration.seconds(3)..<waitTimeout).contains(ContinuousClock.now - start))
                     #expect(bad == .silent || text.contains("localhost:1"), "\(text)")
                     // An attempt that has not ended has no reason yet.
                     let isOpen = bad == .silent && store != .zookeeper
@@ -122,14 +122,15 @@ import Testing
         async throws
     {
         try await store.withServer { target in
-            let client = ClientOptions(hosts: "127.0.0.1:\(try Descriptors.freePort())", connectWait: .seconds(1))
-            try await target.withService(client) { service in
+            let hosts = "127.0.0.1:\(try Descriptors.freePort())"
+            try await target.withService(patientClient(of: hosts)) { service in
                 let start = ContinuousClock.now
                 await expectError("unreachable", saying: "Connection refused") {
                     try await service.lock("job").tryAcquire()
                 }
-                #expect(ContinuousClock.now - start < .seconds(3))
-
+                #expect(ContinuousClock.now - start < waitTimeout)
+            }
+            try await target.withService(ClientOptions(hosts: hosts, connectWait: .seconds(1))) { service in
                 let again = ContinuousClock.now
                 let error = await LockError.thrown { try await service.lock("job").acquire() }
                 #expect(error?.cause == .system(errno: ECONNREFUSED))
@@ -149,12 +150,13 @@ import Testing
         try await store.withServer { target in
             let port = try Descriptors.freePort()
             try await BadServer.nonsense.serve(at: "127.0.0.1", port) {
-                try await target.withService(ClientOptions(hosts: "127.0.0.1:\(port)")) { service in
+                try await target.withService(ClientOptions(hosts: "127.0.0.1:\(port)", connectWait: longLease)) {
+                    service in
                     let start = ContinuousClock.now
-                    let error = await LockError.thrown { try await service.lock("job").acquire(timeout: .seconds(60)) }
+                    let error = await LockError.thrown { try await service.lock("job").acquire(timeout: waitTimeout) }
                     #expect(error?.description.contains(reason) == true, "\(error as Any)")
                     #expect(error?.kind == (store == .kubernetes ? "storeFailed" : "unreachable"))
-                    #expect(ContinuousClock.now - start < .seconds(20))
+                    #expect(ContinuousClock.now - start < waitTimeout)
                 }
             }
         }

@@ -34,11 +34,7 @@ import Workload
                     try await disturb(scene.network, workloads, &random)
                 }
                 for workload in workloads { workload.shutDown() }
-                try await waitUntil(
-                    "the end of all calls",
-                    within: .seconds(90),
-                    details: { "\(workloads.map(\.pending))" }
-                ) {
+                try await waitUntil("the end of all calls", details: { "\(workloads.map(\.pending))" }) {
                     workloads.allSatisfy(\.pending.isEmpty)
                 }
                 #expect(checker.withLock { $0.violations } == [])

@@ -36,7 +36,7 @@ import Testing
     func `Waiters in the queue have left it when they end`(_ store: TestedStore) async throws {
         try await store.withServer { target in
             var configuration = LockConfiguration()
-            configuration.cleanupTimeout = .seconds(20)
+            configuration.cleanupTimeout = waitTimeout
             try await closing(LockService(try target.open(.patient), configuration: configuration)) { service in
                 let lock = try service.lock("job")
                 let holder = try await lock.acquire()
@@ -141,10 +141,15 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `A waiter whose server is unreachable ends within seconds`(_ store: TestedStore) async throws {
+    func `A waiter whose server is unreachable ends before any timeout`(_ store: TestedStore) async throws {
         try await store.withScene { scene in
             let holder = try await scene.otherLock.acquire()
-            try await scene.target.withService(ClientOptions(hosts: scene.network.address)) { service in
+            var client = ClientOptions(hosts: scene.network.address, lease: longLease)
+            client.requestTimeout = longLease
+            client.connectWait = longLease
+            var configuration = client.configuration
+            configuration.releaseTimeout = longLease
+            try await closing(LockService(try scene.target.open(client), configuration: configuration)) { service in
                 let waiter = try await service.lock(scene.name).queue(timeout: nil)
                 scene.network.beginOutage()
                 try await waitUntil("the end of the connections") { scene.network.connectionCount == 0 }
@@ -152,7 +157,8 @@ import Testing
                 waiter.cancel()
                 await waiter.result.expectCancelled()
                 await service.close()
-                #expect(ContinuousClock.now - start < .seconds(4))
+                // The shortest timeout left is a ZooKeeper session, which the server may limit to 40 s.
+                #expect(ContinuousClock.now - start < .seconds(30))
             }
             #expect(await holder.release() == .released)
         }

@@ -63,7 +63,7 @@ import Testing
                         var listing = client
                         listing.hosts = "127.0.0.2:\(port),localhost:\(target.port)"
                         try await target.withService(listing) {
-                            try await $0.lock("job").waitForTurn(within: .seconds(80))
+                            try await $0.lock("job").waitForTurn()
                         }
                     }
                     try await target.withService(client, resolver: resolver) {
@@ -112,7 +112,7 @@ import Testing
                 }
 
                 _ = try folder.file("key", whole)
-                try await waitUntil("the connection") { (try? await service.status(of: "job"))?.holders.count == 1 }
+                try await retryUntil("the connection") { try await service.status(of: "job").holders.count == 1 }
                 try await lease.waitUntilConfirmed()
                 #expect(await lease.release() == .released)
             }

@@ -13,7 +13,7 @@ import Testing
         _ store: TestedStore,
         _ layer: ClosedLayer
     ) async throws {
-        try await store.withScene(client: ClientOptions(lease: .seconds(40))) {
+        try await store.withScene(client: ClientOptions(lease: longLease)) {
             try await $0.expectCleanClose(of: layer)
         }
     }

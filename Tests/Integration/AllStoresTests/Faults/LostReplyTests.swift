@@ -81,7 +81,7 @@ import Testing
     func `A waiter is served although a heartbeat is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
         try await withScene(store, fault, lease: .seconds(6)) { scene in
             let holder = try await scene.otherLock.acquire()
-            let waiter = try await scene.lock.queue(timeout: .seconds(30))
+            let waiter = try await scene.lock.queue()
             try await scene.strike(fault, .heartbeat) {}
             let before = scene.count(of: .heartbeat)
             try await waitUntil("the next heartbeat") { scene.count(of: .heartbeat) > before }
@@ -94,14 +94,15 @@ import Testing
     func `The first connection is opened in spite of a fault`(_ store: TestedStore, _ fault: NetworkFault) async throws
     {
         try await withScene(store, fault, isConnected: false) { scene in
-            let outcome = try await scene.strike(fault, .login) { try await scene.lock.acquire(timeout: .seconds(20)) }
+            let outcome = try await scene.strike(fault, .login) { try await scene.lock.acquire(timeout: waitTimeout) }
             try await scene.finish(outcome.get())
         }
     }
 
     @Test(arguments: stores)
     func `A forced release whose reply is lost does not hit the next holder`(_ store: TestedStore) async throws {
-        try await store.withScene { scene in
+        // The holder may learn of its loss from a renewal.
+        try await store.withScene(client: ClientOptions(lease: .seconds(30))) { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.otherLock.queue()
             let outcome = try await scene.strike(.replyLost, .forcedRelease) {
@@ -118,7 +119,7 @@ import Testing
     func `A waiter without a connection gets the lock when it is back`(_ store: TestedStore) async throws {
         try await store.withScene { scene in
             let holder = try await scene.otherLock.acquire()
-            let waiter = try await scene.lock.queue(timeout: .seconds(20))
+            let waiter = try await scene.lock.queue()
             scene.network.beginOutage()
             try await waitUntil("the end of the connections") { scene.network.connectionCount == 0 }
             await holder.release()
@@ -132,7 +133,7 @@ import Testing
         try await store.withScene(client: ClientOptions(lease: .seconds(3))) { scene in
             let holder = try await scene.lock.acquire()
             scene.network.stall()
-            let next = try await scene.otherLock.acquire(timeout: .seconds(30))
+            let next = try await scene.otherLock.acquire(timeout: waitTimeout)
             #expect(holder.loss == .expired)
             scene.network.flow()
             try await scene.finish(next)

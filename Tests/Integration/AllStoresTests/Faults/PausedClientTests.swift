@@ -44,13 +44,16 @@ import Testing
             try await scene.withProbe(lease: .seconds(20)) { probe in
                 let holder = try await scene.lock.acquire()
                 var errors: [String] = []
-                // A server that does not answer the withdrawal within 500 ms is rightly blamed.
-                for key in ["a", "b", "c"] where errors.last?.hasPrefix("timed out") != true {
+                for key in ["a", "b", "c"] {
                     try await probe.process.queue(key, for: "\(probe.request) 3000")
                     try await probe.process.pause()
                     try await Task.sleep(for: .seconds(4))
+                    let resumed = ContinuousClock.now
                     probe.process.resume()
                     errors.append(try await probe.process.expect("failed \(key) ").joined(separator: " "))
+                    // A server that does not answer the withdrawal within 500 ms is rightly blamed.
+                    let wasAnswerLate = resumed.duration(to: .now) >= .milliseconds(500)
+                    if errors.last?.hasPrefix("timed out") == true || !wasAnswerLate { break }
                 }
                 #expect(errors.last?.hasPrefix("timed out") == true, "\(errors)")
                 #expect(await holder.release() == .released)
@@ -67,7 +70,7 @@ import Testing
                 let process = probe.process
                 let holder = try await scene.lock.acquire()
                 try await process.queue("a", for: probe.request)
-                let next = try await scene.otherLock.queue(timeout: .seconds(20))
+                let next = try await scene.otherLock.queue()
                 try await process.pause()
                 #expect(await holder.release() == .released)
                 let following = try await next.value(after: holder)

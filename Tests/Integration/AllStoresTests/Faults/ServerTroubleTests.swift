@@ -53,7 +53,7 @@ import Testing
             for requestTimeout in [Duration.milliseconds(500), .seconds(5)] {
                 try await withScene(on: target, ClientOptions(lease: .seconds(3), requestTimeout: requestTimeout)) {
                     scene in
-                    let lease = try await scene.lock.acquire(timeout: .seconds(20))
+                    let lease = try await scene.lock.acquire(timeout: waitTimeout)
                     let line = try await queue(4, in: scene, lease: .seconds(3))
                     try await target.pause()
                     let latestEnd = scene.service.clock.now.advanced(by: .seconds(3))
@@ -73,7 +73,7 @@ import Testing
 
     @Test(arguments: Scenario.pausedServer.stores)
     func `Requests that a paused server reads late leave nothing behind`(_ store: TestedStore) async throws {
-        let client = ClientOptions(lease: .seconds(60), requestTimeout: .milliseconds(500))
+        let client = ClientOptions(lease: longLease, requestTimeout: .milliseconds(500))
         try await store.withScene(.own, client: client) { scene in
             let held = try await scene.otherLock.acquire()
             try await scene.service.lock("free").waitForTurn()
@@ -101,14 +101,14 @@ import Testing
     func `After a restart with data the lease goes on, and waiters keep their places`(_ store: TestedStore) async throws
     {
         // On a busy machine a server takes more than ten seconds to start.
-        let client = ClientOptions(lease: .seconds(90))
+        let client = ClientOptions(lease: longLease)
         try await store.withScene(.own, client: client) { scene in
             let lease = try await scene.lock.acquire()
-            let line = try await queue(6, in: scene, lease: .seconds(90))
+            let line = try await queue(6, in: scene, lease: longLease)
             try await scene.target.restart(keepingData: true)
             // A waiter is passed over until its client is back, and has said so.
             for service in [scene.service, scene.other] {
-                try await service.lock("b").waitForTurn(within: .seconds(60))
+                try await service.lock("b").waitForTurn()
             }
             try await scene.waitForWaiters(6)
             #expect(await lease.release() == .released)
@@ -134,7 +134,7 @@ import Testing
             }
             try await closing(all: clients) { clients in
                 let lease = try await scene.lock.acquire()
-                let line = ServingLine(scene.name, timeout: .seconds(180))
+                let line = ServingLine(scene.name, timeout: waitTimeout)
                 for (number, client) in clients.enumerated() { try await line.join(client, number, ttl: .seconds(40)) }
                 scene.proxy.refuse()
                 scene.proxy.cut()
@@ -157,7 +157,9 @@ import Testing
             let line = ServingLine(scene.name, timeout: .seconds(300))
             for number in 0..<3 { try await line.join(scene.service, number, ttl: .seconds(90)) }
             try await scene.target.kill()
+            let latestEnd = scene.service.clock.now.advanced(by: .seconds(3))
             try await waitUntil("the loss") { lease.loss == .expired }
+            #expect(try #require(lease.validUntil) <= latestEnd)
             // A new request fails; the waiters wait on.
             await expectError("unreachable") { try await scene.service.lock("b").acquire(timeout: .milliseconds(200)) }
             try await scene.target.restart(keepingData: keepingData)

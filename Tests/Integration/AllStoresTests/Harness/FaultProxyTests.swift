@@ -12,7 +12,7 @@ import Testing
         let server = try LineServer()
         defer { server.end() }
         try await FaultProxy<Lines>.with(ports: [server.port]) { proxy in
-            let client = try Descriptors.connect(proxy.port, waitLimit: 20)
+            let client = try Descriptors.connect(proxy.port, waitLimit: Int(waitTimeout.components.seconds))
             defer { close(client) }
             try await body(server, proxy, client)
         }
@@ -117,7 +117,7 @@ import Testing
             proxy.abandon()
             #expect(try await rest(client) == "")
             #expect(proxy.abandonedCount == 1)
-            let next = try Descriptors.connect(proxy.port, waitLimit: 20)
+            let next = try Descriptors.connect(proxy.port, waitLimit: Int(waitTimeout.components.seconds))
             defer { close(next) }
             send("c", to: next)
             #expect(try await blocking { Descriptors.receive(from: next) } == Line("re:c").bytes)

@@ -14,7 +14,7 @@ import Testing
         try await store.withURL { url in
             try await closing(all: [try LockService(url: url), try LockService(url: url)]) { services in
                 var leases: [Lease] = []
-                for name in names { leases.append(try await services[0].lock(name).acquire(timeout: .seconds(20))) }
+                for name in names { leases.append(try await services[0].lock(name).acquire(timeout: waitTimeout)) }
                 #expect(try await services[1].list().map(\.name.bytes) == names.sorted().map(\.bytes))
                 for name in names {
                     #expect(try await services[1].lock(name).tryAcquire() == nil)

@@ -19,7 +19,7 @@ import Testing
                 let signal = ChangeSignal()
                 _ = try await observer.store.status(of: lock.name, raising: signal)
                 await lease.release()
-                try await waitUntil("the signal", within: .seconds(50)) { signal.isRaised }
+                try await expectRaised(signal)
             }
             for service in [holder, observer] { await service.close() }
         }
@@ -45,7 +45,7 @@ import Testing
                 #expect(try await store.client.watchCount() == 1)
 
                 try await services[1].lock("job").withLock { _ in }
-                try await waitUntil("the signal", within: .seconds(50)) { kept.isRaised }
+                try await waitUntil("the signal") { kept.isRaised }
             }
         }
     }
@@ -68,9 +68,15 @@ import Testing
             try await waitUntil("the end of the holder's watch") { session.registry.watched(for: lease.name).isEmpty }
 
             try await locks.lock("job").withLock { _ in }
-            try await waitUntil("the signal", within: .seconds(50)) { kept.isRaised }
+            try await waitUntil("the signal") { kept.isRaised }
             await lease.release()
         }
+    }
+
+    /// Redis and PostgreSQL raise a signal after 60 s without any change, so this cannot wait for `waitTimeout`.
+    private func expectRaised(_ signal: ChangeSignal) async throws {
+        let isRaised = try await poll(for: .seconds(50)) { signal.isRaised }
+        try #require(isRaised)
     }
 
     private func expectSignalsOfPermits(at url: String) async throws {
@@ -85,7 +91,7 @@ import Testing
                 let status = try await services[1].store.status(of: permit.name, raising: signal)
                 #expect(status.holders.count == leases.count + 1)
                 await lease.release()
-                try await waitUntil("the signal", within: .seconds(50)) { signal.isRaised }
+                try await expectRaised(signal)
             }
         }
     }

@@ -53,7 +53,7 @@ import Testing
             step.open(())
             await #expect(throws: Failure.self) { try await run.value }
             await #expect(throws: LockError.self) { try await locks.status(of: "a") }
-            try await rival.withLock("a", timeout: .seconds(60)) {}
+            try await rival.withLock("a", timeout: waitTimeout) {}
             await rival.close()
         }
     }

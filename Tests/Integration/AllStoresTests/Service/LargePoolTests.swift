@@ -16,8 +16,8 @@ import Testing
         let size = store == .kubernetes ? sized(42, soak: 250) : sized(100, soak: 1_000)
         try await store.withURL { url in
             var configuration = LockConfiguration()
-            (configuration.ttl, configuration.cleanupTimeout) = (.seconds(600), .seconds(60))
-            configuration.releaseTimeout = .seconds(60)
+            (configuration.ttl, configuration.cleanupTimeout) = (longLease, waitTimeout)
+            configuration.releaseTimeout = waitTimeout
             let (mine, other) = (
                 try LockService(url: url, configuration: configuration),
                 try LockService(url: url, configuration: configuration)
@@ -42,7 +42,7 @@ import Testing
                 let waiter = Task {
                     try await other.pool("big", of: 0..<size).withResource { resource, _ in resource }
                 }
-                try await waitUntil("the waiter", within: .seconds(120)) {
+                try await waitUntil("the waiter") {
                     try await mine.status(of: "big").waiters.count == 1
                 }
                 ends[41].open(())

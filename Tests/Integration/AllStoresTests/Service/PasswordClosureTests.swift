@@ -22,7 +22,7 @@ import ZooKeeperLocks
         /// Returns when the server has seen so many logins with `second`, unless it would have refused others anyway.
         var confirm: (Int) async throws -> Void = { _ in }
 
-        func store(timeout: Duration = .seconds(60), _ password: @escaping @Sendable () async throws -> String) throws
+        func store(timeout: Duration = waitTimeout, _ password: @escaping @Sendable () async throws -> String) throws
             -> any LockStore
         {
             try open(ServerCredentials(user: user, timeout: timeout, password: password))
@@ -127,7 +127,7 @@ import ZooKeeperLocks
                 }
                 #expect(!text.contains("S3cr3t"))
                 isDown.withLock { $0 = false }
-                try await locks.withLock("a", timeout: .seconds(60)) {}
+                try await locks.withLock("a", timeout: waitTimeout) {}
             }
         }
     }
@@ -148,7 +148,7 @@ import ZooKeeperLocks
                     try await locks.lock("a").acquire(timeout: .seconds(3))
                 }
                 isStuck.withLock { $0 = false }
-                try await locks.withLock("a", timeout: .seconds(60)) {}
+                try await locks.withLock("a", timeout: waitTimeout) {}
             }
         }
     }
@@ -202,7 +202,7 @@ import ZooKeeperLocks
         try await withAccount(on: store) { account in
             try await closing(LockService(account.store { "first" })) { locks in
                 let lease = try await locks.lock("a", options: LockOptions(ttl: .seconds(600))).acquire()
-                let waiter = Task { try await locks.lock("a").acquire(timeout: .seconds(120)) }
+                let waiter = Task { try await locks.lock("a").acquire(timeout: waitTimeout) }
                 try await waitUntil("the waiter") { try await locks.status(of: "a").waiters.count == 1 }
                 try await account.rotate()
                 await expectError("denied") { try await waiter.value }
@@ -216,7 +216,7 @@ import ZooKeeperLocks
             try await cluster.servers[0].command(["ACL", "SETUSER", "alice", "on", ">valid", "~*", "&*", "+@all"])
             let calls = Shared(0)
             var configuration = try RedisConfiguration(url: cluster.url)
-            configuration.credentials = ServerCredentials(user: "alice", timeout: .seconds(60)) {
+            configuration.credentials = ServerCredentials(user: "alice", timeout: waitTimeout) {
                 calls.withLock { count in
                     count += 1
                     // The first login only reads the slots.
@@ -224,7 +224,7 @@ import ZooKeeperLocks
                 }
             }
             try await closing(LockService(RedisStore(configuration))) { locks in
-                try await locks.withLock("a", timeout: .seconds(60)) {}
+                try await locks.withLock("a", timeout: waitTimeout) {}
             }
         }
     }

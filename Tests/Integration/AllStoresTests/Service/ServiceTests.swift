@@ -19,7 +19,7 @@ import Testing
         try await store.withURL { url in
             let observer = try open(url)
             var checked = 0
-            for round in 0..<sized(6, soak: 100) {
+            for round in 0..<100 where round < sized(6, soak: 100) || checked == 0 {
                 let (locks, grants) = (try open(url), Recorder<Int>())
                 let work = (0..<6).map { number in
                     Task { while true { try await locks.withLock("\(round)/\(number % 4)") { grants.add(number) } } }

@@ -35,7 +35,7 @@ struct CommandVersionTests {
                     "\(start) for i in $(seq 10); do \($0) --one-of 0,1 gpu -c '\(work)' || exit; done"
                 )
             }
-            for job in jobs { #expect(try await job.finished(within: .seconds(200)).exitCode == 0, "\(job.errors)") }
+            for job in jobs { #expect(try await job.finished().exitCode == 0, "\(job.errors)") }
             #expect(tool.scratch.text("order") == "01234567")
         }
     }
