@@ -67,7 +67,7 @@ import Testing
     @Test func `A release wakes one process and leaves the others asleep`() async throws {
         let probes = try await line(5)
         // Let them all set up their watches.
-        try await Task.sleep(for: .milliseconds(300))
+        try await waitUntilAsleep(probes, for: .milliseconds(300))
         let before = probes.map(\.contextSwitches)
         probes[0].send("release k")
         try await probes[1].granted("k")
@@ -84,7 +84,7 @@ import Testing
             try await probes[index].granted("k")
             probes[index].send("release k")
         }
-        try await eventually("idle") {
+        try await waitUntil("idle") {
             let store = try room.store()
             defer { Task { await store.close() } }
             return try await store.list().isEmpty
@@ -155,11 +155,23 @@ import Testing
         await next.close()
     }
 
+    /// Waits until no thread of a store has run for a while. The runtime's own threads wake every second.
+    private func waitUntilAsleep(_ probes: [PeerProcess], for duration: Duration) async throws {
+        var last: [Int] = []
+        var lastChange = ContinuousClock.now
+        try await waitUntil("idle threads") {
+            let switches = probes.map { $0.contextSwitches(of: "FileStore") }
+            if switches != last { lastChange = .now }
+            last = switches
+            return lastChange.duration(to: .now) >= duration
+        }
+    }
+
     /// Stops a process, and waits until all its threads stand still.
     private func stop(_ process: PeerProcess) async throws {
         process.signal(SIGSTOP)
         let threads = "/proc/\(process.pid)/task"
-        try await eventually("stopped") {
+        try await waitUntil("stopped") {
             TemporaryDirectory.entries(threads).allSatisfy { thread in
                 let words = String(
                     decoding: TemporaryDirectory.contents("\(threads)/\(thread)/stat"),
@@ -206,19 +218,8 @@ import Testing
 
     @Test func `Between two events neither the holder nor a waiter uses processor time`() async throws {
         let probes = try await line(3)
-        // The runtime's own threads look after each other every second in every program.
-        func switches() -> [Int] { probes.map { $0.contextSwitches(of: "FileStore") } }
-        // No work is due some seconds after the last event; but a loaded machine may be late.
-        var quiet = 0
-        var before = switches()
-        for _ in 0..<60 where quiet < 3 {
-            try await Task.sleep(for: .seconds(1))
-            let now = switches()
-            quiet = now == before ? quiet + 1 : 0
-            before = now
-        }
-        #expect(quiet == 3)
-        #expect(before.allSatisfy { $0 > 0 }, "the threads were found")
+        try await waitUntilAsleep(probes, for: .seconds(3))
+        #expect(probes.allSatisfy { $0.contextSwitches(of: "FileStore") > 0 }, "the threads were found")
         probes[0].send("release k")
         try await probes[1].granted("k")
     }

@@ -41,7 +41,7 @@ import Testing
     private func expectUsable() async throws {
         let store = try room.store()
         let claim = try claim("x")
-        let deadline = store.clock.now.advanced(by: .seconds(20))
+        let deadline = store.clock.now.advanced(by: waitTimeout)
         _ = try await store.take(claim, .until(deadline))
         _ = try await store.release(claim)
         #expect(try await store.list().isEmpty)
@@ -67,7 +67,11 @@ import Testing
             probes[victim] = try PeerProcess(room, ["stress", "x", "100000"], log: log)
         }
         let before = TemporaryDirectory.contents(log).count
-        try await eventually("it goes on") { TemporaryDirectory.contents(log).count > before }
+        try await waitUntil("it goes on") { TemporaryDirectory.contents(log).count > before }
+        // A hold writes at most two lines.
+        try await waitUntil("enough holds") {
+            TemporaryDirectory.contents(log).split(separator: UInt8(ascii: "\n")).count > 402
+        }
         for probe in probes { try await probe.kill() }
         #expect(checkLog(deaths: true) > 200)
         try await expectUsable()

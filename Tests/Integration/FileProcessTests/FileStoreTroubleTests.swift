@@ -32,7 +32,7 @@ import Testing
         for name in TemporaryDirectory.entries(room.path + "/sessions") where name.hasSuffix(".alive") {
             unlink("\(room.path)/sessions/\(name)")
         }
-        try await eventually("the loss is reported") { lost.all == [.removed] }
+        try await waitUntil("the loss is reported") { lost.all == [.removed] }
         let two = try claim("x")
         #expect(try await store.take(two, .none).claim == two)
         _ = try await store.release(one)
@@ -47,7 +47,7 @@ import Testing
         let lost = try await store.take(one).losses()
         let kept = try await store.take(try claim("y")).losses()
         unlink(room.path + "/locks/x.lock")
-        try await eventually("the loss is reported") { lost.all == [.removed] }
+        try await waitUntil("the loss is reported") { lost.all == [.removed] }
         #expect(kept.all.isEmpty)
         #expect(try await store.release(one) == .notFound)
         _ = try await store.take(try claim("x"), .none)
@@ -57,7 +57,7 @@ import Testing
     /// Waits until the store has nothing to do but to wait for events: all files that are to be watched are.
     private func settle(_ store: FileStore) async throws {
         let thread = try store.session().thread
-        try await eventually("its thread is parked") { !thread.isUsed }
+        try await waitUntil("its thread is parked") { !thread.isUsed }
     }
 
     @Test(arguments: [true, false])
@@ -71,14 +71,14 @@ import Testing
             if isWatched { try await settle(holder) }
             unlink(room.path + "/locks/x.lock")
             for _ in waits {
-                try await eventually("one of them has the new file") {
+                try await waitUntil("one of them has the new file") {
                     try await holder.status(of: first.name).holders.count == 1
                 }
                 let owner = try await holder.status(of: first.name).holders.map(\.owner)
                 _ = try await waiter.release(owner == [second.owner] ? second : third)
             }
             for wait in waits { #expect(try await wait.value.grant != nil) }
-            try await eventually("the loss is reported") { lost.all == [.removed] }
+            try await waitUntil("the loss is reported") { lost.all == [.removed] }
         }
     }
 
@@ -91,7 +91,7 @@ import Testing
             _ = try await first.release(one)
             let lost = try #require(try await wait.value.grant).losses()
             unlink(room.path + "/locks/x.lock")
-            try await eventually("the loss is reported") { lost.all == [.removed] }
+            try await waitUntil("the loss is reported") { lost.all == [.removed] }
         }
     }
 
@@ -101,7 +101,7 @@ import Testing
             let lost = try await store.take(try claim("x")).losses()
             try await settle(store)
             unlink(room.path + "/locks/x.lock")
-            try await eventually("the loss is reported") { lost.all == [.removed] }
+            try await waitUntil("the loss is reported") { lost.all == [.removed] }
         }
         await store.close()
     }
@@ -117,7 +117,7 @@ import Testing
             try skipTest("needs root, and the right to mount a file system")
         }
         defer { _ = Self.run(["/bin/umount", "-l", mount]) }
-        try await eventually("the loss is reported") { lost.all == [.removed] }
+        try await waitUntil("the loss is reported") { lost.all == [.removed] }
         await store.close()
     }
 
@@ -157,7 +157,7 @@ import Testing
                 }
             default: #expect(rename(room.directory.path, room.directory.path + "-old") == 0)
             }
-            try await eventually("the loss is reported") { lost.all == [.removed] }
+            try await waitUntil("the loss is reported") { lost.all == [.removed] }
             if what == "parent" { #expect(rename(room.directory.path + "-old", room.directory.path) == 0) }
             await store.close()
         }
@@ -171,10 +171,10 @@ import Testing
         let lost = try await a.take(try claim("x")).losses()
         let waiter = try await b.queue(try claim("x"))
         #expect(rename(room.path, room.path + "-old") == 0)
-        try await eventually("the loss is reported") { lost.all == [.removed] }
+        try await waitUntil("the loss is reported") { lost.all == [.removed] }
         // The waiter may have been granted in the old directory before it noticed; then it loses that lock, too.
         let lostToo = try #require(try await waiter.value.grant).losses()
-        try await eventually("the loss is reported, or the lock granted anew") {
+        try await waitUntil("the loss is reported, or the lock granted anew") {
             let isHeld = try await a.status(of: try LockName("x")).holders.count == 1
             return isHeld || lostToo.all == [.removed]
         }
@@ -187,7 +187,7 @@ import Testing
         let lost = try await a.take(try claim("x")).losses()
         let waiter = try await b.queue(try claim("x"))
         TemporaryDirectory.remove(room.directory.path)
-        try await eventually("the loss is reported") { lost.all == [.removed] }
+        try await waitUntil("the loss is reported") { lost.all == [.removed] }
         // The parent stays if the waiter has made the folder of the store again during the removal.
         let failure = mkdir(room.directory.path, 0o700) == 0 ? 0 : errno
         #expect(failure == 0 || failure == EEXIST)
@@ -272,8 +272,8 @@ import Testing
         Task {
             do { done.add(.success(try await body())) } catch { done.add(.failure(error)) }
         }
-        try await eventually("an end") {
-            clock.jump(by: .milliseconds(50))
+        try await waitUntil("an end") {
+            clock.jump(by: .milliseconds(250))
             return !done.all.isEmpty
         }
         return done.all[0]

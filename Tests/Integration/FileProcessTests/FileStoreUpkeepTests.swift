@@ -59,7 +59,7 @@ import Testing
         _ = try await store.take(held)
         let token = try await store.take(used).token
         _ = try await store.release(used)
-        try await eventually("gone") { lockFiles == ["held.lock"] }
+        try await waitUntil("gone") { lockFiles == ["held.lock"] }
         #expect(try await store.take(try claim("used")).token > token)
         #expect(try await store.acquire(try claim("held"), .none).grant == nil)
         await store.close()
@@ -70,7 +70,7 @@ import Testing
         let claims = try (0..<40).map { _ in try claim("x") }
         _ = try await store.take(claims[0])
         let waits = claims.dropFirst().map { claim in Task { try await store.acquire(claim) } }
-        try await eventually("queued") { try await store.status(of: claims[0].name).waiters.count == 39 }
+        try await waitUntil("queued") { try await store.status(of: claims[0].name).waiters.count == 39 }
         var info = stat()
         #expect(stat(room.path + "/locks/x.lock", &info) == 0 && info.st_size > 4_096 && info.st_size < 131_072)
         for claim in claims { _ = try await store.release(claim) }
@@ -86,7 +86,7 @@ import Testing
         try await probe.kill()
         let soon = try room.store()
         _ = try await soon.take(try claim("y"))
-        try await eventually("stamped") { modified("swept") > 0 }
+        try await waitUntil("stamped") { modified("swept") > 0 }
         await soon.close()
         #expect(lockFiles == ["x.lock"], "too young to go")
         age("locks/x.lock")
@@ -101,7 +101,7 @@ import Testing
         age("swept")
         let store = try room.store()
         _ = try await store.take(try claim("y"))
-        try await eventually("swept") { lockFiles == ["y.lock"] }
+        try await waitUntil("swept") { lockFiles == ["y.lock"] }
         #expect(TemporaryDirectory.entries(room.path + "/sessions").count == 2)
         #expect(try await store.take(try claim("x")).token.rawValue > token)
         await store.close()
@@ -114,7 +114,7 @@ import Testing
         #expect(files.count == 3)
         for file in files { age(file) }
         let now = time(nil)
-        try await eventually("touched") { files.allSatisfy { modified($0) >= now - 60 } }
+        try await waitUntil("touched") { files.allSatisfy { modified($0) >= now - 60 } }
         await store.close()
     }
 
@@ -131,12 +131,12 @@ import Testing
         let waits = [try await waiter.queue(first), try await waiter.queue(second)]
         for file in ["locks/held.lock", "locks/kept.lock"] { age(file) }
         let now = time(nil)
-        try await eventually("touched") { modified("locks/kept.lock") >= now - 60 }
+        try await waitUntil("touched") { modified("locks/kept.lock") >= now - 60 }
         #expect(modified("locks/held.lock") < now - 3_600)
         _ = try await holder.release(held)
         _ = try await waits[0].value
         age("locks/held.lock")
-        try await eventually("touched by the new holder") { modified("locks/held.lock") >= now - 60 }
+        try await waitUntil("touched by the new holder") { modified("locks/held.lock") >= now - 60 }
         _ = try await waiter.release(second)
         _ = try? await waits[1].value
         await waiter.close()
@@ -155,7 +155,7 @@ import Testing
             let events = UInt32(IN_DELETE_SELF | IN_MOVE_SELF | IN_ATTRIB)
             #expect(inotify_add_watch(queue, room.path + "/locks/x.lock", events) >= 0)
             let now = time(nil)
-            try await eventually("touched") { modified("locks/x.lock") >= now - 60 }
+            try await waitUntil("touched") { modified("locks/x.lock") >= now - 60 }
             var bytes = [UInt8](repeating: 0, count: 4_096)
             #expect(read(queue, &bytes, bytes.count) == -1 && errno == EAGAIN)
             await store.close()

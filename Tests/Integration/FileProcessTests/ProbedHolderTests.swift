@@ -28,14 +28,14 @@ import Testing
         let token = try await holder.granted("k")
         try await first.acquire("k", "x")
         let store = try room.store { $0.kernelReportsHangUp = false }
-        let deadline = LeaseClock.continuous.now.advanced(by: .seconds(60))
+        let deadline = LeaseClock.continuous.now.advanced(by: waitTimeout)
         let waiter = Task { try await store.acquire(try claim("x"), .until(deadline)) }
         // Not `status` from here on: it would remove dead entries itself.
-        try await eventually("both wait") { try await store.status(of: try LockName("x")).waiters.count == 2 }
+        try await waitUntil("both wait") { try await store.status(of: try LockName("x")).waiters.count == 2 }
         for process in [first, holder] {
             // Past the probes at the start of a watch, and the one check of a long wait.
             try await Task.sleep(for: .milliseconds(600))
-            try await eventually("only its own pipe is open") { try openPipes() == 1 }
+            try await waitUntil("only its own pipe is open") { try openPipes() == 1 }
             try await process.kill()
         }
         #expect(try #require(try await waiter.value.grant).token.rawValue > token)

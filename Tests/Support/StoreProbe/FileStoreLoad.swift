@@ -3,6 +3,9 @@ import SystemCLibrary
 
 /// File stores under load, for tests of what processes do to each other and what they leave behind.
 enum FileStoreLoad {
+    /// How often to count while threads end: for a minute, so that the test still waits for the result.
+    private static let mostCounts = 3_000
+
     /// A store that never makes up by its slow check for a message that it has missed.
     static func makeStore(_ directory: String) throws -> FileStore {
         var configuration = FileStoreConfiguration(directory: directory)
@@ -30,10 +33,15 @@ enum FileStoreLoad {
         // Whatever is made only once, such as the threads of the pool, and the descriptor of the timer thread.
         try await LeaseClock.continuous.sleep(for: .zero)
         try await contend(directory, name, 3)
-        let before = try await settledCounts()
+        var before = try await settledCounts()
+        for _ in 0..<mostCounts {
+            let previous = before
+            before = try await settledCounts()
+            if before.threads == 0, before == previous { break }
+        }
         try await contend(directory, name, count)
         var after = before
-        for _ in 0..<200 {
+        for _ in 0..<mostCounts {
             after = try await settledCounts()
             if after == before { break }
         }
