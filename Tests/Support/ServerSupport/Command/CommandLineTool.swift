@@ -70,7 +70,7 @@ struct CommandLineTool: Sendable {
     /// Waits until so many hold, or wait for, a name.
     func waitUntil(_ name: String, holders: Int? = nil, waiters: Int? = nil) async throws {
         let wanted = "\(holders?.description ?? "any") holders and \(waiters?.description ?? "any") waiters of \(name)"
-        try await TestSupport.waitUntil(wanted, within: .seconds(120)) {
+        try await TestSupport.waitUntil(wanted) {
             let status = try await status(name)
             let seen = (status.holders.count, status.waiters.count)
             if seen == (holders ?? seen.0, waiters ?? seen.1) { return true }

@@ -72,8 +72,8 @@ final class RunningProcess: Sendable {
     }
 
     /// Waits for its end.
-    func finished(within time: Duration = .seconds(60)) async throws -> Finished {
-        try await wait(for: "the end of \(process.arguments ?? [])", within: time) { !process.isRunning }
+    func finished() async throws -> Finished {
+        try await wait(for: "the end of \(process.arguments ?? [])") { !process.isRunning }
         for end in [input, inputReader] { try? end.close() }
         let died = process.terminationReason == .uncaughtSignal
         return Finished(
@@ -84,8 +84,8 @@ final class RunningProcess: Sendable {
         )
     }
 
-    private func wait(for what: String, within limit: Duration = .seconds(60), _ condition: () -> Bool) async throws {
-        try await waitUntil(what, within: limit, details: { "; there was \"\(output)\" and \"\(errors)\"" }) {
+    private func wait(for what: String, _ condition: () -> Bool) async throws {
+        try await waitUntil(what, details: { "; there was \"\(output)\" and \"\(errors)\"" }) {
             condition()
         }
     }

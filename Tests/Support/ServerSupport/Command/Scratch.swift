@@ -56,9 +56,12 @@ final class Scratch: Sendable {
     }
 }
 
-/// Waits until a condition holds, and returns whether it did in time.
-func eventually(within limit: Duration = .seconds(20), _ condition: () async -> Bool) async -> Bool {
-    (try? await waitUntil("a condition", within: limit) { await condition() }) != nil
+/// `waitTimeout`, for scripts and command lines.
+let waitTimeoutSeconds = waitTimeout.components.seconds
+
+/// Waits until a condition holds, and returns whether it did within `waitTimeout`.
+func eventually(_ condition: () async -> Bool) async -> Bool {
+    (try? await waitUntil("a condition") { await condition() }) != nil
 }
 
 /// The state of a process as the first letter that `ps` shows; empty if there is no such process.

@@ -32,7 +32,7 @@ struct TerminalSession {
     ///   - command: The program and its arguments.
     ///   - moves: What happens in the terminal.
     /// - Returns: How the program ended, and what the terminal has shown. The exit code is 255 if something expected
-    ///   has not appeared within 20 seconds.
+    ///   has not appeared within `waitTimeout`.
     /// - Throws: If there is no `sh`.
     static func run(_ command: [String], _ moves: [Move]) async throws -> ProgramResult {
         let script = try JSONSerialization.data(withJSONObject: ["command": command, "moves": moves.map(\.json)])
@@ -62,7 +62,7 @@ struct TerminalSession {
 
         def perform(kind, text):
             global position
-            deadline = time.monotonic() + 20
+            deadline = time.monotonic() + \#(waitTimeoutSeconds)
             if kind == "type":
                 os.write(terminal, text.encode())
             elif kind == "await":
@@ -81,7 +81,7 @@ struct TerminalSession {
         try:
             for kind, text in script["moves"]:
                 perform(kind, text)
-            while read(time.monotonic() + 20):
+            while read(time.monotonic() + \#(waitTimeoutSeconds)):
                 pass
             _, status = os.waitpid(child, 0)
             code = os.waitstatus_to_exitcode(status)

@@ -1,8 +1,19 @@
+import TestSupport
+
 extension TestedStore {
     /// Gives the body a command with an empty store of this kind.
     func with(_ client: ClientOptions = ClientOptions(), _ body: (CommandLineTool) async throws -> Void) async throws {
         guard self != .folder else { return try await body(CommandLineTool()) }
         try await withServer(.direct) { try await body($0.tool(client)) }
+    }
+
+    /// Runs a server that grants `longLease`. The shared ZooKeeper server may shorten such a session.
+    func withLongLeaseServer(_ needs: ServerNeeds, _ body: (any ServerUnderTest) async throws -> Void) async throws {
+        guard self == .zookeeper else { return try await withServer(needs, body) }
+        let milliseconds = Int(longLease.components.seconds) * 1_000
+        try await TestZooKeeperServer.with(.init(maxSessionTimeout: milliseconds)) { server in
+            try await body(ZooKeeperUnderTest(server: server))
+        }
     }
 }
 
