@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func `An order to terminate ends the whole group`() async throws {
-        async let exit = run(script(background: "sleep 60", after: "wait"))
+        async let exit = run(script(background: "sleep 900", after: "wait"))
         #expect(await eventually { scratch.contains("ready") })
         holder.yield(.terminate)
         #expect(try await exit == .signalled(SIGTERM))
@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func `An order to terminate ends a stopped child`() async throws {
-        async let exit = run("trap 'exit 9' TERM; echo $$ > \(scratch.path("pid")); kill -STOP $$; sleep 60")
+        async let exit = run("trap 'exit 9' TERM; echo $$ > \(scratch.path("pid")); kill -STOP $$; sleep 900")
         #expect(await eventually { scratch.state("pid") == "T" })
         holder.yield(.terminate)
         #expect(try await exit == .exited(9))
@@ -65,7 +65,7 @@ import Testing
     }
 
     @Test func `A child that ignores the order to end is killed`() async throws {
-        async let exit = run(script(before: "trap '' TERM;", background: "sleep 60", after: "wait"))
+        async let exit = run(script(before: "trap '' TERM;", background: "sleep 900", after: "wait"))
         #expect(await eventually { scratch.contains("ready") })
         holder.yield(.terminate)
         holder.yield(.kill)
@@ -83,7 +83,7 @@ import Testing
     }
 
     @Test func `Without an order background processes go on`() async throws {
-        let exit = try await run(script(background: "sleep 60", after: "exit 0"))
+        let exit = try await run(script(background: "sleep 900", after: "exit 0"))
         #expect(exit == .exited(0))
         let pid = try #require(scratch.number("background"))
         #expect(!isGone(pid))
@@ -91,7 +91,7 @@ import Testing
     }
 
     @Test func `Cancelling the task kills the group, and waits for its end`() async throws {
-        let script = script(before: "trap '' TERM;", background: "sleep 60", after: "wait")
+        let script = script(before: "trap '' TERM;", background: "sleep 900", after: "wait")
         let task = Task { try await run(script) }
         #expect(await eventually { scratch.contains("ready") })
         task.cancel()

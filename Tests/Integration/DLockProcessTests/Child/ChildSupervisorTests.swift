@@ -79,7 +79,7 @@ import Testing
     @Test(arguments: [SIGINT, SIGTERM, SIGHUP, SIGUSR1])
     func `Signals that came before the child are passed on`(signal: Int32) async throws {
         signals.deliver(signal)
-        #expect(try await supervise(["sleep", "60"], signals: signals) == .signalled(signal))
+        #expect(try await supervise(["sleep", "900"], signals: signals) == .signalled(signal))
         #expect(signals.poll() == nil)
     }
 

@@ -19,7 +19,6 @@ import Testing
 
     init() {
         worker(secondsForTerm: 0.2, ignoresTerm: false, named: "polite")
-        worker(secondsForTerm: 2, ignoresTerm: false, named: "slow")
         worker(secondsForTerm: 0, ignoresTerm: true, named: "stubborn")
     }
 
@@ -31,7 +30,7 @@ import Testing
             ? "signal.SIG_IGN" : "lambda *_: globals().__setitem__('end', time.monotonic() + \(secondsForTerm))"
         let program = """
             import signal, time
-            end = time.monotonic() + 30
+            end = time.monotonic() + 900
             for number in (signal.SIGTERM, signal.SIGINT): signal.signal(number, \(trap))
             log = open('\(scratch.path("log"))', 'a', buffering=1)
             while time.monotonic() < end:
@@ -48,7 +47,7 @@ import Testing
     private func round(_ worker: String, _ ending: Ending) async throws {
         try? FileManager.default.removeItem(atPath: scratch.path("log"))
         // A request to end has the same effect on `timeout` as its time limit.
-        let limit = ending == .timeout ? "exec timeout 60 " : "exec "
+        let limit = ending == .timeout ? "exec timeout 900 " : "exec "
         let run = "run --store \(tool.store) --kill-after 300ms --quiet name -- sh \(scratch.path(worker))"
         let command = "\(limit)\(CommandLineTool.path) \(run)"
         let first =
@@ -90,15 +89,16 @@ import Testing
 
     private static let rounds = sized(2, soak: 25)
 
-    @Test(arguments: [("never", ""), ("10s", ", or is killed 10 s after the command")])
+    @Test(arguments: [("never", ""), ("15m", ", or is killed 15 min after the command")])
     func `Members have as long as the user allows`(_ limit: String, _ end: String) async throws {
-        let job = ["run", "--kill-after", limit, "name", "--", "sh", scratch.path("slow")]
-        let first = try tool.start(job)
-        #expect(await eventually { scratch.contains("log") })
+        let script = "(trap '' TERM; echo up >&2; read line) | cat"
+        let first = try tool.start("run", "--kill-after", limit, "name", "--", "sh", "-c", script)
+        try await first.waitForErrors("up\n")
         first.signal(SIGTERM)
-        // The shell has ended by now; its pipeline has not.
+        try await first.waitForErrors("still runs")
         let second = try await tool.run("run", "--no-wait", "name", "--", "true")
         #expect(second.exitCode == 75)
+        first.send()
         let finished = try await first.finished()
         #expect(finished.exitCode == 143)
         let message = "the command was ended, but part of its process group still runs; the lock lasts until it ends"
@@ -122,7 +122,7 @@ import Testing
     }
 
     @Test func `Processes that a command leaves in the background on purpose run without the lock`() async throws {
-        let script = "sleep 30 & echo $! > \(scratch.path("background"))"
+        let script = "sleep 900 & echo $! > \(scratch.path("background"))"
         // Not `tool.run`: it ends when all who have got descriptors from it have ended.
         let run = [CommandLineTool.path, "run", "--store", tool.store, "name", "--", "sh", "-c", script]
         #expect(try await runProgram(run).exitCode == 0)

@@ -24,7 +24,8 @@ import Testing
 
     @Test(arguments: TestedStore.servers)
     func `After kill -9 the guard finds dlock by its path, and releases the lock`(_ store: TestedStore) async throws {
-        try await store.with(ClientOptions(lease: .seconds(60))) { tool in
+        try await store.withLongLeaseServer(.direct) { target in
+            let tool = try target.tool(ClientOptions(lease: longLease))
             // By a relative path, which has to be resolved.
             let folder = URL(fileURLWithPath: CommandLineTool.path).deletingLastPathComponent().path
             let script = "cd '\(folder)' && exec ./dlock run --ttl 10m name -- sh -c 'echo up; sleep 600'"
@@ -32,7 +33,7 @@ import Testing
             try await holder.waitForOutput("up")
             #expect(try !hasExecutableOpen(holder.processID))
             holder.signal(SIGKILL)
-            #expect(try await tool.run("run", "--wait", "25s", "name", "--", "echo", "ran").output == "ran\n")
+            #expect(try await tool.run("run", "name", "--", "echo", "ran").output == "ran\n")
         }
     }
 
@@ -44,7 +45,7 @@ import Testing
             try await tool.waitUntil("b", waiters: 1)
             #expect(try !hasExecutableOpen(waiter.processID))
             waiter.signal(SIGKILL)
-            #expect(try await tool.run("run", "--wait", "60s", "a", "--", "echo", "ran").output == "ran\n")
+            #expect(try await tool.run("run", "a", "--", "echo", "ran").output == "ran\n")
             try await holder.release()
         }
     }

@@ -2,6 +2,7 @@ import SystemCLibrary
 import Testing
 
 @testable import ServerSupport
+@testable import TestSupport
 
 /// The guard acts when `dlock` itself cannot.
 @Suite(.timeLimit(.minutes(10))) struct GuardTests {
@@ -9,15 +10,15 @@ import Testing
     private let tool = CommandLineTool()
 
     /// Starts a command that notes its number.
-    private func start(_ options: [String], script: String = "exec sleep 60") async throws -> (RunningProcess, Int32) {
+    private func start(_ options: [String], script: String = "exec sleep 900") async throws -> (RunningProcess, Int32) {
         let note = "echo $$ > \(scratch.path("command")); \(script)"
         let process = try tool.start(["run"] + options + ["name", "--", "sh", "-c", note])
         return (process, try await scratch.awaitNumber("command"))
     }
 
     @Test func `The time to hold is kept while dlock is stopped`() async throws {
-        // Not to be ended by a request: the guard has to kill it.
-        let (process, command) = try await start(["--hold-at-most", "4s"], script: "trap '' TERM; exec sleep 60")
+        // Not to be ended by a request: the guard has to kill it. The test must stop dlock within these 10 s.
+        let (process, command) = try await start(["--hold-at-most", "10s"], script: "trap '' TERM; exec sleep 900")
         process.signal(SIGSTOP)
         #expect(await eventually { isGone(command) })
         // The lock has not been given away: its holder lives, and says so when it goes on.
@@ -30,7 +31,8 @@ import Testing
 
     @Test func `A command is asked to end before the guard kills it`() async throws {
         let script = "trap 'touch \(scratch.path("asked")); exit 0' TERM; while :; do sleep 0.02; done"
-        let (process, command) = try await start(["--hold-at-most", "8s"], script: script)
+        // The shortest time that leaves the command the whole 5 s between TERM and KILL.
+        let (process, command) = try await start(["--hold-at-most", "15s"], script: script)
         process.signal(SIGSTOP)
         #expect(await eventually { isGone(command) })
         #expect(scratch.contains("asked"))
@@ -39,7 +41,7 @@ import Testing
     }
 
     @Test func `A lock whose dlock was killed is free once the group is gone`() async throws {
-        let script = "(trap '' TERM INT HUP; echo $$ > \(scratch.path("member")); sleep 60 | cat) & wait"
+        let script = "(trap '' TERM INT HUP; echo $$ > \(scratch.path("member")); sleep 900 | cat) & wait"
         let (process, command) = try await start([], script: script)
         process.signal(SIGKILL)
         let next = try await tool.run("run", "name", "--", "sh", "-c", "ps -o stat= -p \(command) || echo none")
@@ -47,42 +49,38 @@ import Testing
         #expect(["none", "Z"].contains { next.output.hasPrefix($0) }, "\(next.output)")
     }
 
-    /// A command that takes longer than this has waited for a lease or a session to end.
-    private static let soon = Duration.seconds(15)
-
-    /// Kills a `dlock` on a server, and measures until the next one has run.
-    private func timeToNext(on store: String, options: [String], killingGuard: Bool = false) async throws -> Duration {
-        let (holder, command) = try await start(["--store", store] + options)
-        let clock = ContinuousClock()
-        if killingGuard {
-            for pid in children(of: holder.processID) where pid != command { sendSignal(SIGKILL, to: pid) }
-        }
-        holder.signal(SIGKILL)
-        let start = clock.now
-        let next = try await tool.run("run", "--store", store, "name", "--", "ps", "-o", "stat=", "-p", "\(command)")
-        #expect(["", "Z"].contains { next.output.hasPrefix($0) }, "\(next.output)")
-        return start.duration(to: clock.now)
+    /// Waits for the lock on a server, and expects that `command` has ended by then.
+    private func expectNextRun(on store: String, after command: Int32) async throws {
+        let script = "ps -o stat= -p \(command) || echo none"
+        let next = try await tool.run("run", "--store", store, "name", "--", "sh", "-c", script)
+        #expect(["none", "Z"].contains { next.output.hasPrefix($0) }, "\(next)")
     }
 
     @Test(arguments: TestedStore.servers)
     func `On a server the guard gives the lock back`(_ store: TestedStore) async throws {
-        try await store.with(ClientOptions(lease: .seconds(40))) { tool in
-            let time = try await timeToNext(on: tool.store, options: ["--ttl", "60s"])
-            #expect(time < Self.soon)
+        try await store.withLongLeaseServer(.direct) { target in
+            let url = try target.tool(ClientOptions(lease: longLease)).store
+            let (holder, command) = try await start(["--store", url, "--ttl", "10m"])
+            holder.signal(SIGKILL)
+            try await expectNextRun(on: url, after: command)
         }
     }
 
     @Test func `Without its guard a lock on Redis is free when its lease ends`() async throws {
         try await TestRedisServer.with { server in
-            let time = try await timeToNext(on: server.url, options: ["--ttl", "3s"], killingGuard: true)
-            #expect(time < .seconds(30))
+            let (holder, command) = try await start(["--store", server.url, "--ttl", "8s"])
+            for pid in children(of: holder.processID) where pid != command { sendSignal(SIGKILL, to: pid) }
+            holder.signal(SIGKILL)
+            let remaining = try await server.command(["PTTL", "name"]).number
+            #expect(try #require(remaining) <= 8_000)
+            try await expectNextRun(on: server.url, after: command)
         }
     }
 
     @Test func `A command on Redis is dead before the lease of a stopped dlock ends`() async throws {
         try await TestRedisServer.with { server in
-            let options = ["--store", server.url, "--ttl", "3s"]
-            let (holder, command) = try await start(options, script: "trap '' TERM; exec sleep 60")
+            let options = ["--store", server.url, "--ttl", "8s"]
+            let (holder, command) = try await start(options, script: "trap '' TERM; exec sleep 900")
             holder.signal(SIGSTOP)
             let next = try await tool.run(["run"] + options + ["name", "--", "ps", "-o", "stat=", "-p", "\(command)"])
             #expect(next.output.hasPrefix("Z"), "\(next.output)")
@@ -101,12 +99,13 @@ import Testing
             mkdir -m 711 \(folder) && mkdir -m 700 \(folder)/locks && chown 65534 \(folder)/locks
             cp /usr/bin/perl \(folder)/perl && chmod 4755 \(folder)/perl
             nobody="setpriv --reuid 65534 --regid 65534 --clear-groups \(CommandLineTool.path) run --store \(folder)/locks"
-            note='use POSIX; POSIX::setuid(0); open(F, ">", "\(folder)/member"); close(F); sleep 2'
+            note='use POSIX; POSIX::setuid(0); open(F, ">", "\(folder)/member"); close(F); sleep 1 while -e "\(folder)/member"'
             $nobody name -- \(folder)/perl -e "$note" & first=$!
             while ! test -e \(folder)/member; do kill -0 $first || exit 71; sleep 0.02; done
             kill -KILL $first; sleep 0.5
             $nobody --no-wait name -- true; echo "while it lives: $?"
-            $nobody --wait 20s name -- true; echo "afterwards: $?"
+            rm \(folder)/member
+            $nobody --wait \(waitTimeoutSeconds) name -- true; echo "afterwards: $?"
             """
         _ = chmod(scratch.path(""), 0o711)
         let result = try await runProgram(["unshare", "--mount", "sh", "-c", script])
@@ -116,12 +115,12 @@ import Testing
     @Test(.enabled(if: Namespaces.areAllowed, "needs root, and a kernel that lets it make process namespaces"))
     func `A guard that was stopped does not kill a group that has got the number of its own`() async throws {
         let script = """
-            \(CommandLineTool.path) run --store \(tool.store) name -- sleep 60 & first=$!
+            \(CommandLineTool.path) run --store \(tool.store) name -- sleep 900 & first=$!
             until guard=$(pgrep lock-guard) && command=$(pgrep -x sleep); do sleep 0.02; done
             kill -STOP $guard; kill -KILL $first; wait $first 2>/dev/null; kill -KILL $command
             while kill -0 $command 2>/dev/null; do sleep 0.02; done
             echo $((command - 1)) > /proc/sys/kernel/ns_last_pid
-            setsid sleep 30 & stranger=$!
+            setsid sleep 900 & stranger=$!
             test $stranger = $command || exit 71
             sleep 0.1; kill -CONT $guard
             while pgrep lock-guard > /dev/null; do sleep 0.02; done

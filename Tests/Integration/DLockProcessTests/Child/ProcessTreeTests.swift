@@ -47,6 +47,8 @@ import Testing
         }
 
         /// A little less than the time from TERM to KILL; `nil` if KILL would not end the run.
+        ///
+        /// A bound on real time: the work must clean up before a real lease ends.
         var grace: Duration? {
             switch self {
             case .forwardedTerm, .replaceable, .stoppedDLock: nil
@@ -71,7 +73,7 @@ import Testing
 
     private static let work = """
         exec >&2
-        sleep 120 &
+        sleep 300 &
         trap 'trap "" TERM; \(noting("asked")); sleep 0.5; echo cleaned; exit' TERM
         echo work=$$
         wait
@@ -143,12 +145,12 @@ import Testing
         case .stoppedDLock: sendSignal(SIGSTOP, to: run.dlock)
         case .failingRenewals, .holdAtMost: break
         }
-        try await waitUntil("TERM", within: .seconds(60)) { run.process.errors.contains("asked") || isGone(run.work) }
+        try await waitUntil("TERM") { run.process.errors.contains("asked") || isGone(run.work) }
         if column == .stoppedDLock {
             try await waitUntil("the end of the work") { isGone(run.work) }
             sendSignal(SIGCONT, to: run.dlock)
         }
-        try await waitUntil("the release", within: .seconds(30)) {
+        try await waitUntil("the release") {
             try await Task.sleep(for: .milliseconds(100))
             return try await locks.status(of: run.name).holders.allSatisfy { $0.holder.processID != run.dlock }
         }

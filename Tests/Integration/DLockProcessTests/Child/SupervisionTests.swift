@@ -34,7 +34,7 @@ import Testing
         #expect(result.exitCode == 128 + SIGKILL)
         let processes = [scratch.number("child"), scratch.number("descendant"), guardian].compactMap { $0 }
         #expect(processes.count == 3)
-        #expect(await eventually(within: .seconds(30)) { areGone(processes) })
+        #expect(await eventually { areGone(processes) })
     }
 
     @Test func `No process remains when the child has ended`() async throws {

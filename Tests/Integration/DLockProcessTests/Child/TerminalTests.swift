@@ -39,7 +39,7 @@ import Testing
     }
 
     @Test func `Ctrl-C kills the child, and the program dies of the same signal`() async throws {
-        let command = ["sh", "-c", "echo ready; exec sleep 60"]
+        let command = ["sh", "-c", "echo ready; exec sleep 900"]
         try await run(command, [.expect("ready"), .type(Self.controlC)], endsWith: 130)
     }
 
@@ -50,7 +50,7 @@ import Testing
 
     @Test func `Ctrl-C breaks the loop of a shell`() async throws {
         try await shell([
-            .type("for i in 1 2 3; do S sh -c 'echo re\"\"ady; exec sleep 60'; done\n"),
+            .type("for i in 1 2 3; do S sh -c 'echo re\"\"ady; exec sleep 900'; done\n"),
             .expect("ready"), .type(Self.controlC), .expect("P> "),
             .type("echo rc=$?\n"), .expect("rc=130"),
         ])
@@ -94,7 +94,7 @@ import Testing
 
     @Test func `A script and the child in it both get Ctrl-C`() async throws {
         let shown = try await shell([
-            .type("(S sh -c 'echo re\"\"ady; exec sleep 60'; echo aft\"\"er)\n"),
+            .type("(S sh -c 'echo re\"\"ady; exec sleep 900'; echo aft\"\"er)\n"),
             .expect("ready"), .type(Self.controlC), .expect("P> "),
         ])
         #expect(!shown.contains("after"))

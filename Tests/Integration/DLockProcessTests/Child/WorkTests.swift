@@ -15,7 +15,7 @@ import Testing
         "timeout": "timeout 300 sh -c 'NOTE timeout' &",
         "session": "setsid -w sh -c 'NOTE session' &",
         "job": "bash -c 'set -m; sh -c \"NOTE job\" & wait' &",
-        "deep": "timeout 300 sh -c 'timeout 200 sh -c \"NOTE deep\"; true' &",
+        "deep": "timeout 300 sh -c 'timeout 300 sh -c \"NOTE deep\"; true' &",
         "stubborn": "timeout 300 sh -c 'trap \"\" TERM; NOTE stubborn' &",
         "a": "echo a b | xargs -n 1 -P 2 sh -c 'NOTE $0' &",
         "b": "",
@@ -108,10 +108,10 @@ import Testing
         try await expectLeftAlone()
     }
 
-    /// Starts others all the time, most of them in sessions of their own, and ends after some seconds at the latest.
+    /// Starts others all the time, most of them in sessions of their own, and ends after five minutes at the latest.
     private static let forker = """
         import random, subprocess, sys, time
-        depth, children, end = int(sys.argv[2]), [], time.monotonic() + 15
+        depth, children, end = int(sys.argv[2]), [], time.monotonic() + 300
         while time.monotonic() < end:
             if depth < 2 and len(children) < 4:
                 command = ["python3", sys.argv[0], sys.argv[1], str(depth + 1)]
@@ -209,7 +209,7 @@ import Testing
         #expect(await eventually { isGone(command) })
         #expect(try await tool.run("run", "--no-wait", "outer", "--", "true").exitCode == 75)
         sendSignal(SIGCONT, to: guardian)
-        #expect(try await tool.run("run", "--wait", "30s", "outer", "--", "true").exitCode == 0)
+        #expect(try await tool.run("run", "outer", "--", "true").exitCode == 0)
     }
 
     @Test(arguments: [true, false])

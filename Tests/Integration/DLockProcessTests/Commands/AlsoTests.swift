@@ -41,13 +41,14 @@ import Testing
     }
 
     @Test func `The order of the names does not matter`() async throws {
-        let loop = "i=0; while [ $i -lt 30 ]; do dlock run -w 60 --also $1 $0 -- true || exit; i=$((i + 1)); done"
+        let loop =
+            "i=0; while [ $i -lt 30 ]; do dlock run -w \(waitTimeoutSeconds) --also $1 $0 -- true || exit; i=$((i + 1)); done"
         let script = "sh -c '\(loop)' a b & one=$!; sh -c '\(loop)' b a && wait $one"
         #expect(try await tool.shell(script).exitCode == 0)
     }
 
     @Test func `The loss of one lock ends the command, and frees the other`() async throws {
-        let holder = try tool.start("run", "--also", "b", "a", "--", "sleep", "60")
+        let holder = try tool.start("run", "--also", "b", "a", "--", "sleep", "900")
         try await tool.waitUntil("b", holders: 1)
         #expect(try await tool.run("release", "--force", "b").exitCode == 0)
         let finished = try await holder.finished()
@@ -58,12 +59,12 @@ import Testing
 
     @Test func `If dlock is killed, a server gives all locks to the next ones`() async throws {
         try await TestedStore.redis.with { tool in
-            let command = ["sh", "-c", "echo up; sleep 60"]
+            let command = ["sh", "-c", "echo up; sleep 900"]
             let holder = try tool.start(["run", "--ttl", "10m", "--also", "b", "a", "--"] + command)
             try await holder.waitForOutput("up")
             kill(holder.processID, SIGKILL)
             for name in ["a", "b"] {
-                #expect(try await tool.run("run", "--wait", "60s", name, "--", "echo", "ran").output == "ran\n")
+                #expect(try await tool.run("run", name, "--", "echo", "ran").output == "ran\n")
             }
         }
     }
@@ -74,13 +75,13 @@ import Testing
             let waiter = try tool.start("run", "--ttl", "10m", "--also", "a", "b", "--", "true")
             try await tool.waitUntil("b", waiters: 1)
             waiter.signal(SIGKILL)
-            #expect(try await tool.run("run", "--wait", "60s", "a", "--", "echo", "ran").output == "ran\n")
+            #expect(try await tool.run("run", "a", "--", "echo", "ran").output == "ran\n")
             try await holder.release()
         }
     }
 
     @Test func `Several names are released together, each with its owner`() async throws {
-        let holders = try ["a", "b"].map { try tool.start("run", $0, "--", "sleep", "60") }
+        let holders = try ["a", "b"].map { try tool.start("run", $0, "--", "sleep", "900") }
         var owners: [String] = []
         for name in ["a", "b"] {
             try await tool.waitUntil(name, holders: 1)

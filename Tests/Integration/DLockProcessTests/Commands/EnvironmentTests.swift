@@ -80,7 +80,7 @@ import Testing
     }
 
     @Test func `Under timeout the command ends with the lock`() async throws {
-        let finished = try await tool.shell("timeout 1 dlock run x -- sleep 60; echo $?; dlock run -n x -- echo free")
+        let finished = try await tool.shell("timeout 1 dlock run x -- sleep 900; echo $?; dlock run -n x -- echo free")
         #expect(finished.output == "124\nfree\n")
     }
 
@@ -99,12 +99,11 @@ import Testing
 
     @Test func `In a window of tmux, Ctrl-C and the end of the window end the command and free the lock`() async throws
     {
-        // Each loop looks for a minute at the most.
         let script = """
             folder=$(mktemp -d); cd "$folder"; export TMUX_TMPDIR=$folder
             trap 'tmux kill-server 2>/dev/null; rm -rf "$folder"' EXIT
-            until_true() { for i in $(seq 600); do eval "$1" && return; sleep 0.1; done; echo "never: $1"; }
-            window() { tmux -f /dev/null new-session -d "trap : INT; dlock run -q x -- sh -c 'echo > begun; exec sleep 60'; echo \\$? > code"; }
+            until_true() { for i in $(seq \(waitTimeoutSeconds * 10)); do eval "$1" && return; sleep 0.1; done; echo "never: $1"; }
+            window() { tmux -f /dev/null new-session -d "trap : INT; dlock run -q x -- sh -c 'echo > begun; exec sleep 900'; echo \\$? > code"; }
             window; until_true 'test -e begun'
             dlock run -n x true 2>/dev/null; echo $?
             tmux send-keys C-c; until_true 'test -s code'; cat code

@@ -72,7 +72,7 @@ import Testing
     }
 
     @Test func `The exit code is 80 for a lost lock, and the whole process group is ended`() async throws {
-        let holder = try tool.start("run", "x", "--", "sh", "-c", "trap '' TERM; echo up; sleep 60 & wait; sleep 60")
+        let holder = try tool.start("run", "x", "--", "sh", "-c", "trap '' TERM; echo up; sleep 900 & wait; sleep 900")
         try await holder.waitForOutput("up")
         let release = try await tool.run("release", "--force", "x")
         #expect(release.output.contains("pid \(holder.processID)"))

@@ -82,18 +82,20 @@ import Testing
     @Test func `Commands that wait for each other report it`() async throws {
         let folder = tool.scratch.path("")
         // Waits until the other one holds its lock, too.
-        let nested = "touch $0/$1; until [ -e $0/$2 ]; do sleep 0.01; done; dlock run --wait 5s $3 -- true"
-        func nest(_ outer: String, _ other: String, _ inner: String, _ options: String = "") async throws -> String {
+        let nested = "touch $0/$1; until [ -e $0/$2 ]; do sleep 0.01; done; dlock run $3 -- true"
+        func nest(_ outer: String, _ other: String, _ inner: String, _ options: String = "") throws -> RunningProcess {
             let command = "dlock run \(options) \(outer) -- sh -c '\(nested)' \(folder) \(outer) \(other) \(inner)"
-            return try await tool.shell(command).errors
+            return try tool.startShell("exec \(command)")
         }
-        async let first = nest("a", "b", "b")
-        async let second = nest("b", "a", "a")
-        async let withSeveral = nest("d", "c", "c", "--also e")
-        async let withOne = nest("c", "d", "e")
+        let first = try nest("a", "b", "b")
+        let second = try nest("b", "a", "a")
+        let withSeveral = try nest("d", "c", "c", "--also e")
+        let withOne = try nest("c", "d", "e")
         let text = "dlock: a deadlock: this dlock waits for"
-        for errors in try await [first, second] { #expect(errors.contains(text), "\(errors)") }
+        for run in [first, second] { try await run.waitForErrors(text) }
         // The lock that is wanted comes from --also: one of the two notices it.
-        #expect(try await (withSeveral + withOne).contains(text))
+        try await waitUntil("the report of a deadlock") { (withSeveral.errors + withOne.errors).contains(text) }
+        for run in [first, withSeveral] { run.signal(SIGTERM) }
+        for run in [first, second, withSeveral, withOne] { _ = try await run.finished() }
     }
 }

@@ -81,7 +81,7 @@ import Testing
                     running.remove(process)
 
         number = done = 0
-        deadline = time.monotonic() + 60 + kills * 3
+        deadline = time.monotonic() + \#(waitTimeoutSeconds) + kills * 3
         while done < kills and time.monotonic() < deadline:
             reap()
             while len(running) < 20:
@@ -105,7 +105,7 @@ import Testing
                 pass
             done += 1
 
-        end = time.monotonic() + 120
+        end = time.monotonic() + \#(waitTimeoutSeconds)
         while running and time.monotonic() < end:
             reap()
             time.sleep(0.02)
@@ -132,7 +132,7 @@ import Testing
                 if conflict(who[early], who[late]) and tokens[early] >= tokens[late]:
                     faults.append(f"the token of {late} is not larger than that of {early}")
         # What the killed have left goes by itself, at the latest with their leases.
-        end = time.monotonic() + 30
+        end = time.monotonic() + \#(waitTimeoutSeconds)
         while time.monotonic() < end:
             left = json.loads(subprocess.run([dlock, "list", "--json", "--store", store], capture_output=True).stdout or "null")
             if left == []:

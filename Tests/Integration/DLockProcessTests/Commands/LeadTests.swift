@@ -6,7 +6,7 @@ import Testing
 
 /// `dlock lead`: a command on the leader.
 @Suite(.timeLimit(.minutes(10))) struct LeadTests {
-    private static let announcing = ["--", "sh", "-c", "echo leads $DLOCK_TOKEN; exec sleep 60"]
+    private static let announcing = ["--", "sh", "-c", "echo leads $DLOCK_TOKEN; exec sleep 900"]
     private let tool = CommandLineTool()
 
     @Test func `The next candidate leads when the leader gets a signal to end`() async throws {
@@ -51,8 +51,7 @@ import Testing
         #expect(finished.exitCode == 4)
         let left = try #require(Int32(finished.output.trimmingCharacters(in: .newlines)))
         // It stays in the list of processes until it has been reaped.
-        for _ in 0..<1_000 where kill(left, 0) == 0 { try await Task.sleep(for: .milliseconds(10)) }
-        #expect(kill(left, 0) == -1)
+        try await waitUntil("the end of the background process") { kill(left, 0) == -1 }
     }
 
     @Test func `With never, a loss ends it`() async throws {

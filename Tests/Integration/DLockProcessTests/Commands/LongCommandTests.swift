@@ -17,15 +17,18 @@ import Testing
 
     /// Goal: 50 ms, in a release build; with quadratic time it was six seconds and more.
     @Test func `16,000 arguments take hardly longer than none`() async throws {
-        var best = Duration.seconds(60)
-        for _ in 0..<10 where best > .seconds(2) {
-            let start = ContinuousClock.now
-            #expect(try await tool.shell("dlock run x -- true").exitCode == 0)
-            let without = start.duration(to: .now)
-            #expect(try await tool.shell("dlock run x -- true $(seq 16000)").exitCode == 0)
-            best = min(best, start.duration(to: .now) - without - without)
-        }
-        #expect(best < .seconds(2))
+        let without = try await processorSeconds(of: "dlock run x -- true")
+        let withMany = try await processorSeconds(of: "dlock run x -- true $(seq 16000)")
+        #expect(withMany - without < 2)
+    }
+
+    /// The user and system time of a command, which do not include its wait for a core.
+    private func processorSeconds(of command: String) async throws -> Double {
+        let environment = ["TIMEFORMAT": "%U %S", "LC_ALL": "C"]
+        let finished = try await tool.shell("bash -c 'time \(command)'", environment: environment)
+        let times = finished.errors.split(whereSeparator: \.isWhitespace).compactMap { Double($0) }
+        try #require(finished.exitCode == 0 && times.count == 2, "\(finished)")
+        return times[0] + times[1]
     }
 
     @Test func `Ten thousand variables`() async throws {
@@ -47,10 +50,10 @@ import Testing
     @Test(arguments: [SIGTERM, SIGINT])
     func `A signal ends it whatever it is doing`(_ signal: Int32) async throws {
         for delay in [0, 5, 10, 20, 50, 100] {
-            let process = try tool.start(["run", "x", "--", "sleep", "60"] + (0..<20_000).map(String.init))
+            let process = try tool.start(["run", "x", "--", "sleep", "900"] + (0..<20_000).map(String.init))
             try await Task.sleep(for: .milliseconds(delay))
             process.signal(signal)
-            #expect(try await process.finished(within: .seconds(20)).exitCode != 0)
+            #expect(try await process.finished().exitCode != 0)
         }
     }
 
@@ -60,7 +63,8 @@ import Testing
     }
 
     @Test func `Too many arguments of another command are refused at once`() async throws {
-        let finished = try await tool.shell("dlock status $(seq 100000)")
+        // Parsing them would take minutes of processor time.
+        let finished = try await tool.shell("ulimit -t 30; dlock status $(seq 100000)")
         #expect(finished.exitCode == 64)
         #expect(finished.errors.hasPrefix("dlock: "))
     }

@@ -30,7 +30,7 @@ import Testing
     }
 
     @Test func `A forced release names the holder, and the next waiter goes on`() async throws {
-        let holder = try tool.start("run", "x", "--", "sleep", "60")
+        let holder = try tool.start("run", "x", "--", "sleep", "900")
         try await tool.waitUntil("x", holders: 1)
         let waiter = try tool.start("run", "x", "--", "echo", "mine")
         try await tool.waitUntil("x", waiters: 1)
@@ -96,7 +96,7 @@ import Testing
 
     @Test(arguments: [SIGINT, SIGTERM])
     func `Every command ends with a signal`(_ signal: Int32) async throws {
-        let bench = try tool.start("bench", "--scenario", "cycle", "--duration", "60s")
+        let bench = try tool.start("bench", "--scenario", "cycle", "--duration", "15m")
         try await Task.sleep(for: .milliseconds(300))
         bench.signal(signal)
         let finished = try await bench.finished()

@@ -66,7 +66,7 @@ import Testing
     }
 
     @Test func `An interrupted run is no success for those who wait for its end`() async throws {
-        let first = try tool.start("run", "--slot", "v42", "db", "--", "sh", "-c", "echo up; exec sleep 60")
+        let first = try tool.start("run", "--slot", "v42", "db", "--", "sh", "-c", "echo up; exec sleep 900")
         try await first.waitForOutput("up")
         first.signal(SIGKILL)
         _ = try await first.finished()
@@ -173,7 +173,7 @@ import Testing
     @Test func `On Redis, too, the slot is marked before the command begins, and outlives a killed dlock`() async throws
     {
         try await TestedStore.redis.with { tool in
-            let run = try tool.start("run", "--once-per", "1000d", "nightly", "--", "sh", "-c", "echo up; sleep 60")
+            let run = try tool.start("run", "--once-per", "1000d", "nightly", "--", "sh", "-c", "echo up; sleep 900")
             try await run.waitForOutput("up")
             run.signal(SIGKILL)
             _ = try await run.finished()

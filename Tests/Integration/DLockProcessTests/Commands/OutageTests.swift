@@ -8,15 +8,15 @@ import Testing
 /// What the commands do while the store is away, or refuses.
 @Suite(.timeLimit(.minutes(10))) struct OutageTests {
     /// Gives the body a command that reaches the store directly, and one that passes a proxy. Leases and sessions
-    /// last for at least 40 s.
+    /// outlast every wait.
     private func with(
         _ store: TestedStore,
         _ body: (_ direct: CommandLineTool, _ proxied: CommandLineTool, any Network) async throws -> Void
     ) async throws {
-        try await store.withServer { target in
+        try await store.withLongLeaseServer(ServerNeeds()) { target in
             try await FaultProxy<ProxiedBytes>.with(ports: [target.port]) { proxy in
-                let direct = try target.tool(ClientOptions(lease: .seconds(40)))
-                let proxied = try target.tool(ClientOptions(hosts: proxy.address, lease: .seconds(40)))
+                let direct = try target.tool(ClientOptions(lease: longLease))
+                let proxied = try target.tool(ClientOptions(hosts: proxy.address, lease: longLease))
                 try await body(direct, proxied, proxy)
             }
         }
@@ -61,8 +61,7 @@ import Testing
             let job = try await proxied.hold("x", "--ttl", "5m")
             proxy.beginOutage()
             job.signal(SIGKILL)
-            // Less than the lease and the session.
-            let waiter = try proxied.start("wait", "--wait", "30s", "x")
+            let waiter = try proxied.start("wait", "--wait", "\(waitTimeoutSeconds)", "x")
             try await waiter.waitForErrors("waiting for the store: ")
             // The guard has no output. If it is slower than this, the test proves less.
             try await Task.sleep(for: .seconds(1))
@@ -105,7 +104,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [("-del", "5m", 0 as Int32), ("-pexpire", "4s", 80)])
+    @Test(arguments: [("-del", "5m", 0 as Int32), ("-pexpire", "10s", 80)])
     func `A refused release or renewal is reported with the reason of the server`(
         _ rule: String,
         _ ttl: String,

@@ -42,7 +42,7 @@ import Testing
             runs[1].signal(SIGKILL)
             try await runs[3].waitForOutput("gpu 1 ")
             for run in [runs[0], runs[3], next] { try await run.release() }
-            try await waitUntil("an empty list", within: .seconds(60)) { try await tool.run("list").output == "" }
+            try await waitUntil("an empty list") { try await tool.run("list").output == "" }
         }
     }
 
@@ -60,7 +60,7 @@ import Testing
             #expect(try await tool.run("status", "gpu").output.contains(", wants 2 of 0,1, 1 ahead\n"))
             let owner = try #require(try await tool.status("gpu").waiters[1].owner)
             // Again if it is stopped in the middle of reading a lock file.
-            try await waitUntil("a pause", within: .seconds(120)) {
+            try await waitUntil("a pause") {
                 runs[2].signal(SIGSTOP)
                 guard processState(runs[2].processID) == "T" else { return false }
                 if try await tool.run("status", "gpu").exitCode == 0 { return true }

@@ -32,7 +32,7 @@ import Testing
             #expect(busy.output == "")
             #expect(busy.errors.contains("another program's lock"))
             // The time to connect counts, too.
-            let late = try await dlock.run("run", "--wait", "2s", "x", "--", "echo", "ran")
+            let late = try await dlock.run("run", "--wait", "5s", "x", "--", "echo", "ran")
             #expect(late.exitCode == 75)
             #expect(late.output == "")
             let waiter = try dlock.start("run", "x", "--", "echo", "mine")
@@ -51,7 +51,17 @@ import Testing
         try await with { server, dlock in
             try await TestRedisServer.with { other in
                 let url = "\(server.url),\(other.url.dropFirst("redis://".count))"
-                let refused = try await dlock.run("run", "--store", url, "--wait", "30s", "x", "--", "echo", "ran")
+                let refused = try await dlock.run(
+                    "run",
+                    "--store",
+                    url,
+                    "--wait",
+                    "\(waitTimeoutSeconds)",
+                    "x",
+                    "--",
+                    "echo",
+                    "ran"
+                )
                 #expect(refused.exitCode == 64)
                 #expect(refused.output == "")
                 #expect(refused.errors.hasPrefix("dlock: "))
@@ -63,7 +73,7 @@ import Testing
 
     @Test func `The exit code is 80 if another program replaces the key, which is left alone`() async throws {
         try await with { server, dlock in
-            let holder = try dlock.start("run", "x", "--", "sh", "-c", "echo up; sleep 60")
+            let holder = try dlock.start("run", "x", "--", "sh", "-c", "echo up; sleep 900")
             try await holder.waitForOutput("up")
             try await server.command(["SET", "x", "token"])
             #expect(try await holder.finished().exitCode == 80)

@@ -28,7 +28,7 @@ import Testing
     }
 
     @Test func `Only from the holder that was seen, by its token`() async throws {
-        let holder = try tool.start("run", "x", "--", "sleep", "60")
+        let holder = try tool.start("run", "x", "--", "sleep", "900")
         try await tool.waitUntil("x", holders: 1)
         let token = try #require(try await tool.status("x").holders.first?.token)
         let another = try await tool.run("release", "--force", "--token", "\(token - 1)", "x")
@@ -44,7 +44,7 @@ import Testing
     }
 
     @Test func `Only from the holder that was seen, by its owner`() async throws {
-        let holder = try tool.start("run", "x", "--", "sleep", "60")
+        let holder = try tool.start("run", "x", "--", "sleep", "900")
         try await tool.waitUntil("x", holders: 1)
         let owner = try #require(try await tool.status("x").holders.first?.owner)
         let other = String(repeating: "0", count: 32)

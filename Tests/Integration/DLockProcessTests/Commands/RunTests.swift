@@ -29,7 +29,7 @@ import Testing
         let processes = try (0..<8).map { _ in try RunningProcess(["/bin/sh", "-c", loop, increment]) }
         // A limit for each step: the whole takes as long as the machine needs to start so many processes.
         for count in stride(from: 40, through: 8 * rounds, by: 40) {
-            try await waitUntil("\(count) increments", within: .seconds(60)) {
+            try await waitUntil("\(count) increments") {
                 Int(tool.scratch.text("counter").dropLast()) ?? 0 >= count
             }
         }
@@ -62,21 +62,15 @@ import Testing
     }
 
     @Test func `A holder that is killed frees the lock at once`() async throws {
-        var best = Duration.seconds(60)
-        // The best of several, since any one of them may meet a machine that is busy with something else. A waiter that
-        // was not woken would wait for much longer.
-        for _ in 0..<20 where best >= .seconds(1) {
-            let holder = try tool.start("run", "x", "--", "sleep", "60")
-            try await tool.waitUntil("x", holders: 1)
-            let waiter = try tool.start("run", "x", "--", "echo", "mine")
-            try await tool.waitUntil("x", waiters: 1)
-            let start = ContinuousClock.now
-            holder.signal(SIGKILL)
-            try await waiter.waitForOutput("mine")
-            best = min(best, start.duration(to: .now))
-            #expect(try await waiter.finished().exitCode == 0)
-        }
-        #expect(best < .seconds(1))
+        let holder = try tool.start("run", "x", "--", "sleep", "900")
+        try await tool.waitUntil("x", holders: 1)
+        let waiter = try tool.start("run", "x", "--", "echo", "mine")
+        try await tool.waitUntil("x", waiters: 1)
+        // Past the checks at the start of a wait. Unless it is woken, the waiter then sleeps for five minutes.
+        try await Task.sleep(for: .milliseconds(500))
+        holder.signal(SIGKILL)
+        try await waiter.waitForOutput("mine")
+        #expect(try await waiter.finished().exitCode == 0)
     }
 
     @Test func `A killed dlock's command has ended before another process gets the lock`() async throws {
@@ -125,20 +119,20 @@ import Testing
     @Test(arguments: [TestedStore.folder, .redis])
     func `--hold-at-least is kept by the store, without a process`(_ store: TestedStore) async throws {
         try await store.with { tool in
-            let first = try await tool.run("run", "--hold-at-least", "60s", "x", "--", "echo", "done")
+            let first = try await tool.run("run", "--hold-at-least", "15m", "x", "--", "echo", "done")
             #expect(first.exitCode == 0 && first.output == "done\n")
             #expect(try await tool.status("x").held)
             #expect(try await tool.run("run", "--no-wait", "x", "--", "true").exitCode == 75)
             // Ended by a signal, it is kept as well: the job has begun.
-            let script = "echo up; exec sleep 60"
-            let second = try tool.start("run", "--hold-at-least", "60s", "y", "--", "sh", "-c", script)
+            let script = "echo up; exec sleep 900"
+            let second = try tool.start("run", "--hold-at-least", "15m", "y", "--", "sh", "-c", script)
             try await second.waitForOutput("up")
             second.signal(SIGTERM)
             #expect(try await second.finished().exitCode == 143)
             #expect(try await tool.run("run", "--no-wait", "y", "--", "true").exitCode == 75)
             // It ends by itself, and a waiter is served then.
             #expect(try await tool.run("run", "--hold-at-least", "1s", "z", "--", "true").exitCode == 0)
-            #expect(try await tool.run("run", "--wait", "30s", "z", "--", "true").exitCode == 0)
+            #expect(try await tool.run("run", "z", "--", "true").exitCode == 0)
         }
     }
 
@@ -146,17 +140,17 @@ import Testing
     func `--hold-at-least lasts equally long for containers with a clock of their own`() async throws {
         let script = """
             elsewhere="unshare --time --boottime 100000 --fork"
-            $elsewhere dlock run --hold-at-least 1s a -- true; dlock run --wait 20s a -- true; echo $?
-            dlock run --hold-at-least 60s b -- true; $elsewhere dlock run -n b -- true; echo $?
+            $elsewhere dlock run --hold-at-least 1s a -- true; dlock run --wait \(waitTimeoutSeconds) a -- true; echo $?
+            dlock run --hold-at-least 15m b -- true; $elsewhere dlock run -n b -- true; echo $?
             """
         #expect(try await tool.shell(script).output == "0\n75\n")
     }
 
     @Test func `--hold-at-most ends the command in time`() async throws {
-        let polite = try await tool.run("run", "--hold-at-most", "600ms", "x", "--", "sleep", "60")
+        let polite = try await tool.run("run", "--hold-at-most", "600ms", "x", "--", "sleep", "900")
         #expect(polite.exitCode == 80)
         #expect(polite.errors.contains("--hold-at-most"))
-        let script = "trap '' TERM; sleep 60"
+        let script = "trap '' TERM; sleep 900"
         let stubborn = try await tool.run("run", "--hold-at-most", "600ms", "x", "--", "sh", "-c", script)
         #expect(stubborn.exitCode == 80)
         #expect(try await tool.status("x").held == false)

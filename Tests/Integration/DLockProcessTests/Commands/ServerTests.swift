@@ -84,7 +84,7 @@ import Testing
     func `The exit code is 80 if another program deletes the lock under a command`(_ store: TestedStore) async throws {
         try await store.withServer { target in
             let tool = try target.tool()
-            let script = "trap 'echo asked; exit 1' TERM; echo up; sleep 60 & wait"
+            let script = "trap 'echo asked; exit 1' TERM; echo up; sleep 900 & wait"
             // PostgreSQL does not report it, so the next renewal has to.
             let lease = store == .postgres ? ["--ttl", "9s"] : []
             let holder = try tool.start(["run"] + lease + ["x", "--", "sh", "-c", script])

@@ -42,20 +42,20 @@ import Testing
     /// systemd does that when the first process of a service was killed.
     @Test func `A killed dlock gives its lock back, though all other processes were asked to end`() async throws {
         try await TestedStore.redis.with { tool in
-            let service = try tool.start("run", "x", "--", "sh", "-c", "trap '' TERM; echo up; exec sleep 300")
+            let script = "trap '' TERM; echo up; exec sleep 300"
+            let service = try tool.start("run", "--ttl", "10m", "x", "--", "sh", "-c", script)
             try await service.waitForOutput("up\n")
             let others = children(of: service.processID)
             #expect(others.count == 2)
             for pid in others { sendSignal(SIGTERM, to: pid) }
             service.signal(SIGKILL)
-            // Well before its lease of 30 s ends.
-            #expect(try await tool.run("run", "--wait", "15s", "x", "--", "true").exitCode == 0)
+            #expect(try await tool.run("run", "x", "--", "true").exitCode == 0)
         }
     }
 
     @Test func `A reload on all machines leaves the candidates where they are`() async throws {
         // In sessions of their own, without a terminal; they end even if this test fails.
-        let lead = "timeout 100 dlock lead --restart always e -- sh -c 'echo leads; exec sleep 300'"
+        let lead = "timeout 600 dlock lead --restart always e -- sh -c 'echo leads; exec sleep 300'"
         // Unlike a shell, setsid does not add 128 to a signal.
         let script = #"exec setsid -w sh -c "\#(lead); exit \$?""#
         let leader = try tool.startShell(script)

@@ -51,7 +51,7 @@ import Testing
             let step = try tool.start("run", "--lease", lease, "--", "sh", "-c", "echo up; sleep 600")
             try await step.waitForOutput("up")
             #expect(try await tool.run("renew", "--ttl", "1h", lease).exitCode == 0)
-            try await waitUntil("a renewal", within: .seconds(60)) { try await remaining(tool, lease) > 80_000 }
+            try await waitUntil("a renewal") { try await remaining(tool, lease) > 80_000 }
             #expect(try await tool.run("release", lease).exitCode == 0)
             #expect(try await step.finished().exitCode == 80)
             let late = try await tool.run("run", "--lease", lease, "--", "echo", "ran")

@@ -54,7 +54,9 @@ import Testing
             // PostgreSQL is read every 5 s in any case; `ChangeSignalTests` shows its signals.
             let end = max(ContinuousClock.now, start + .seconds(6))
             #expect(try await waiter?.finished().exitCode == 0)
-            #expect(ContinuousClock.now < end + .seconds(6))
+            // A bound on real time, since no option delays the next regular read.
+            let slack = Duration.seconds(store == .kubernetes ? 8 : 20)
+            #expect(ContinuousClock.now < end + slack)
             #expect(try await scene.other.status(of: scene.name).isIdle)
         }
     }
@@ -67,8 +69,10 @@ import Testing
             try await waiter.waitForErrors("waiting for")
             try await Task.sleep(for: .milliseconds(500))
             #expect(try await tool.run("renew", "--ttl", "1s", lease).exitCode == 0)
-            // On Kubernetes it ends only after the clock margin of 10 s.
-            #expect(try await waiter.finished(within: .seconds(store == .kubernetes ? 60 : 20)).exitCode == 0)
+            let start = ContinuousClock.now
+            #expect(try await waiter.finished().exitCode == 0)
+            // Before the next regular read. On Kubernetes it ends only after the clock margin of 10 s.
+            if store != .kubernetes { #expect(ContinuousClock.now - start < .seconds(25)) }
         }
     }
 }

@@ -33,7 +33,10 @@ import Testing
         // By then it waits for a signal of the store. Without one it would read again after 30 s.
         try await Task.sleep(for: .milliseconds(500))
         holder.signal(signal)
-        #expect(try await waiter.finished(within: .seconds(15)).exitCode == 0)
+        let start = ContinuousClock.now
+        #expect(try await waiter.finished().exitCode == 0)
+        // A bound on real time, since no option delays that read.
+        #expect(ContinuousClock.now - start < .seconds(25))
     }
 
     @Test func `The exit code after a timeout is 75, or that of --conflict-exit-code`() async throws {

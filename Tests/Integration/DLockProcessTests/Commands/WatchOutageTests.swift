@@ -46,7 +46,7 @@ import Testing
                     if child: os.waitpid(child, 0); os._exit(0)
                     os.setpgid(0, 0)
                 os.execv(sys.argv[1], [sys.argv[1], 'watch', '--interval', '20ms', '--changes', '1', 'x'])
-            text, end = b'', time.time() + 60
+            text, end = b'', time.time() + \(waitTimeoutSeconds)
             while time.time() < end and b'x' not in text:
                 if select.select([fd], [], [], 0.1)[0]:
                     try: text += os.read(fd, 65536)

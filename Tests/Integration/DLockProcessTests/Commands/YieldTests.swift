@@ -6,7 +6,7 @@ import Testing
 
 /// `--yield-signal` with running once, and with commands that it cannot reach.
 @Suite(.timeLimit(.minutes(10))) struct YieldTests {
-    private static let yielding = "trap 'exit 0' USR1; echo up; for i in $(seq 600); do sleep 0.2; done"
+    private static let yielding = "trap 'exit 0' USR1; echo up; for i in $(seq 4500); do sleep 0.2; done"
     private static let once = ["run", "--yield-signal=USR1", "--slot=a"]
     private static let warning = """
         dlock: warning: others wait, but the command does not handle USR1 (--yield-signal); \

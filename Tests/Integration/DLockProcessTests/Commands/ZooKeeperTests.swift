@@ -35,7 +35,8 @@ import Testing
         #expect(busy.exitCode == 75)
         #expect(busy.output == "")
         #expect(busy.errors.contains("another program's lock"))
-        let late = try await dlock.run("run", "--wait", "2s", "orders/42", "--", "echo", "ran")
+        // The time to connect counts, too.
+        let late = try await dlock.run("run", "--wait", "5s", "orders/42", "--", "echo", "ran")
         #expect(late.exitCode == 75)
         #expect(late.output == "")
 
@@ -69,7 +70,7 @@ import Testing
     @Test func `A forced release says whom it cut off, and the next one goes on`() async throws {
         let dlock = server.tool(folder: folder)
         #expect(try await dlock.run("release", "--force", "x").exitCode == 1)
-        let holder = try dlock.start("run", "x", "--", "sleep", "60")
+        let holder = try dlock.start("run", "x", "--", "sleep", "900")
         try await dlock.waitUntil("x", holders: 1, waiters: 0)
         let stranger = try server.kazoo("\(folder)/x")
         try await dlock.waitUntil("x", holders: 1, waiters: 1)
@@ -91,8 +92,9 @@ import Testing
     @Test(arguments: [true, false])
     func `80: the server dies, or stands still, while the command runs`(isKilled: Bool) async throws {
         try await TestZooKeeperServer.with { server in
-            let dlock = server.tool(session: "4s")
-            let script = "trap 'echo asked; exit 1' TERM; echo up; sleep 60 & wait"
+            // The time between TERM and KILL is a part of the session.
+            let dlock = server.tool(session: "10s")
+            let script = "trap 'echo asked; exit 1' TERM; echo up; sleep 900 & wait"
             let holder = try dlock.start("run", "x", "--", "sh", "-c", script)
             try await holder.waitForOutput("up")
             if isKilled { try await server.kill() } else { try await server.pause() }
@@ -103,8 +105,8 @@ import Testing
     }
 
     @Test func `When dlock is killed its command has ended before another process gets the lock`() async throws {
-        let dlock = server.tool(session: "4s")
-        let stubborn = "echo $$ $DLOCK_TOKEN; trap '' TERM HUP; sleep 60"
+        let dlock = server.tool()
+        let stubborn = "echo $$ $DLOCK_TOKEN; trap '' TERM HUP; sleep 900"
         let holder = try dlock.start("run", "x", "--", "sh", "-c", stubborn)
         try await holder.waitForOutput("\n")
         let words = holder.output.split(whereSeparator: \.isWhitespace)
