@@ -16,12 +16,15 @@ import Testing
         let settings = ["synchronous_commit = off", "wal_writer_delay = 10s", "wal_writer_flush_after = 1GB"]
         try await TestPostgres.with(kind, .init(settings: settings)) { server in
             try await server.schema.withServices { first, second in
+                let leaseEnd = ContinuousClock.now + .seconds(60)
                 let released = try await first.lock("released", options: Self.long).acquire()
                 let held = try await first.lock("held", options: Self.long).acquire()
                 let waiter = try await second.lock("held").queue()
                 await released.release()
                 try await server.restart()
                 #expect(try await second.lock("released").waitForTurn() > released.fencingToken)
+                // The lease cannot outlast the wait: the release of a longer one waits for the disk.
+                #expect(ContinuousClock.now < leaseEnd, "the lease may have expired instead")
                 #expect(try await second.status(of: "held").holders.map(\.token) == [held.fencingToken])
                 #expect(await held.release() == .released)
                 try await waiter.turn(after: held)
@@ -79,7 +82,7 @@ import Testing
             try await StoreKind.postgres.diagnose(url).expect(.warning, "failover", saying: "asynchronous")
             try await primary.schema.withServices(at: url) { first, second in
                 link.end()
-                let lease = try await first.lock("a", options: Self.long).acquire()
+                let lease = try await first.lock("a", options: LockOptions(ttl: longLease)).acquire()
                 try await primary.crash()
                 try await standby.schema.sql("SELECT pg_promote()")
                 #expect(try await second.lock("a").waitForTurn() > lease.fencingToken)
@@ -96,7 +99,7 @@ import Testing
             let url = primary.schema.url(at: "\(primary.address),\(standby.address)")
             try await primary.schema.withServices(at: url) { first, second in
                 link.end()
-                let lease = try await first.lock("a", options: LockOptions(ttl: .seconds(500))).acquire()
+                let lease = try await first.lock("a", options: LockOptions(ttl: longLease)).acquire()
                 let waiter = try await second.lock("a").queue()
                 if afterHeartbeat {
                     // The second one follows the answer to the first.
@@ -109,7 +112,7 @@ import Testing
                     ["holds|t", "waits|"],
                     from: "SELECT state, expires > now() + '5 min' FROM dlock.locks"
                 )
-                try await waitUntil("the loss", within: .seconds(60)) { lease.loss == .removed }
+                try await waitUntil("the loss") { lease.loss == .removed }
                 #expect(try await first.forceRelease("a").count == 1)
                 try await waiter.turn(after: lease)
             }
@@ -149,8 +152,8 @@ import Testing
                 // As a client of 0.2.0 does, this one keeps the name's advisory lock while it waits for the standby.
                 let stuck = try await primary.schema.connect(as: "admin")
                 try await stuck.run(#"BEGIN; SELECT dlock.step('[{"op":"note","name":"a"}]', NULL, 0, NULL)"#)
-                async let blocked = first.lock("a").waitForTurn(within: .seconds(120))
-                async let unconfirmed = second.lock("b").waitForTurn(within: .seconds(120))
+                async let blocked = first.lock("a").waitForTurn()
+                async let unconfirmed = second.lock("b").waitForTurn()
                 _ = try await (blocked, unconfirmed)
                 try await primary.schema.waitFor([], from: "SELECT FROM pg_stat_activity WHERE usename = 'app'")
                 try await stuck.run("ROLLBACK")
@@ -165,7 +168,7 @@ import Testing
                 for value in ["on", "off"] {
                     try await server.schema.sql("ALTER SYSTEM SET default_transaction_read_only = \(value)")
                     try await server.schema.sql("SELECT pg_reload_conf()")
-                    try await waitUntil("read-only is \(value)", within: .seconds(60)) {
+                    try await waitUntil("read-only is \(value)") {
                         let error = await LockError.thrown { try await service.lock("a").tryAcquire()?.release() }
                         return value == "on" ? error?.description.contains("name the primary") == true : error == nil
                     }

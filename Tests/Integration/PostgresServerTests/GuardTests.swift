@@ -60,7 +60,7 @@ import Testing
             let lease = try await first.lock("a", options: LockOptions(ttl: .seconds(4))).acquire()
             #expect(try await database.begin(under: lease))
             await lease.release()
-            await (try await second.lock("a").acquire(timeout: .seconds(30))).release()
+            await (try await second.lock("a").acquire(timeout: waitTimeout)).release()
             await #expect(throws: RequestFailure.self) { try await database.run("COMMIT") }
         }
     }

@@ -116,7 +116,7 @@ import Testing
             for _ in 0..<12 { await expectError(hasDeadHost ? "unreachable" : "denied") { try await service.list() } }
             #expect((2...9).contains(schema.server.log.ranges(of: "failed for user \"\(role)\"").count))
             _ = try folder.file("secret", token)
-            try await waitUntil("the login") { (try? await service.list()) != nil }
+            try await waitForSuccess(of: "the login") { try await service.list() }
         }
     }
 

@@ -51,9 +51,13 @@ import Testing
             @Sendable func waiters() async throws -> Int {
                 try await scene.other.status(of: PostgresScene.name).waiters.count
             }
+            let owner = try await scene.schema.sql("SELECT owner FROM dlock.claims WHERE NOT held ORDER BY rank")[0]
             scene.proxy.refuse()
             scene.proxy.cut()
-            try await waitUntil("the end of the presence", within: .seconds(9)) { try await waiters() == 2 }
+            // Its claim must not expire instead.
+            try await scene.schema.sql("UPDATE dlock.claims SET expires = dlock.now() + 900e6 WHERE owner = '\(owner)'")
+            try await waitUntil("the end of the presence") { try await waiters() == 2 }
+            try await scene.schema.sql("UPDATE dlock.claims SET expires = dlock.now() + 15e6 WHERE owner = '\(owner)'")
             await holder.release()
             let lease = try await second.value(after: holder)
             try scene.proxy.accept()
@@ -75,7 +79,7 @@ import Testing
     @Test func `A holder learns of a waiter`() async throws {
         try await TestSchema.new().withServices { first, second in
             let (lease, isAwaited) = (
-                try await first.lock("a", options: LockOptions(ttl: .seconds(4))).acquire(), Shared(false)
+                try await first.lock("a", options: LockOptions(ttl: .seconds(15))).acquire(), Shared(false)
             )
             lease.onContention { isAwaited.withLock { $0 = true } }
             try await lease.waitForRenewal()

@@ -14,7 +14,7 @@ import Testing
     {
         try await PostgresScene.withPostgres { scene in
             let holder = try await scene.otherLock.acquire()
-            let lock = try scene.service.lock(PostgresScene.name, options: LockOptions(ttl: .seconds(9)))
+            let lock = try scene.service.lock(PostgresScene.name, options: LockOptions(ttl: .seconds(15)))
             let first = try await fault.strike(in: scene, { $0.has(operation) }, during: { try await lock.queue() })
                 .get()
             let second = try await scene.otherLock.queue()

@@ -28,7 +28,7 @@ import Testing
             var last = try await services[0].lock("a").acquire()
             var waiters: [Task<Lease, any Error>] = []
             for service in services.dropFirst() {
-                waiters.append(try await service.lock("a").queue(timeout: .seconds(180)))
+                waiters.append(try await service.lock("a").queue(timeout: waitTimeout))
             }
             try await body()
             await last.release()
@@ -120,7 +120,7 @@ import Testing
                     try await closing(LockService(try PostgresStore(url))) { service in
                         let job = Task {
                             try await service.lock("a", in: mode).withLock(
-                                timeout: end == .timeout ? time : .seconds(180)
+                                timeout: end == .timeout ? time : waitTimeout
                             ) { lease in
                                 inside.withLock { all in
                                     let rivals = all.filter { mode == .exclusive || $0.mode == .exclusive }

@@ -22,10 +22,10 @@ import Testing
         }
         return {
             // The restore locks the tables in another order than a request, and can lose the deadlock.
-            try await waitUntil("the restore", within: .seconds(60)) {
-                (try? await blocking {
+            try await waitForSuccess(of: "the restore") {
+                try await blocking {
                     try ChildProgram.run(["pg_restore", "--clean", "-1", "-d", url, folder.file("dump")])
-                }) != nil
+                }
             }
         }
     }
@@ -53,15 +53,15 @@ import Testing
             let restore = try await dump(schema)
             let store = try PostgresStore(schema.url(), logger: Logger(label: "test") { _ in log })
             try await closing(all: [LockService(store), LockService(PostgresStore(schema.url()))]) { services in
-                let holder = try await services[0].lock("a", options: LockOptions(ttl: .seconds(500))).acquire()
+                let holder = try await services[0].lock("a", options: LockOptions(ttl: longLease)).acquire()
                 let waiter = try await services[1].lock("a").queue()
                 if action == "restore" {
                     try await restore()
                 } else {
                     try await schema.sql("LOCK dlock.clients; " + action)
                 }
-                try await waitUntil("the waiter's return", within: .seconds(60)) {
-                    let rows = try? await schema.sql(
+                try await retryUntil("the waiter's return") {
+                    let rows = try await schema.sql(
                         "SELECT state, pid IS NULL, expires > now() + '5 min' FROM dlock.locks"
                     )
                     return rows == ["holds|t|t", "waits|f|"]

@@ -46,7 +46,7 @@ import Testing
                 }
             }
             let database = try await schema.connect()
-            try await waitUntil("all waiters", within: .seconds(120)) {
+            try await waitUntil("all waiters") {
                 try await database.run("SELECT count(*) FROM dlock.claims, pg_sleep(0.1)") == ["\(size + 1)"]
             }
             let queue = try await first.status(of: "a").waiters.map(\.owner)

@@ -149,7 +149,7 @@ import Testing
                 """
             // Ordinary requests start it.
             let batch = Request.array(Array(repeating: Request(.mail), count: 64))
-            try await waitUntil("the sweep", within: .seconds(60)) {
+            try await waitUntil("the sweep") {
                 let database = try await schema.connect()
                 for _ in 0..<20 { try await database.run("CALL dlock.run($1)", batch) }
                 return try await schema.sql(rest) == ["held", "held", "note"]

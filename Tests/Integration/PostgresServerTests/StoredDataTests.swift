@@ -83,7 +83,7 @@ import Testing
             for status in listed {
                 let last = try #require(status.holders.compactMap(\.token).max())
                 _ = try await service.forceRelease(status.name)
-                let token = try await service.lock(status.name).withLock(timeout: .seconds(30)) { $0.fencingToken }
+                let token = try await service.lock(status.name).withLock(timeout: waitTimeout) { $0.fencingToken }
                 #expect(token.rawValue > last, "\(status.name)")
             }
         }

@@ -115,7 +115,7 @@ import Testing
         let schema = try await oldSchema(version: from)
         func waitForCommits() async throws {
             let goal = try await schema.sql("SELECT n + 3 FROM dlock.counter")[0]
-            try await waitUntil("commits", within: .seconds(60)) {
+            try await waitUntil("commits") {
                 try await schema.sql("SELECT n >= \(goal) FROM dlock.counter") == ["t"]
             }
         }

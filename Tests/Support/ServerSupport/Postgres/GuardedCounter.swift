@@ -26,7 +26,7 @@ struct GuardedCounter: Sendable {
                 group.addTask { await repeating { try await second.forceRelease("counter") } }
                 defer { tally.withLock { $0.isDone = true } }
                 try await body()
-                try await waitUntil("commits and refusals", within: .seconds(120)) {
+                try await waitUntil("commits and refusals") {
                     tally.withLock { $0.commits >= 40 && $0.refusals >= 3 }
                 }
             }

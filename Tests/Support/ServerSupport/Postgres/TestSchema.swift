@@ -42,7 +42,11 @@ struct TestSchema: Sendable {
     /// Waits until SQL returns these rows.
     func waitFor(_ rows: [String], from text: String) async throws {
         let database = try await connect(as: "admin")
-        try await waitUntil("\(rows) from \(text)", within: .seconds(60)) { try await database.run(text) == rows }
+        var found: [String] = []
+        try await waitUntil("\(rows) from \(text)", details: { "(last rows: \(found))" }) {
+            found = try await database.run(text)
+            return found == rows
+        }
     }
 
     func install() async throws { try await connect().run(SchemaScript().sql(for: .client)) }
@@ -75,7 +79,7 @@ struct TestSchema: Sendable {
 
     /// Retries, since on a busy machine one request can outlast the upgrade's lock timeout.
     func upgrade(as user: String = "app", at address: String? = nil, subscribersAreReady: Bool = false) async throws {
-        try await waitUntil("the upgrade", within: .seconds(60)) {
+        try await waitUntil("the upgrade") {
             do { try await apply(as: user, at: address, subscribersAreReady: subscribersAreReady) } catch let error
                 as LockError
             {
