@@ -13,7 +13,7 @@ extension ClusterTests {
         try await namespace.with { locks, other in
             let error = await #expect(throws: LockError.self) {
                 _ = try await locks.list()
-                try await locks.withLock("a") { try await other.withLock("a", timeout: .seconds(60)) {} }
+                try await locks.withLock("a") { try await other.withLock("a", timeout: waitTimeout) {} }
             }
             #expect(error?.description.contains("add the verb \"\(verb)\"") == true, "\(String(describing: error))")
         }
@@ -57,11 +57,7 @@ extension ClusterTests {
                 try await byFile.lock("b", options: long).acquire(),
             ]
             try await namespace.rotateToken()
-            try await namespace.with(old) { locks, _ in
-                try await waitUntil("the end of the token", within: .seconds(60)) {
-                    (try? await locks.claims(on: leases[0].name)) == nil
-                }
-            }
+            try await namespace.waitUntilDenied(at: old)
             for lease in leases { #expect(await lease.release() == .released) }
             #expect(namespace.cluster.folder.text(namespace.name + "/runs") == "\n\n")
         }

@@ -62,6 +62,6 @@ extension ClusterTests {
         file["current-context"] = "other"
         try file.text.write(toFile: path, atomically: true, encoding: .utf8)
         holder.signal(SIGKILL)
-        try await namespace.with { locks, _ in try await locks.withLock("a", timeout: .seconds(60)) {} }
+        try await namespace.with { locks, _ in try await locks.withLock("a", timeout: waitTimeout) {} }
     }
 }

@@ -38,8 +38,12 @@ extension ClusterTests {
         try await cluster.admin(.update, quotas + "/q/status", quota)
 
         try await namespace.with { locks, _ in
+            var attempt = 0
             try await waitUntil("the quota") {
-                let error = await LockError.thrown { try await locks.lock("b").acquire(timeout: .seconds(1)) }
+                // Until the server has seen the quota, an attempt creates its Lease.
+                attempt += 1
+                let lock = try locks.lock("b\(attempt)")
+                let error = await LockError.thrown { try await lock.acquire(timeout: .seconds(1)) }
                 return error?.kind == "denied" && error?.description.contains("raise the quota") == true
             }
             try await waitUntil("the sweep") { try await cluster.admin(.get, namespace.leases + "/a") == .null }

@@ -1,3 +1,4 @@
+import DistributedLocksTesting
 import TestSupport
 import Testing
 
@@ -13,11 +14,12 @@ extension ClusterTests {
 
     @Test(arguments: ["a", nil])
     func `A repeated status is cached until a change or an expiry`(_ text: String?) async throws {
-        try await TestNamespace().withProxy { locks, other, proxy in
+        // On this clock the cache does not expire, which would cause a read too.
+        let clock = ManualClock()
+        try await withLastingWatches(in: TestNamespace(), clock: clock.leaseClock) { locks, other, proxy in
             let (follower, name) = (makeFollower(locks), try text.map { try LockName($0) })
-            // Before the cache expires, which causes a read too.
             func expect(holders: Int, waiters: Int) async throws {
-                try await waitUntil("\(holders) holders and \(waiters) waiters, cached", within: .seconds(14)) {
+                try await waitUntil("\(holders) holders and \(waiters) waiters, cached") {
                     let (before, statuses) = (
                         proxy.requests.count, try await follower.statuses(of: .participants(name))
                     )
@@ -39,21 +41,29 @@ extension ClusterTests {
             )
             try await expect(holders: 1, waiters: 0)
             _ = try await other.store.release(claim, after: .seconds(2))
+            let step = Duration.seconds(10)
+            try await waitUntil("the shortened lease") {
+                let holders = try await follower.statuses(of: .participants(name)).flatMap(\.holders)
+                return holders.compactMap(\.remaining).allSatisfy { $0 < step }
+            }
+            clock.jump(by: step)
+            try await waitUntil("the expiry") { try await locks.list().isEmpty }
             try await expect(holders: 0, waiters: 0)
             #expect(proxy.requests.allSatisfy { $0.hasPrefix("GET") })
         }
     }
 
     @Test func `Closing ends the watches of a cached status`() async throws {
-        try await TestNamespace().withProxy { locks, _, proxy in
+        // On this clock the cache does not expire.
+        let clock = ManualClock()
+        try await withLastingWatches(in: TestNamespace(), clock: clock.leaseClock) { locks, _, proxy in
             let (follower, name) = (makeFollower(locks), try LockName("a"))
             try await waitUntil("the cache") {
                 let before = proxy.requests.count
                 return try await follower.status(of: .participants(name)).isIdle && proxy.requests.count == before
             }
             await locks.close()
-            // Before the cache expires.
-            try await waitUntil("an error", within: .seconds(10)) {
+            try await waitUntil("an error") {
                 (try? await follower.status(of: .participants(name))) == nil
             }
             await expectError("closed") { try await follower.status(of: .participants(name)) }
@@ -62,7 +72,8 @@ extension ClusterTests {
     }
 
     @Test func `A silent watch delays a status, but not until its timeout`() async throws {
-        try await TestNamespace().withProxy { locks, other, proxy in
+        let clock = ManualClock()
+        try await TestNamespace().withProxy(clock: clock.leaseClock) { locks, other, proxy in
             let (follower, lease) = (makeFollower(locks), try await other.lock("a", options: long).acquire())
             let otherName = ProxyRule<ProxiedHTTP>.Action.change(
                 request: { .init(bytes: $0.bytes.replacing("name%3Da".utf8, with: "name%3Db".utf8)) },
@@ -75,9 +86,8 @@ extension ClusterTests {
                     && proxy.requests.count == before
             }
             await lease.release()
-            try await waitUntil("a read", within: .seconds(35)) {
-                try await follower.status(of: .participants(lease.name)).isIdle
-            }
+            clock.jump(by: .seconds(15))
+            #expect(try await follower.status(of: .participants(lease.name)).isIdle)
         }
     }
 

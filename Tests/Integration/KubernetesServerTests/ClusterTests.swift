@@ -8,7 +8,19 @@ import Testing
 
 /// The tests of this target share one cluster, and some restart it.
 @Suite(.serialized, .timeLimit(.minutes(10))) struct ClusterTests {
-    let long = LockOptions(ttl: .seconds(900))
+    let long = LockOptions(ttl: longLease)
+
+    /// As `withProxy`, but no watch of the first service times out. That causes a read, which hides a missed event.
+    func withLastingWatches(
+        in namespace: TestNamespace,
+        clock: LeaseClock = .continuous,
+        _ body: (LockService, LockService, FaultProxy<ProxiedHTTP>) async throws -> Void
+    ) async throws {
+        try await namespace.withProxy("timeout=900s&clock-margin=0", clock: clock) { locks, other, proxy in
+            proxy.prolongWatches()
+            try await body(locks, other, proxy)
+        }
+    }
 
     @Test func `A lost reply neither repeats a change nor hides it`() async throws {
         try await TestNamespace().withProxy { locks, other, proxy in
@@ -56,7 +68,7 @@ import Testing
 
     @Test func `A deleted Lease is a loss; waiters go on, with higher tokens`() async throws {
         let namespace = try await TestNamespace()
-        try await namespace.with { locks, other in
+        try await withLastingWatches(in: namespace) { locks, other, _ in
             var lease = try await locks.lock("a", options: long).acquire()
             for round in 0..<4 {
                 let waiter = try await [other, locks][round % 2].lock("a", options: long).queue()
@@ -78,9 +90,7 @@ import Testing
                 try await server.kill()
                 try await namespace.cluster.restart()
             }
-            try await waitUntil("the waiters", within: .seconds(90)) {
-                (try? await locks.status(of: "a"))?.waiters.count == 2
-            }
+            try await retryUntil("the waiters") { try await locks.status(of: "a").waiters.count == 2 }
             #expect(await lease.release() == .released)
             try await second.turn(after: first.turn(after: lease))
         }
@@ -101,9 +111,9 @@ import Testing
             try files.removeItem(atPath: data)
             try files.moveItem(atPath: backup, toPath: data)
             try await cluster.restart()
-            try await waitUntil("the Role") { (try? await other.status(of: "a")) != nil }
+            try await waitForSuccess(of: "the Role") { try await other.status(of: "a") }
             #expect(try await other.lock("a").expectFree().fencingToken > lease.fencingToken)
-            try await waitUntil("the loss", within: .seconds(90)) { lease.loss == .removed }
+            try await waitUntil("the loss") { lease.loss == .removed }
         }
     }
 

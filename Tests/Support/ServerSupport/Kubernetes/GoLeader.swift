@@ -15,7 +15,7 @@ struct GoLeader: TestServer {
                 "--leader-elect-resource-name=\(name)",
             ] + options
         )
-        try await waitUntil("a campaign", within: .seconds(90), details: { log }) {
+        try await waitUntil("a campaign", details: { log }) {
             log.contains("ttempting to acquire")
         }
     }

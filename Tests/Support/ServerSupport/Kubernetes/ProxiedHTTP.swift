@@ -35,3 +35,14 @@ extension ProxyRule<ProxiedHTTP>.Action {
         )
     }
 }
+
+extension FaultProxy where Wire == ProxiedHTTP {
+    /// Keeps the server from ending watches within `waitTimeout`: a timeout of 40 s becomes one of 940 s.
+    func prolongWatches() {
+        let prolong = ProxyRule<ProxiedHTTP>.Action.change(
+            request: { .init(bytes: $0.bytes.replacing("timeoutSeconds=".utf8, with: "timeoutSeconds=9".utf8)) },
+            reply: { $0 }
+        )
+        when(times: 100, prolong) { $0.contains("watch=1") }
+    }
+}

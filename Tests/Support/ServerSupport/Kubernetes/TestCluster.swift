@@ -71,10 +71,8 @@ final class TestCluster: TestServer {
         // The last of the rules that it makes when it starts.
         let path =
             "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-public/rolebindings/system:controller:bootstrap-signer"
-        try await waitUntil("the API server", within: .seconds(180), details: { String(log.suffix(2_000)) }) {
-            if (try? await admin(.get, path)) != nil { return true }
-            try await Task.sleep(for: .milliseconds(300))
-            return false
+        try await waitForSuccess(of: "the API server", details: { String(log.suffix(2_000)) }) {
+            try await admin(.get, path)
         }
     }
 

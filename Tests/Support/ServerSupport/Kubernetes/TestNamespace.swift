@@ -41,7 +41,7 @@ struct TestNamespace: Sendable {
         try cluster.folder.write(name, to: name + "/namespace")
         try await addAccount()
         try await with { locks, _ in
-            try await waitUntil("the Role") { (try? await locks.claims(on: LockName(lease ?? "a"))) != nil }
+            try await waitForSuccess(of: "the Role") { try await locks.claims(on: LockName(lease ?? "a")) }
         }
     }
 
@@ -61,6 +61,20 @@ struct TestNamespace: Sendable {
         try await addAccount()
     }
 
+    /// Waits until the server refuses the credentials of a URL.
+    func waitUntilDenied(at url: String) async throws {
+        try await with(url) { locks, _ in
+            try await retryUntil("the end of the token") {
+                do {
+                    _ = try await locks.claims(on: LockName("a"))
+                    return false
+                } catch LockError.denied {
+                    return true
+                }
+            }
+        }
+    }
+
     func url(at server: String? = nil, user: JSON? = nil, _ options: String = "timeout=20s") throws -> String {
         "kubernetes://\(name)?\(options)&kubeconfig=\(try cluster.kubeconfig(user: user ?? ["tokenFile": .string(tokenFile)], server: server))"
     }
@@ -72,9 +86,15 @@ struct TestNamespace: Sendable {
     }
 
     /// The same, with the first service behind a proxy that sees plain HTTP.
-    func withProxy(_ body: (LockService, LockService, FaultProxy<ProxiedHTTP>) async throws -> Void) async throws {
+    func withProxy(
+        _ options: String = "timeout=20s",
+        clock: LeaseClock = .continuous,
+        _ body: (LockService, LockService, FaultProxy<ProxiedHTTP>) async throws -> Void
+    ) async throws {
         try await FaultProxy<ProxiedHTTP>.with(cluster.gateway()) { proxy in
-            try await with(url(at: "http://\(proxy.address)")) { try await body($0, $1, proxy) }
+            let proxied = try KubernetesStore(.isolated(url(at: "http://\(proxy.address)", options)), clock: clock)
+            let direct = try KubernetesStore(.isolated(url()))
+            try await closing(all: [LockService(proxied), LockService(direct)]) { try await body($0[0], $0[1], proxy) }
         }
     }
 }

@@ -55,11 +55,8 @@ struct KubernetesUnderTest: ServerUnderTest {
         ]
         let kubeconfig = try cluster.kubeconfig(cluster: place, user: ["tokenFile": .string(namespace.tokenFile)])
         try await namespace.with("kubernetes://\(namespace.name)?kubeconfig=\(kubeconfig)") { locks, _ in
-            try await waitUntil("the API server", within: .seconds(180), details: { String(server.log.suffix(2_000)) })
-            {
-                if (try? await locks.claims(on: LockName("a"))) != nil { return true }
-                try await Task.sleep(for: .milliseconds(300))
-                return false
+            try await waitForSuccess(of: "the API server", details: { String(server.log.suffix(2_000)) }) {
+                try await locks.claims(on: LockName("a"))
             }
         }
     }
@@ -123,11 +120,7 @@ struct KubernetesUnderTest: ServerUnderTest {
     func changePassword() async throws -> String {
         let former = try namespace.url(user: ["token": .string(password)])
         try await namespace.rotateToken()
-        try await namespace.with(former) { locks, _ in
-            try await waitUntil("the end of the token", within: .seconds(60)) {
-                await LockError.thrown { try await locks.claims(on: LockName("a")) }?.kind == "denied"
-            }
-        }
+        try await namespace.waitUntilDenied(at: former)
         return password
     }
 
