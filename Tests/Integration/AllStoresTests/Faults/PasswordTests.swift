@@ -59,7 +59,7 @@ import Testing
                     }
                 }
                 #expect(rename("\(file).new", file) == 0)
-                try await waitUntil("the connection") { (try? await service.status(of: "job"))?.holders.count == 1 }
+                try await retryUntil("the connection") { try await service.status(of: "job").holders.count == 1 }
                 try await lease.waitUntilConfirmed()
                 #expect(await lease.release() == .released)
             }
@@ -76,12 +76,15 @@ import Testing
                 let new = try await target.changePassword()
                 network.cut()
                 let words = [TestedStore.redis: "password is wrong", .postgres: "password"][store, default: "401"]
+                // On Kubernetes a waiter retries a 401, so this timeout passes in full.
                 let text = await expectError("denied", saying: words) {
                     try await service.lock("job").acquire(timeout: .seconds(30))
                 }
                 #expect(!text.contains(former))
 
                 _ = try folder.file("password", new + "\n")
+                // The first request has to work: a longer wait would also end with the reload after a minute.
+                if store == .kubernetes { _ = try await service.status(of: "job") }
                 try await service.lock("job").waitForTurn()
             }
         }
