@@ -61,7 +61,7 @@ final class CredentialCache: Sendable {
     }
 
     private func read(_ source: CredentialSource) -> Result<Credentials, LockError> {
-        let result = Result { () throws(LockError) in try source.load(on: clock) }
+        let result = Result { () throws(LockError) in keepingLastToken(try source.load(on: clock), of: source) }
         state.withLock { state in
             state.load?.end = clock.now
             state.current = (try? result.get()) ?? state.current
@@ -71,5 +71,14 @@ final class CredentialCache: Sendable {
             state.due = (source.hasPlugin ? rest : .seconds(60)).map(clock.now.advanced(by:))
         }
         return result.mapError { .denied(store: cluster.configuration.label, reason: "\($0)") }
+    }
+
+    /// A file that is rewritten in place is empty for a moment. The server takes an empty token for an anonymous user,
+    /// and answers with 403, after which nothing is reread.
+    private func keepingLastToken(_ loaded: Credentials, of source: CredentialSource) -> Credentials {
+        guard loaded.token == "", !source.hasPlugin, let last = state.withLock({ $0.current }) else { return loaded }
+        var credentials = loaded
+        credentials.token = last.token
+        return credentials
     }
 }

@@ -89,6 +89,18 @@ import Testing
         #expect(throws: LockError.invalid("it has not ended within 20 ms")) { try plugin.run(on: .continuous) }
     }
 
+    @Test func `A token is read again after a failed connection, and kept while its file is empty`() async throws {
+        let clock = ManualClock()
+        let cache = CredentialCache(try cluster(), clock: clock.leaseClock, wallClock: clock.wallClock)
+        #expect(try await cache.credentials().token == "one")
+        try folder.write("", to: "token")
+        cache.connectionFailed()
+        #expect(try await cache.credentials().token == "one")
+        try folder.write("two", to: "token")
+        cache.connectionFailed()
+        #expect(try await cache.credentials().token == "two")
+    }
+
     @Test func `A token is read again after a minute`() async throws {
         let clock = ManualClock()
         let cache = CredentialCache(try cluster(), clock: clock.leaseClock, wallClock: clock.wallClock)

@@ -30,6 +30,8 @@ import Testing
             client.lease = .seconds(300)
             try await expectHandOver(of: { try target.open(client) }, configuration: client.configuration) {
                 network.beginOutage()
+                // As with `command > file`, the file is empty until the new password is known.
+                _ = try folder.file("password", "")
                 _ = try folder.file("password", try await target.changePassword() + "\n")
                 try network.accept()
             }
