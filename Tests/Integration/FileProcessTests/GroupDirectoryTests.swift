@@ -26,7 +26,7 @@ import Testing
 
     @Test(arguments: StoreConformance.checks) func `It conforms`(_ check: ConformanceCheck) async throws {
         var fixture = StoreFixture { [room] in try room.store { $0.group = "41000" } }
-        fixture.limit = .seconds(120)
+        fixture.limit = waitTimeout
         try await check.run(on: fixture).cancelTestIfSkipped()
     }
 

@@ -157,8 +157,7 @@ import Testing
                 waiter.cancel()
                 await waiter.result.expectCancelled()
                 await service.close()
-                // The shortest timeout left is a ZooKeeper session, which the server may limit to 40 s.
-                #expect(ContinuousClock.now - start < .seconds(30))
+                #expect(ContinuousClock.now - start < waitTimeout)
             }
             #expect(await holder.release() == .released)
         }

@@ -24,7 +24,7 @@ import Testing
 
     @Test(arguments: TestedStore.servers)
     func `After kill -9 the guard finds dlock by its path, and releases the lock`(_ store: TestedStore) async throws {
-        try await store.withLongLeaseServer(.direct) { target in
+        try await store.withServer(.direct) { target in
             let tool = try target.tool(ClientOptions(lease: longLease))
             // By a relative path, which has to be resolved.
             let folder = URL(fileURLWithPath: CommandLineTool.path).deletingLastPathComponent().path

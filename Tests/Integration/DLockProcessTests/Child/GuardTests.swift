@@ -58,7 +58,7 @@ import Testing
 
     @Test(arguments: TestedStore.servers)
     func `On a server the guard gives the lock back`(_ store: TestedStore) async throws {
-        try await store.withLongLeaseServer(.direct) { target in
+        try await store.withServer(.direct) { target in
             let url = try target.tool(ClientOptions(lease: longLease)).store
             let (holder, command) = try await start(["--store", url, "--ttl", "10m"])
             holder.signal(SIGKILL)

@@ -13,7 +13,7 @@ import Testing
         _ store: TestedStore,
         _ body: (_ direct: CommandLineTool, _ proxied: CommandLineTool, any Network) async throws -> Void
     ) async throws {
-        try await store.withLongLeaseServer(ServerNeeds()) { target in
+        try await store.withServer(ServerNeeds()) { target in
             try await FaultProxy<ProxiedBytes>.with(ports: [target.port]) { proxy in
                 let direct = try target.tool(ClientOptions(lease: longLease))
                 let proxied = try target.tool(ClientOptions(hosts: proxy.address, lease: longLease))

@@ -17,7 +17,7 @@ import Testing
             var fixture = StoreFixture { try RedisStore("redis://\(address)") }
             fixture.shortTTL = .seconds(1)
             fixture.slack = .seconds(2)
-            fixture.limit = .seconds(90)
+            fixture.limit = waitTimeout
             fixture.rounds = 10
             let outcome = try await check.run(on: fixture)
             try outcome.cancelTestIfSkipped()

@@ -36,7 +36,7 @@ import Testing
             }
             fixture.shortTTL = .milliseconds(600)
             fixture.rounds = 20
-            fixture.limit = .seconds(120)
+            fixture.limit = waitTimeout
             fixture.network = proxies
             _ = try await check.run(on: fixture)
         }

@@ -13,6 +13,7 @@ import Testing
             let addresses = server.addresses
             var fixture = StoreFixture { try ZooKeeperStore("zookeeper://\(addresses)/locks?session-timeout=9s") }
             fixture.rounds = 5
+            fixture.limit = waitTimeout
             let outcome = try await check.run(on: fixture)
             try outcome.cancelTestIfSkipped()
         }

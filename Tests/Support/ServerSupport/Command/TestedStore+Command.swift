@@ -6,15 +6,6 @@ extension TestedStore {
         guard self != .folder else { return try await body(CommandLineTool()) }
         try await withServer(.direct) { try await body($0.tool(client)) }
     }
-
-    /// Runs a server that grants `longLease`. The shared ZooKeeper server may shorten such a session.
-    func withLongLeaseServer(_ needs: ServerNeeds, _ body: (any ServerUnderTest) async throws -> Void) async throws {
-        guard self == .zookeeper else { return try await withServer(needs, body) }
-        let milliseconds = Int(longLease.components.seconds) * 1_000
-        try await TestZooKeeperServer.with(.init(maxSessionTimeout: milliseconds)) { server in
-            try await body(ZooKeeperUnderTest(server: server))
-        }
-    }
 }
 
 extension ServerUnderTest {

@@ -1,5 +1,6 @@
 import DistributedLocks
 import PostgresLocks
+import TestSupport
 
 typealias PostgresScene = ServerScene<PostgresUnderTest>
 
@@ -9,11 +10,12 @@ extension PostgresScene {
     static func withPostgres(timeout: Duration = .seconds(5), _ body: (Self) async throws -> Void) async throws {
         let schema = try await TestSchema.new()
         try await schema.install()
-        let other = LockService(try PostgresStore(schema.url()))
+        let configuration = ClientOptions(lease: longLease).configuration
+        let other = LockService(try PostgresStore(schema.url()), configuration: configuration)
         try await run(
             on: PostgresUnderTest(schema: schema),
             isConnected: true,
-            configuration: LockConfiguration(),
+            configuration: configuration,
             makeStore: { try PostgresStore(schema.url(at: "127.0.0.1:\($0)", "timeout=\(timeout.writtenText)")) },
             other: other,
             body

@@ -17,7 +17,7 @@ struct ZooKeeperUnderTest: ServerUnderTest {
 
     static func with(_ needs: ServerNeeds, _ body: (Self) async throws -> Void) async throws {
         guard !needs.mayBeShared else { return try await body(Self(server: SharedZooKeeper.server())) }
-        try await TestZooKeeperServer.with(.init(maxSessionTimeout: 120_000, tls: needs.tls)) { server in
+        try await TestZooKeeperServer.with(.init(tls: needs.tls)) { server in
             if needs.tls != nil { _ = try await server.securePort() }
             try await body(Self(server: server))
         }
