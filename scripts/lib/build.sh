@@ -74,7 +74,7 @@ build_tests() {
     [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
     build_debug --build-tests
     mkdir -p "$test_programs"
-    cp --update --remove-destination .build/debug/{dlock,StoreProbe,OrderServer,"${test_bundle##*/}"} "$test_programs"
+    cp --remove-destination .build/debug/{dlock,StoreProbe,OrderServer,"${test_bundle##*/}"} "$test_programs"
 }
 
 # run_tests OPTION...: runs tests of the test bundle. A background job of a shell ignores signals, and tests must not

@@ -45,6 +45,7 @@ def integration(*folders: str) -> tuple[str, ...]:
 
 
 # Those of the portable tests that use real time, and so also run on all threads.
+# LockStoresTests also has the tests of ConfigurationSupport, which `swift test` leaves out.
 CONCURRENT = tuple(
     f"Portable/{folder}" for folder in ("DistributedLocksTests/Examples", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
 )

@@ -5,7 +5,7 @@ import Testing
 import ZooKeeperLocks
 
 /// The Swift code of the manual at 1b66d32 (0.4.0), where it uses more than that of 8d17889. Do not change it.
-@Suite(.timeLimit(.minutes(10))) struct Manual040Promises {
+@Suite(.timeLimit(.minutes(2))) struct Manual040Promises {
     private let locks = LockService(MemoryStore())
     private let calls = Recorder<String>()
     private let previews = AsyncStream<Void>.makeStream()
