@@ -218,14 +218,15 @@ let portableTests: [Target] = [
     tests("Portable/LockStoresTests", ["LockStores", "TestSupport", .configuration]),
     tests("Portable/NetworkSupportTests", ["TestSupport", .nioSSL]),
     tests("Portable/PostgresLocksTests", ["PostgresLocks", "TestSupport"]),
-    // The programs that the documentation of former versions showed. A deprecated name is no error there.
+    // The programs that the documentation of former versions showed. They use deprecated names on purpose.
     tests(
         "Portable/PromiseTests",
         [
             "DistributedLocksTesting", "FileLocks", "HistoryChecking", "KubernetesLocks", "LockStores", "PostgresLocks",
             "RedisLocks", "ZooKeeperLocks", .logging, .serviceLifecycle,
         ],
-        settings: warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)]
+        settings: warningsAreErrors
+            ? warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)] : [.unsafeFlags(["-suppress-warnings"])]
     ),
     tests("Portable/RedisLocksTests", ["TestSupport"], corpus: "RESP/Corpus"),
     tests("Portable/ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperFake"], corpus: "Jute/Corpus"),

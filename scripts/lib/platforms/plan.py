@@ -32,8 +32,9 @@ class Plan:
 
 
 def manifest() -> Any:
-    """The manifest as a plain `swift test` reads it."""
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("DISTRIBUTED_LOCKS_")}
+    """The manifest as `swift test` in the check reads it."""
+    environment = {name: value for name, value in os.environ.items() if name != "DISTRIBUTED_LOCKS_CHECK"}
+    environment["DISTRIBUTED_LOCKS_WARNINGS_AS_ERRORS"] = "1"
     result = subprocess.run(["swift", "package", "dump-package"], cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE)
     return json.loads(result.stdout)
 
@@ -54,7 +55,7 @@ def language_options(target: Any) -> list[str]:
                 options += ["-enable-upcoming-feature", feature]
             case {"treatWarning": {"_0": group, "_1": "warning"}}:
                 options += ["-Wwarning", group]
-            case {"swiftLanguageMode": {"_0": "6"}}:
+            case {"swiftLanguageMode": {"_0": "6"}} | {"treatAllWarnings": _}:
                 pass
             case other:
                 raise SystemExit(f"scripts/platforms: {target['name']} has an unknown setting: {other}")
