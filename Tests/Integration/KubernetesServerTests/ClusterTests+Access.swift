@@ -27,7 +27,7 @@ extension ClusterTests {
             "name": "a", "labels": ["team": "x"], "annotations": ["note": "ü"], "finalizers": .array(["example.org/x"]),
         ]
         try await namespace.cluster.admin(.create, namespace.leases, ["metadata": metadata])
-        try await namespace.with { locks, other in
+        try await withLastingWatches(in: namespace) { locks, other, _ in
             let (lease, waiter) = (
                 try await locks.lock("a", options: long).acquire(), try await other.lock("a").queue()
             )

@@ -93,7 +93,7 @@ import Testing
     @Test(arguments: stores)
     func `The lock of a killed holder can be released by force at once`(_ store: TestedStore) async throws {
         try await store.withServer { target in
-            let client = ClientOptions(lease: .seconds(40))
+            let client = ClientOptions(lease: longLease)
             try await expectForcedReleaseOfKilledProcess(at: target.url(for: client)) { try target.open(client) }
         }
     }

@@ -50,7 +50,7 @@ import Testing
     @Test(arguments: [TestedStore.folder, .zookeeper])
     func `An operator removes a paused waiter, which queues again when it continues`(_ store: TestedStore) async throws
     {
-        try await store.with(ClientOptions(lease: .seconds(60))) { tool in
+        try await store.with(ClientOptions(lease: longLease)) { tool in
             var runs = [try request(tool, "0", "holder")]
             try await runs[0].waitForOutput("\n")
             for (list, count) in [("0", 1), ("0,1", 2), ("1", 1)] {

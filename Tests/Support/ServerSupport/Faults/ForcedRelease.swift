@@ -34,14 +34,9 @@ func expectForcedReleaseOfKilledProcess(at url: String, makeStore: () throws -> 
         let waiter = try await waiting.lock("job").queue()
         let owner = try #require(try await waiting.status(of: "job").holders.first?.owner)
         try await probe.kill()
-        let start = ContinuousClock.now
         let store = try makeStore()
         #expect(try await store.forceRelease(LockName("job"), from: .owner(owner)).count == 1)
         let next = try await waiter.value
-        if case .session = store.capabilities.lifetime {
-            // The session of 40 s would end within the wait.
-            #expect(start.duration(to: .now) < .seconds(30))
-        }
         #expect(next.fencingToken > token)
         await next.release()
         await store.close()

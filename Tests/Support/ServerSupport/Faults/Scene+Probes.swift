@@ -12,12 +12,19 @@ extension Scene {
         try await expectHealthy()
     }
 
+    /// The wait for the lock would also outlast the default lease. Kubernetes adds its clock margin to the probe's.
+    private func expectShortLease() async throws {
+        let remaining = try await other.status(of: name).holders.compactMap(\.remaining)
+        #expect(remaining.allSatisfy { $0 < .seconds(20) })
+    }
+
     /// A holder that is paused for longer than its lease does no more work, and can queue again.
     func survivePausedHolder() async throws {
         try await withProbe { probe in
             let process = probe.process
             let token = try await process.work("a", under: probe.request)
             try await process.pause()
+            try await expectShortLease()
             let next = try await lock.acquire(timeout: waitTimeout)
             let start = PeerProcess.now
             #expect(next.fencingToken > token)
@@ -41,6 +48,7 @@ extension Scene {
             let token = try await probe.process.work("a", under: probe.request)
             try await probe.process.queue("b", for: probe.request)
             try await probe.process.kill()
+            try await expectShortLease()
             let next = try await lock.acquire(timeout: waitTimeout)
             #expect(next.fencingToken > token)
             #expect(await next.release() == .released)

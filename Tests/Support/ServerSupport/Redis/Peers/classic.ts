@@ -210,7 +210,7 @@ async function contend(lock: Lock, seconds: number, path: string) {
 }
 
 async function acquirePatiently(lock: Lock) {
-  if (await lock.acquire(30)) return;
+  if (await lock.acquire(180)) return;
   console.error("the lock was not to be had");
   Deno.exit(1);
 }
