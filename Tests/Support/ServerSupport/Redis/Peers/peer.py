@@ -6,9 +6,9 @@
 
 contend  prints "ready", waits for a line, and then takes the lock and gives it back, again and again, for SECONDS, or until
          there is a file LOGFILE.ended. With --broken it only pretends to.
-hold     takes the lock (waiting up to 180 s), prints "held", waits for a line, gives the lock back, and prints "released"
+hold     takes the lock (waiting up to 30 s), prints "held", waits for a line, gives the lock back, and prints "released"
          with the time.
-wait     takes the lock (waiting up to 180 s), prints "acquired" with the time, and gives it back.
+wait     takes the lock (waiting up to 30 s), prints "acquired" with the time, and gives it back.
 
 Times are nanoseconds of CLOCK_MONOTONIC, which all processes of a machine share.
 
@@ -24,7 +24,6 @@ import time
 
 CONTEST_LEASE = 5
 LONG_LEASE = 30
-WAIT_TIMEOUT = 180
 
 
 def now():
@@ -91,7 +90,7 @@ def contend(lock, name, seconds, path):
 
 
 def acquire_patiently(lock):
-    if not lock.acquire(WAIT_TIMEOUT):
+    if not lock.acquire(LONG_LEASE):
         sys.exit("the lock was not to be had")
 
 
