@@ -1,4 +1,5 @@
 import DistributedLocks
+import DistributedLocksTesting
 import Testing
 
 @testable import RedisFake
@@ -6,7 +7,7 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-@Suite struct ReplicationGroupTests {
+@Suite(.timeLimit(.minutes(10))) struct ReplicationGroupTests {
     /// A URL of two servers.
     private static func url(_ first: TestRedisServer, _ second: TestRedisServer, _ user: String = "") -> String {
         "redis://\(user)127.0.0.1:\(first.port),127.0.0.1:\(second.port)"
@@ -35,12 +36,17 @@ import Testing
     {
         try await TestRedisServer.with { first in
             try await TestRedisServer.with { second in
-                try await Self.withService(Self.url(first, second) + TestRedisServer.unreachedTimeouts) { service in
-                    let request = Task { try await service.lock("job").acquire(timeout: longLease) }
-                    await Self.expectRefusal(of: first, second) { try await request.valueOrTimeout() }
-                    await Self.expectRefusal(of: first, second) { try await service.lock("job").tryAcquire() }
-                    await Self.expectRefusal(of: first, second) { try await service.status(of: "job") }
+                let configuration = try RedisConfiguration(url: Self.url(first, second))
+                func expectRefusal<Value>(_ request: (LockService) async throws -> Value) async throws {
+                    // On a stopped clock the client never retries, and waits for the second host however late that is.
+                    let store = try RedisStore(configuration, clock: ManualClock().leaseClock, logger: .quiet)
+                    try await closing(LockService(store)) { service in
+                        await Self.expectRefusal(of: first, second) { try await request(service) }
+                    }
                 }
+                try await expectRefusal { try await $0.lock("job").acquire(timeout: waitTimeout) }
+                try await expectRefusal { try await $0.lock("job").tryAcquire() }
+                try await expectRefusal { try await $0.status(of: "job") }
                 for server in [first, second] { #expect(try await server.command(["DBSIZE"]).number == 0) }
             }
         }
@@ -123,12 +129,10 @@ import Testing
 
     // MARK: A comparison that does not come to its end
 
-    /// How long a comparison with a silent host goes on, in seconds.
-    private static let silence = 600
-
     /// Runs the body with a server, a proxy before it, and a proxy before its replica that answers nothing, so that the
     /// comparison of the two hosts of the URL takes until `connect-timeout`.
     private static func withSilentReplica(
+        connectSeconds: Int = 600,
         _ body: (_ url: String, _ primary: RedisProxy, _ replica: RedisProxy, TestRedisServer) async throws -> Void
     ) async throws {
         try await TestRedisServer.withPair { server, replica in
@@ -136,7 +140,7 @@ import Testing
                 try await RedisProxy.with(replica) { second in
                     second.stall()
                     // With two hosts, an attempt to connect gets at most a third of the request timeout.
-                    let query = "connect-timeout=\(silence)s&timeout=\(3 * silence)s"
+                    let query = "connect-timeout=\(connectSeconds)s&timeout=\(3 * connectSeconds)s"
                     let url = "redis://\(first.address),\(second.address)?\(query)"
                     try await body(url, first, second, server)
                 }
@@ -184,7 +188,8 @@ import Testing
     }
 
     @Test func `A connection that is cut while hosts are compared is made anew, and compared anew`() async throws {
-        try await Self.withSilentReplica { url, primary, replica, _ in
+        // The primary is retried only after the attempt at the silent host has timed out.
+        try await Self.withSilentReplica(connectSeconds: 5) { url, primary, replica, _ in
             try await Self.withService(url) { service in
                 let request = Task { try await service.lock("job").acquire(timeout: waitTimeout) }
                 try await waitUntil("the comparison") { replica.acceptedCount >= 1 }
