@@ -103,8 +103,13 @@ final class LeaseProbe: Sendable {
             return leases
         }
         return await withTaskGroup(of: Bool.self) { group in
-            for lease in leases { group.addTask { await lease.release() == .released } }
-            return await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+            var released = 0
+            for (number, lease) in leases.enumerated() {
+                // Each release has its own timeout, which must not pass while it waits behind all others.
+                if number >= 100, await group.next() == true { released += 1 }
+                group.addTask { await lease.release() == .released }
+            }
+            return await group.reduce(released) { $0 + ($1 ? 1 : 0) }
         }
     }
 }

@@ -16,8 +16,8 @@ extension ScaleTests {
         }
 
         private static let loads =
-            [Load(count: 2_000, time: .seconds(4))] + sized([], soak: [Load(count: 5_000, time: .seconds(30))])
-        private static let session = Duration.seconds(20)
+            [Load(count: 2_000, time: .seconds(16))] + sized([], soak: [Load(count: 5_000, time: .seconds(120))])
+        private static let session = Duration.seconds(80)
 
         @Test(arguments: loads)
         func `Thousands of locks in one session cost next to nothing while nothing happens to them`(
@@ -52,8 +52,8 @@ extension ScaleTests {
                 // Proofs and pings of one session, eight and ten of them in a session timeout; and the questions of
                 // this test.
                 #expect(Double(after - packets) <= time / (Self.session / .seconds(1)) * 18 + 8)
-                // Of a processor; the tests are not optimized.
-                #expect(share < 0.0001 * Double(load.count))
+                // Processor time for each lock in a session timeout; the tests are not optimized.
+                #expect(Self.session * share / load.count < .milliseconds(2))
                 probe.send("check")
                 try await probe.line("has \(load.count)")
                 #expect(try await inspector.children("/locks").count == load.count)
