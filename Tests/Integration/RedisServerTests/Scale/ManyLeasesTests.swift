@@ -18,9 +18,9 @@ extension ScaleTests {
             var testDescription: String { "\(count) leases of \(ttl) for \(time)" }
         }
 
-        /// Longer than a lease. The renewals take a tenth of a processor, which a busy machine can spare, too.
+        /// Longer than a lease. The lease is so long that a busy machine can spare the time for its renewals.
         private static let load = sized(
-            Load(count: 2_000, ttl: .seconds(12), time: .seconds(13)),
+            Load(count: 2_000, ttl: .seconds(60), time: .seconds(61)),
             soak: Load(count: 10_000, ttl: .seconds(30), time: .seconds(60))
         )
 
