@@ -41,7 +41,13 @@ extension StoreConformance {
             let lease = try await services[0].lock(scene.name.text).acquire()
             for round in 0..<scene.fixture.rounds {
                 let lock = try services[round % services.count].lock(scene.name.text)
-                let waiter = Task { try await lock.withLock { _ in } }
+                let ends = Recorder<Bool>()
+                let waiter = Task {
+                    defer { ends.add(true) }
+                    try await lock.withLock { _ in }
+                }
+                // In the other rounds, the cancellation may always come before the request.
+                if round == 0 { try await waitsInLine(scene) { !ends.all.isEmpty } }
                 for _ in 0..<(round % 9) { await Task.yield() }
                 waiter.cancel()
                 scene.journal.step = "a cancelled acquire ends"
