@@ -122,6 +122,8 @@ import Testing
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue()
             let next = try await scene.otherLock.queue()
+            // After 100 ms the waiter reads the holder's node again, and handles no event before that reply.
+            try await waitUntil("both reads") { scene.proxy.replies.count { $0.operation == .getData } >= 2 }
             Silence.nothingArrives.begin(scene)
             await holder.release()
             let lease = try await waiter.value
