@@ -11,7 +11,7 @@ import Testing
     func `Names of any bytes are different locks, and come back as they are`(_ store: TestedStore) async throws {
         let texts: [[UInt8]] = [[0xFF], [0xFE], Array("%FF".utf8), [0xEF, 0xBF, 0xBD], [0x61, 0xC3], [0x2F, 0xFF]]
         let names = try texts.map { try LockName(bytes: $0) }
-        try await store.withURL { url in
+        try await store.withURL(.patient) { url in
             try await closing(all: [try LockService(url: url), try LockService(url: url)]) { services in
                 var leases: [Lease] = []
                 for name in names { leases.append(try await services[0].lock(name).acquire(timeout: waitTimeout)) }

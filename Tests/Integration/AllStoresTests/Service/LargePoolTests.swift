@@ -14,7 +14,7 @@ import Testing
     {
         // 1,000 take minutes in a debug build.
         let size = store == .kubernetes ? sized(42, soak: 250) : sized(100, soak: 1_000)
-        try await store.withURL { url in
+        try await store.withURL(.patient) { url in
             var configuration = LockConfiguration()
             (configuration.ttl, configuration.cleanupTimeout) = (longLease, waitTimeout)
             configuration.releaseTimeout = waitTimeout

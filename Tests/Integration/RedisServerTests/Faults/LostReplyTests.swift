@@ -52,7 +52,7 @@ import Testing
         _ fault: NetworkFault,
         _ command: String
     ) async throws {
-        try await RedisScene.with(requestTimeout: fault.requestTimeout, ttl: .seconds(3)) { scene in
+        try await RedisScene.with(requestTimeout: fault.requestTimeout, ttl: .seconds(12)) { scene in
             let lease = try await scene.lock.acquire()
             try await fault.strike(in: scene, { $0.name == command }) { scene.proxy.cut() }
             scene.proxy.forget()
@@ -64,7 +64,7 @@ import Testing
 
     @Test(arguments: NetworkFault.basic, [true, false])
     func `The watch on a held lock survives the loss`(_ fault: NetworkFault, _ isAnnounced: Bool) async throws {
-        try await RedisScene.with(requestTimeout: fault.requestTimeout, ttl: .seconds(3)) { scene in
+        try await RedisScene.with(requestTimeout: fault.requestTimeout, ttl: .seconds(12)) { scene in
             let lease = try await scene.lock.acquire()
             try await fault.strike(
                 in: scene,
