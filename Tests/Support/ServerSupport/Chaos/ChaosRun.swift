@@ -181,13 +181,13 @@ package final class ChaosRun: Sendable {
     /// Waits until all users have ended what they have begun. Processes of this library that do not end are found by
     /// the report.
     ///
-    /// - Returns: What went wrong with peers.
+    /// - Returns: What went wrong with processes that crashed, and with peers.
     private func calm() async -> [String] {
         for worker in living { worker.stop() }
         _ = try? await poll(for: options.livenessLimit) {
-            living.allSatisfy(\.isFinished)
+            living.allSatisfy { $0.isFinished || $0.failure != nil }
         }
-        var failures: [String] = []
+        var failures = living.compactMap(\.failure)
         for peer in peers { failures += await peer.failures() }
         return failures
     }

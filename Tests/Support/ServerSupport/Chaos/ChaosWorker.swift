@@ -45,6 +45,9 @@ final class ChaosWorker: Sendable {
     /// Whether it has ended by itself.
     var isFinished: Bool { !probe.lines("finished").isEmpty }
 
+    /// For the report, if it has ended with a failure.
+    var failure: String? { probe.failure.map { "answers: process \(name) has ended with \($0)" } }
+
     /// What it has written.
     var transcript: ChaosTranscript {
         let death = death.withLock { $0 }

@@ -45,6 +45,12 @@ package final class PeerProcess: Sendable {
 
     package var pid: Int32 { child.pid }
 
+    /// Its status and its errors, if it has ended with a failure.
+    var failure: String? {
+        guard let status = child.exitStatus, status != 0 else { return nil }
+        return "status \(status): \(errors.suffix(20_000))"
+    }
+
     /// What it has written so far.
     package var output: String { folder.text("output") }
 

@@ -25,6 +25,9 @@ package final class ProbeProcess: Sendable {
     /// The program's path.
     package static var executable: String { PackageRoot.program("StoreProbe") }
 
+    /// See ``PeerProcess/failure``.
+    var failure: String? { process.failure }
+
     /// Gives an order.
     package func send(_ line: String) { process.send(line) }
 
