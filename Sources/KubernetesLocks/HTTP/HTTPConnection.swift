@@ -68,7 +68,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         do {
             let winner = try result.get()
             let endpoint = winner.endpoint
-            let decoder = ByteToMessageHandler(HTTPResponseDecoder())
+            let decoder = Self.handler(for: HTTPResponseDecoder())
             let channel = try winner.transport.install([HTTPRequestEncoder(), decoder, self])
             let (failure, done) = state.withLock { state in
                 state.opener = nil
@@ -80,6 +80,13 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         } catch {
             end(error)
         }
+    }
+
+    /// Not inlined, so that the decoder's metadata is complete before the handler's is made. The Swift 6.3 runtime
+    /// crashes if it checks a conformance of a root class whose generic arguments another thread is still completing.
+    @inline(never)
+    private static func handler(for decoder: HTTPResponseDecoder) -> any ChannelHandler {
+        ByteToMessageHandler(decoder)
     }
 
     /// With `onLine`, the body of a successful reply is a stream.
