@@ -18,6 +18,7 @@ build_with_checks() {
     mkdir -p "$folder"
     : >"$log"
     # Nothing is written to descriptor 3. It only keeps the pipe open until the build ends.
+    # shellcheck disable=SC2094  # The log is meant to be read while it is written.
     if DISTRIBUTED_LOCKS_CHECK=1 swift build --scratch-path "$folder" "$@" 3>&1 >"$log" 2>&1 | report_progress "$log" >&2; then
         # The programs of released versions use deprecated names.
         grep -a '^/.*: warning: ' "$log" | grep -av /PromiseTests/ | sort -u >&2 || true
