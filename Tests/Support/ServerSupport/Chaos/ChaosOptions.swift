@@ -19,7 +19,7 @@ package struct ChaosOptions: Sendable {
     /// How long leases last without being renewed.
     package var ttl = Duration.seconds(2)
     /// How long a request without a time limit may take when faults have ended.
-    package var livenessLimit: Duration = waitTimeout
+    package var livenessLimit: Duration = .seconds(60)
 
     /// The names of all locks.
     package var allNames: [String] { names + sharedNames.keys.sorted() }

@@ -61,8 +61,8 @@ package final class ChaosRun: Sendable {
         let ended = PeerProcess.now
         let failures = await run.calm()
         var left: [String] = []
-        // The report names what is left.
-        _ = try? await poll(for: waitTimeout) {
+        // The report names what is left. A longer wait would let a leaked claim expire unnoticed.
+        _ = try? await poll(for: options.ttl + .seconds(30)) {
             do { left = try await remains() } catch { left = ["something unknown (\(error))"] }
             return left.isEmpty
         }
