@@ -19,6 +19,7 @@ struct Benchmark: Sendable {
             var configuration = LockConfiguration()
             configuration.logger = .silent
             configuration.allowsBodiesOnEventLoop = isBesideConnection
+            configuration.ttl = lease(upTo: configuration.ttl, store.capabilities)
             return LockService(store, configuration: configuration)
         }
         let run = "dlock-bench-" + String(RandomSource.system.next(), radix: 36)
@@ -74,11 +75,15 @@ struct Benchmark: Sendable {
     /// Holds all resources of the pool but one. The leases need no renewal during a short measurement.
     private func occupy(_ name: String, _ service: LockService) async throws -> LeaseGroup? {
         guard resources > 1 else { return nil }
-        var ttl = Duration.seconds(600)
-        if case .expiring(let range) = service.capabilities.lifetime { ttl = min(ttl, range.upperBound) }
-        let options = LockOptions(ttl: ttl)
+        let options = LockOptions(ttl: lease(upTo: .seconds(600), service.capabilities))
         let pool = try PoolLocks(service, LockName(name), resources: (0..<resources).map(String.init), options: options)
         return try await pool.acquire(count: resources - 1, .unlimited)
+    }
+
+    /// A restart grace, for example, allows only short leases.
+    private func lease(upTo wanted: Duration, _ capabilities: StoreCapabilities) -> Duration {
+        guard case .expiring(let possible) = capabilities.lifetime else { return wanted }
+        return min(wanted, possible.upperBound)
     }
 
     /// Independent clients where the store allows more than one; the memory store is one by nature.

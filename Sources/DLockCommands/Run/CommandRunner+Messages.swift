@@ -13,7 +13,9 @@ extension CommandRunner {
         switch error {
         case .busy(let name, let contention), .timedOut(let name, _, let contention):
             if await alerts(of: name, knownHolders: contention.holders) { return DLockExit.conflict }
-            if !request.quiet { Console.error(error.description + (await leaseEnd(of: name))) }
+            if !request.quiet || error.isCausedByRestartGrace {
+                Console.error(error.description + (await leaseEnd(of: name)))
+            }
         default:
             Console.error(error.description)
         }

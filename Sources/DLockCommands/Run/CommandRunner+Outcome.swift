@@ -70,10 +70,17 @@ extension CommandRunner {
         if reason == .heldTooLong, let limit = request.holdAtMost {
             Console.error("ended the command: it held \"\(name)\" for --hold-at-most (\(limit.shortText))")
         } else {
-            let failure = reason == .expired ? lease.renewalFailure : nil
-            Console.error(LockError.lost(name, reason).description + (failure.map { ": \($0)" } ?? ""))
+            Console.error(LockError.lost(name, reason).description + cause(of: reason, lease))
         }
         return reason
+    }
+
+    private func cause(of reason: LossReason, _ lease: Lease) -> String {
+        switch reason {
+        case .expired: lease.renewalFailure.map { ": \($0)" } ?? ""
+        case .removed: lease.removalHint.map { "; \($0)" } ?? ""
+        default: ""
+        }
     }
 
     /// Restarts the time to live of the leases of `--lease`, and reports a loss.

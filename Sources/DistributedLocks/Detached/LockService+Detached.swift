@@ -82,11 +82,16 @@ extension LockService {
     /// Attaches a detached lease to this process, which renews it and notices its loss, until the lease is released or
     /// detached again.
     ///
-    /// Only one process may attach a lease: two would both believe that they hold the lock.
+    /// Only one process may attach a lease: two would both believe that they hold the lock. On Redis, this call waits
+    /// for the end of a restart grace.
     ///
     /// - Returns: The lease, with the same fencing token.
     /// - Throws: As ``renew(_:ttl:)``.
     public func attach(_ lease: DetachedLease) async throws -> Lease {
+        if storeWithGrace != nil {
+            // Borrowed while it waits for the grace, so that a cancellation does not release the lock.
+            try await borrow([lease]).release()
+        }
         let attached = try await attach(lease, isBorrowed: false)
         if let loss = attached.handOut() { throw loss }
         return attached

@@ -10,6 +10,8 @@ extension LockService {
     /// Calls for one lease may be nested or concurrent; their bodies do not exclude each other. A body cannot change
     /// the mode of the lease, or detach it with another time to live.
     ///
+    /// On Redis, the body starts only after a restart grace has ended.
+    ///
     /// - Parameters:
     ///   - lease: The lease, from ``Lease/detach()``.
     ///   - body: Receives the lease as this process holds it, with the same fencing token.
@@ -53,6 +55,7 @@ extension LockService {
                 let held = LeaseGroup(leases: borrowed)
                 borrowed.append(try await held.whileHeld { try await self.attach(lease, isBorrowed: true) })
             }
+            try await awaitEndOfGrace(under: LeaseGroup(leases: borrowed))
             if let loss = LeaseGroup(leases: borrowed).lossError { throw loss }
         } catch {
             await LeaseGroup(leases: borrowed).release()

@@ -13,7 +13,7 @@ package struct LeaseLimit: Hashable, Sendable {
         guard time > longest else { return }
         throw .invalid(
             "\(subject) of \(time.writtenText) is longer than \(setting) (\(longest.writtenText)); "
-                + "shorten it, or raise \(setting) for all clients"
+                + "shorten it, raise \(setting) for all clients, or keep long leases under a prefix without \(setting)"
         )
     }
 }

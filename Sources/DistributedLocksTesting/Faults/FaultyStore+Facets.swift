@@ -58,3 +58,15 @@ extension FaultyStore: WaiterRemoving {
         try await call(.forceRelease) { try await base.forceWithdrawal(of: claim) }
     }
 }
+
+extension FaultyStore: RestartAware {
+    private var restarting: (any RestartAware)? { base as? any RestartAware }
+
+    package var hasRestartGrace: Bool { restarting?.hasRestartGrace ?? false }
+
+    package func remainingGrace(of name: LockName) async throws -> Duration {
+        try await restarting?.remainingGrace(of: name) ?? .zero
+    }
+
+    package func hasReconnected(within time: Duration) -> Bool { restarting?.hasReconnected(within: time) ?? false }
+}

@@ -21,7 +21,8 @@ extension RedisDiagnosis {
         }
         guard remaining > .zero else { return [Self.restartGrace.ok("the server shows its uptime, and has the mark")] }
         await restartGuard.markAllSlots(beside: keys, store.calls)
-        let found = "the server grants no lock for \(remaining.shortText): it has just started, or had no mark"
+        let causes = "it has just started, it had no mark, or its clock was set back"
+        let found = "the server grants no lock for \(remaining.shortText): \(causes)"
         return [Self.restartGrace.warning(found, remedy: "Wait for that long.")]
     }
 }

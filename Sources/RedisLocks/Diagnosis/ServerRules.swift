@@ -53,17 +53,25 @@ struct ServerRules {
 
     private var persistence: Finding {
         guard let isOn = facts.number("aof_enabled") else { return Self.persistence.withoutInfo }
-        let found = isOn == 1 ? "the server keeps an append-only file" : "the server keeps no append-only file"
-        guard configuration.restartGrace == nil else {
-            return Self.persistence.ok(isOn == 1 ? found : "\(found); restart-grace protects locks, but no job marks")
-        }
+        let hasGrace = configuration.restartGrace != nil
         let option = "restart-grace=\(ttl.writtenText)"
-        guard isOn == 1 else {
-            let remedy =
-                "Add \(option) to the URL of all clients, or set appendonly yes in the primary and its replicas."
-            return Self.persistence.warning(found, remedy: remedy)
+        guard isOn != 1 else {
+            let found = "the server keeps an append-only file"
+            let advice = "without appendfsync always, add \(option) against a power failure (no lease can be longer)"
+            return Self.persistence.ok(hasGrace ? found : "\(found); \(advice)")
         }
-        return Self.persistence.ok("\(found); without appendfsync always, add \(option) against a power failure")
+        let found =
+            "the server keeps no append-only file, so a crash loses the locks, detached leases, job marks and sequences "
+            + "since its last snapshot"
+        guard !hasGrace else {
+            return Self.persistence.ok(
+                "\(found); set appendonly yes, since restart-grace only prevents a second holder"
+            )
+        }
+        let remedy =
+            "Set appendonly yes in the primary and its replicas. "
+            + "Then add \(option) to the URL of all clients; no lease can be longer than that."
+        return Self.persistence.warning(found, remedy: remedy)
     }
 
     private var eviction: Finding {

@@ -13,7 +13,9 @@ extension Blocker {
         let isInGrace = hands == 2
         if isInGrace {
             let time = Duration.milliseconds(remaining).shortText
-            holders.append(Holder(label: "the restart grace, which ends in \(time)"))
+            var grace = Holder(label: "the restart grace, which ends in \(time)")
+            grace.isRestartGrace = true
+            holders.append(grace)
         }
         self.init(
             handsOver: hands == 1 || isInGrace,

@@ -1,6 +1,7 @@
 import DistributedLocks
 
-/// Starts the restart grace of a slot if its mark is missing. The ``RestartGuard`` adds its key and its argument.
+/// Starts the restart grace of a slot if its mark is missing, or older than the server. The ``RestartGuard`` adds its
+/// key and its argument.
 struct MarkRequest: RoutedRequest {
     struct Answer {
         /// For how long the server grants nothing.

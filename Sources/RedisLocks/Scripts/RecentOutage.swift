@@ -18,6 +18,11 @@ final class RecentOutage: Sendable {
         }
     }
 
+    func hasEnded(within time: Duration, before now: LeaseClock.Instant) -> Bool {
+        guard let end = end.withLock({ $0 }) else { return false }
+        return end.duration(to: now) < time
+    }
+
     func isRecent(on clock: LeaseClock) -> Bool {
         guard mayBeRecent.load(ordering: .relaxed) else { return false }
         let now = clock.now

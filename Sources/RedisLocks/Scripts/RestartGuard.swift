@@ -17,6 +17,8 @@ final class RestartGuard: Sendable {
     private let marking: BackgroundTasks
     /// The end of the last grace that was logged.
     private let knownEnd = Mutex<LeaseClock.Instant?>(nil)
+    /// A server that restarts again within a grace has lost the new marks.
+    private let mayHaveLostMarks = Atomic(false)
 
     /// `nil` without a grace.
     init?(_ configuration: RedisConfiguration, on platform: ClientPlatform, marking allSlots: Range<Int>) {
@@ -39,6 +41,16 @@ final class RestartGuard: Sendable {
     /// Sees what is in the way of a claim.
     func inspect(_ blocker: Blocker, of keys: LockKeys, _ calls: ScriptCalls) {
         guard blocker.isPaused, let remaining = blocker.remaining else { return }
+        noteGrace(endingIn: remaining, of: keys, calls)
+    }
+
+    /// Called for each new connection.
+    func serverChanged() {
+        mayHaveLostMarks.store(true, ordering: .relaxed)
+    }
+
+    /// Logs a new grace, and marks all slots.
+    func noteGrace(endingIn remaining: Duration, of keys: LockKeys, _ calls: ScriptCalls) {
         let now = platform.clock.now
         let isNews = knownEnd.withLock { end in
             guard end ?? now <= now else { return false }
@@ -46,14 +58,18 @@ final class RestartGuard: Sendable {
             end = now.advanced(by: remaining + .seconds(2))
             return true
         }
-        guard isNews else { return }
-        platform.logger.warning(
-            "the server may have lost locks, so it grants none for \(remaining.shortText) (restart-grace)"
-        )
+        if isNews {
+            platform.logger.warning(
+                "the server may have lost locks, so it grants none for \(remaining.shortText) (restart-grace)"
+            )
+        }
+        let isNewServer = mayHaveLostMarks.exchange(false, ordering: .relaxed)
+        guard isNews || isNewServer else { return }
         marking.start { await self.markAllSlots(beside: keys, calls) }
     }
 
-    /// Starts the grace of all slots of a cluster now. Otherwise each would begin with its first request.
+    /// Starts the grace of all slots of a cluster now. Otherwise each would begin with its first request, and a
+    /// replica that takes over would trust the old marks of a snapshot.
     ///
     /// It stops at a round that another client has done, since that client goes on from there.
     func markAllSlots(beside keys: LockKeys, _ calls: ScriptCalls) async {

@@ -5,30 +5,30 @@ extension Script {
     static let acquire = Script(
         "acquire",
         dlock_acquire_lua,
-        sha1: "946666dc6864200db3b5ddeac73bf4d48413dd76"
+        sha1: "19fbc54e17f23d46aea96c7de018f18b83b55aed"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
         dlock_heartbeat_lua,
-        sha1: "504d2c6ac6cd95a21f3340887e8cdc3c52a02856"
+        sha1: "8d5259296bde0962be97cdddd7a78e1094fd7021"
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
-    static let free = Script("free", dlock_free_lua, sha1: "d69b7ff8c71e115d7cb16c0fed1b6e5e1d4ada05")
+    static let free = Script("free", dlock_free_lua, sha1: "11461b2c6fc018cdf9a6bb4a22784917e8a5c5a6")
     /// The same for the readers, or the permits, of one lock.
-    static let share = Script("share", dlock_share_lua, sha1: "287e1d3ab001dba986f8696e22221ae33461bd48")
+    static let share = Script("share", dlock_share_lua, sha1: "034a058a900ce0346096978546cc1e7102efe732")
     /// Gives the lock back, or leaves the queue.
     static let release = Script(
         "release",
         dlock_release_lua,
-        sha1: "83e1996a1b6e077bfd9db05706a8c7339fe1ce59"
+        sha1: "f00154ee442e20f19b47c2a6c7afca6ee94218ac"
     )
     /// Extends leases.
     static let renew = Script("renew", dlock_renew_lua, sha1: "35738e272e220c27b358b49cc55e3733804b6c44")
     /// Reads the holders and the waiters.
     static let status = Script("status", dlock_status_lua, sha1: "f7a0f5324b5286c6d78d6357f1fa481d1e40958b")
     /// Takes the lock away from its holders.
-    static let force = Script("force", dlock_force_lua, sha1: "e5fce8068483ab9f48112075cc07e2e57d0cc793")
+    static let force = Script("force", dlock_force_lua, sha1: "c9d55655b15fdbeaf68d5775e4f6e76909565ed3")
     /// Reads the note beside the lock, and the time.
     static let note = Script("note", dlock_note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
@@ -42,10 +42,10 @@ extension Script {
     static let setMode = Script(
         "set-mode",
         dlock_set_mode_lua,
-        sha1: "93f906ad8431644935addf1a93df64983a3f9f5f"
+        sha1: "74a3ef9c50a664060e20d59c87cea84f9f308a5a"
     )
     /// Starts the restart grace.
-    static let mark = Script("mark", dlock_mark_lua, sha1: "5634c30154a69c0332b25d270a6eeb8c828e83e7")
+    static let mark = Script("mark", dlock_mark_lua, sha1: "d1f6846446f3d10e6d8d6985952391cfd3a8e0cf")
 
     /// All of them.
     static let all = [acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote, mark]

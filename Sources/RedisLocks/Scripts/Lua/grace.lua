@@ -26,14 +26,26 @@ if string.sub(ARGV[#ARGV], 1, 6) == 'grace ' then
     local now_ms = clock[1] * 1000 + math.floor(clock[2] / 1000)
     -- The uptime is a difference of whole seconds.
     local start = (clock[1] - uptime + 1) * 1000
-    local marked = tonumber(string.match(redis.call('GETRANGE', mark, '0', '15'), '^%d+$') or '')
+    local stored = redis.call('GETRANGE', mark, '0', '99')
+    local marked = tonumber(string.match(string.sub(stored, 1, 16), '^%d+$') or '')
+
+    -- A clock that was set back puts the start into the future. The mark then names the server's run, which it has counted already.
+    local run = (uptime < 0 or #stored > 16) and string.match(info, 'run_id:(%x+)')
+    if run == string.sub(stored, 18) then
+        start = 0
+    end
+
     local since = math.min(math.max(marked or now_ms + 1, start), now_ms + 1)
     if now_ms < since + grace then
         grace_left = since + grace - now_ms
     end
     if grace_left and since ~= marked then
+        local text = digits(since)
+        if run then
+            -- Version 0.4.0 reads the first 16 bytes.
+            text = string.rep('0', 16 - #text) .. text .. ' ' .. run
+        end
         -- A server without memory refuses this, and still has to take releases.
-        local reply = redis.pcall('SET', mark, digits(since), 'PX', '315360000000')
-        is_mark_new = reply.ok and not marked
+        is_mark_new = redis.pcall('SET', mark, text, 'PX', '315360000000').ok
     end
 end

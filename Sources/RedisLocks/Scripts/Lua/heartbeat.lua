@@ -21,6 +21,11 @@ local function follows_missing(owner)
     return not mode or is_late(other, ttl)
 end
 
+-- Whether the queue went on without this waiter, and lacks no other. Then only its own client was cut off.
+local function was_passed_alone(owner)
+    return call('HGET', clients, 'passed') == owner and call('HDEL', clients, 'passed') == 1
+end
+
 -- The first claim stands for its client.
 note_lateness(ARGV[1], ARGV[3])
 look()
@@ -30,7 +35,8 @@ for first = 1, #ARGV, 6 do
     local token, joined_at = ask(first, true, has_waited)
     tokens[first] = token
     -- If the server has forgotten this waiter, it may have forgotten earlier ones too.
-    if has_waited and joined_at or is_back and follows_missing(ARGV[first]) then
+    local is_forgotten = has_waited and joined_at and not was_passed_alone(ARGV[first])
+    if is_forgotten or is_back and follows_missing(ARGV[first]) then
         begin_pause()
     end
     longest = math.max(longest, tonumber(ARGV[first + 2]))

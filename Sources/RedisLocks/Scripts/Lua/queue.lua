@@ -7,6 +7,7 @@
 --                    held:OWNER -> one of several holders, as the value of a lock with one
 --                    mode -> how several hold the lock: "s" as readers, "p4" as a semaphore with four permits
 --                    limit -> the mode of the semaphore that holders and waiters agree on
+--                    passed -> the OWNER of the last waiter that was skipped alone, while the next one was on time
 -- All times are those of the server's clock; leases are in ms.
 local call = redis.call
 local lock, fence, queue, clients = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
@@ -208,7 +209,8 @@ end
 -- the first after that gets a message if its place is new, or may be: it asks again when the lease of the holder ends, and watches a
 -- holder that will not hand over.
 local function hand_over(is_new)
-    local has_paused, has_skipped = false, false
+    local has_paused = false
+    local skipped = {}
     for _ = 1, most do
         local owner = call('ZRANGE', queue, '0', '0')[1]
         if not owner or kind == 'string' and places[owner] and not is_new then
@@ -228,11 +230,14 @@ local function hand_over(is_new)
             has_paused = is_pause_recent()
         end
         -- A waiter that looks dead may have been in the same outage as this client, or as a late waiter behind it.
-        local follows_outage = not mode and is_back or mode and has_skipped and is_late(owner, ttl)
+        local follows_outage = not mode and is_back or mode and #skipped > 0 and is_late(owner, ttl)
         if follows_outage and not has_paused then
             begin_pause()
             pause_left = pause_length
             return
+        end
+        if mode and #skipped == 1 and skipped[1] ~= pause then
+            call('HSET', clients, 'passed', skipped[1])
         end
         if mode and not fits(mode) then
             if is_new then
@@ -250,7 +255,7 @@ local function hand_over(is_new)
             end
         else
             is_new = true
-            has_skipped = true
+            skipped[#skipped + 1] = owner
         end
     end
     has_more = true

@@ -71,16 +71,72 @@ import Testing
             let writer = try await unguarded[0].lock("job").acquire().detach(ttl: .seconds(600))
             let reader = try await unguarded[0].readWriteLock("table").read.acquire().detach(ttl: .seconds(600))
             try await closing(try client(server.url, grace: "1h")) { client in
-                let attached = try await client.attach(reader)
+                // Unlike the public call, this does not wait for the grace.
+                let attached = try await client.attach(reader, isBorrowed: false)
                 #expect(try await !attached.tryUpgrade())
                 #expect(try await client.readWriteLock("table").read.tryAcquire() == nil)
                 #expect(await attached.release() == .released)
 
                 let waiter = try await client.lock("job").queue(timeout: nil)
-                #expect(try await client.attach(writer).release() == .released)
+                try await client.release(writer)
                 #expect(try await server.command(["EXISTS", "job"]) == .integer(0))
                 waiter.cancel()
                 await waiter.result.expectCancelled()
+            }
+        }
+    }
+
+    @Test func `A step under a lease from a snapshot waits, and its cancellation leaves the lease held`() async throws {
+        try await TestRedisServer.withClients(1, freeing: []) { server, unguarded in
+            let lease = try await unguarded[0].lock("job").acquire().detach(ttl: longLease)
+            try await server.must("SAVE")
+            try await unguarded[0].release(lease)
+            try await server.kill()
+            try await server.start()
+            try await closing(try client(server.url, grace: "1h")) { client in
+                for attaches in [true, false] {
+                    try await server.must("DEL", Self.mark)
+                    let step = Task {
+                        if attaches {
+                            _ = try await client.attach(lease)
+                        } else {
+                            try await client.withLease(lease) { _ in }
+                        }
+                    }
+                    try await waitUntil("the mark") { try await server.command(["EXISTS", Self.mark]) == .integer(1) }
+                    step.cancel()
+                    await #expect(throws: CancellationError.self) { try await step.value }
+                }
+            }
+            #expect(try await server.command(["EXISTS", "job"]) == .integer(1))
+        }
+    }
+
+    @Test func `A clock that is set back to before the start costs one grace`() async throws {
+        let clock = try await blocking { try FakeClock() }
+        try clock.set(ahead: .seconds(86_400))
+        try await TestRedisServer.with(.system, TestRedisServer.Options(clock: clock)) { server in
+            try await closing(try client(server.url, grace: "1h")) { client in
+                func isGranted(withClockAhead seconds: Int) async throws -> Bool {
+                    try clock.set(ahead: .seconds(seconds))
+                    let lock = try client.lock("job", options: LockOptions(ttl: longLease))
+                    return try await lock.withLockIfAvailable { _ in true } ?? false
+                }
+                #expect(try await !isGranted(withClockAhead: 86_400))
+                #expect(try await !isGranted(withClockAhead: 0))
+                #expect(try await isGranted(withClockAhead: 3_700))
+                #expect(try await isGranted(withClockAhead: 86_400), "the clock passes the start again")
+
+                let readByVersion040 = try await server.command(["GETRANGE", Self.mark, "0", "15"])
+                #expect(readByVersion040.text.flatMap { Int64($0) } != nil)
+
+                try await server.must("SAVE")
+                try await server.kill()
+                try await server.start()
+            }
+            try await closing(try client(server.url, grace: "1h")) { client in
+                let lease = try await client.lock("job").tryAcquire()
+                #expect(lease == nil, "a restart still counts")
             }
         }
     }
@@ -173,6 +229,21 @@ import Testing
                     marks += try await server.command(["EVAL", count, "0"]).number ?? 0
                 }
                 #expect(marks == HashSlot.all.count)
+            }
+        }
+    }
+
+    @Test func `In a cluster one request replaces all marks from before the start`() async throws {
+        try await TestRedisCluster.withPrimaries(1) { cluster in
+            let forEachMark = "local count = 0 for _, key in ipairs(redis.call('KEYS', 'dlock-restart*')) do"
+            let makeOld = "if redis.call('GETSET', key, '1') ~= '1' then count = count + 1 end end return count"
+            for _ in 1...2 {
+                try await closing(try client(cluster.url, grace: "1h")) { client in
+                    let lease = try await client.lock("job").tryAcquire()
+                    #expect(lease == nil)
+                }
+                let newMarks = try await cluster.servers[0].command(["EVAL", "\(forEachMark) \(makeOld)", "0"])
+                #expect(newMarks.number == HashSlot.all.count)
             }
         }
     }

@@ -12,7 +12,7 @@ extension TestRedisServer {
             if key.hasSuffix(":fence") || key.hasSuffix(":clients"), expires == -1 { remains.append("\(key) for ever") }
             if key.hasSuffix(":clients") {
                 let fields = try await command(["HKEYS", key]).items.compactMap(\.text)
-                remains += fields.filter { $0 != "mode" && $0 != "limit" }.map { "\(key) \($0)" }
+                remains += fields.filter { !["mode", "limit", "passed"].contains($0) }.map { "\(key) \($0)" }
             } else if key.hasSuffix(":queue") {
                 remains += try await command(["ZRANGE", key, "0", "-1"]).items.compactMap(\.text).map { "\(key) \($0)" }
             } else if !key.hasSuffix(":fence"), !key.hasSuffix(":note") || expires == -1 {
