@@ -10,7 +10,7 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
         case lock, readWrite, semaphore, group, nested, pool, election, once, detached, holdLimits, sequence, history
         case following
 
-        var names: [String] {
+        package var names: [String] {
             switch self {
             case .lock: ["job"]
             case .readWrite: ["table"]

@@ -56,6 +56,10 @@ package enum WorkloadEvent: Codable, Sendable {
     case dataLost(ClosedRange<Int64>)
     /// The same, but a restart grace protects the holders.
     case notesLost(ClosedRange<Int64>)
+    /// The servers may grant these locks a second time.
+    case locksLost([String], at: Int64)
+    /// A snapshot undoes the forced releases of this time.
+    case rolledBack(ClosedRange<Int64>)
     case ended(WorkloadCall.Kind, outcome: String)
     /// A violation that one process can see alone.
     case violation(String)

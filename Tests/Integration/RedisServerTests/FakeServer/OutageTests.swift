@@ -26,6 +26,23 @@ import Testing
         #expect(scenario.grant(of: 1) != nil, "\(scenario.denials)")
     }
 
+    /// User 1 is away from 0.9 s to 1.9 s. The lock passes it at 1 s, and is released again at 3 s.
+    @Test func `A waiter that was cut off alone regains its place without a pause`() throws {
+        let scenario = Scenario(processes: 4, lasting: .seconds(10))
+        for (number, hold) in [1, 1, 2, 1].enumerated() {
+            scenario.want(by: number, at: .milliseconds(100) * number, for: .seconds(hold))
+        }
+        scenario.act(1, at: .milliseconds(900)) { process in
+            process.pause(for: .seconds(1))
+            for connection in process.links.compactMap(\.connection) {
+                _ = scenario.redis.instances[0].kill(connection)
+            }
+        }
+        scenario.run()
+        #expect(scenario.grants.map(\.user) == [0, 2, 1, 3])
+        #expect(try #require(scenario.grant(of: 1)) < .milliseconds(3_500))
+    }
+
     /// User 1 waits for the sentinels to name a new primary.
     private func failover(isFrozen: Bool, agreedAt agreement: Duration) -> Scenario {
         let scenario = Scenario(processes: 1, lasting: .seconds(10), topology: .sentinel, troubles: [.failovers])

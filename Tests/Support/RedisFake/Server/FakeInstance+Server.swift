@@ -19,7 +19,8 @@ extension FakeInstance {
     var serverInformation: String {
         let uptime = wallMicroseconds / 1_000_000 - startTime
         return
-            "# Server\r\nredis_version:\(redis.options.version)\r\nredis_mode:standalone\r\nuptime_in_seconds:\(uptime)"
+            "# Server\r\nredis_version:\(redis.options.version)\r\nredis_mode:standalone\r\n"
+            + "run_id:\(index)f\(startCount)\r\nuptime_in_seconds:\(uptime)"
     }
 
     /// The reply to INFO.

@@ -20,6 +20,7 @@ final class FakeInstance {
     var clockError: Int64 = 0
     /// When the process has started, in seconds of its wall clock.
     var startTime: Int64 = 0
+    var startCount = 0
     /// The server that this one follows; `nil` for a primary.
     var primary: Int?
     /// What it knows, if it is a sentinel.

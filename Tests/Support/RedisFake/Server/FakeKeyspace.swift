@@ -98,5 +98,12 @@ final class FakeKeyspace {
     /// Forgets everything, or takes the data of another server.
     func replaceAll(with other: FakeKeyspace? = nil) { entries = other?.entries ?? [:] }
 
+    /// A copy of the present data.
+    func snapshot() -> FakeKeyspace {
+        let copy = FakeKeyspace()
+        copy.replaceAll(with: self)
+        return copy
+    }
+
     private func isExpired(_ entry: FakeEntry) -> Bool { entry.expiry.map { $0 < now } ?? false }
 }

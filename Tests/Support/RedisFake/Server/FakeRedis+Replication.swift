@@ -85,7 +85,7 @@ extension FakeRedis {
         replication[server].pending = []
         instance.setClock()
         heads[group(of: instance)] = server
-        onPromotion?()
+        onPromotion?(instance)
     }
 
     /// A server becomes a replica of another one, whose data it takes in the place of its own.
@@ -117,19 +117,20 @@ extension FakeRedis {
         replication[server].pending = []
     }
 
-    /// Starts a server process again.
-    func start(_ server: Int, keepingData: Bool) {
+    /// Starts a server process again. A primary that does not keep its data loads the snapshot, if there is one.
+    func start(_ server: Int, keepingData: Bool, snapshot: FakeKeyspace? = nil) {
         let instance = instances[server]
         guard !instance.isRunning else { return }
         instance.isRunning = true
         instance.startTime = instance.wallMicroseconds / 1_000_000
+        instance.startCount += 1
         instance.forgetScripts()
         instance.tracking.clear()
         if let primary = instance.primary {
             synchronize(instance, with: instances[primary])
         } else if !keepingData {
             instance.changes += 1
-            instance.keyspace.replaceAll()
+            instance.keyspace.replaceAll(with: snapshot)
             instance.history = FakeReplicationHistory(current: makeHistory())
             for replica in replicas(of: instance) {
                 replica.history = instance.history

@@ -33,7 +33,7 @@ final class FakeRedis {
     var heads: [Int]
     var cluster = FakeCluster()
     /// Called when a replica has become a primary.
-    var onPromotion: (() -> Void)?
+    var onPromotion: ((FakeInstance) -> Void)?
     /// Called with each message that a client of a cluster publishes, its channel, and the node.
     var onPublish: (([UInt8], [UInt8], FakeInstance) -> Void)?
 

@@ -1,5 +1,6 @@
 import DistributedLocksTesting
 import HistoryChecking
+import Workload
 
 @testable import DistributedLocks
 @testable import RedisLocks
@@ -45,6 +46,8 @@ final class RedisChecker: SimulationChecker {
     private var forgotten: Set<String> = []
     /// When a server last lost all its data.
     private(set) var lastEmptying: Int64?
+    /// When a server last crashed that had only a snapshot.
+    private(set) var lastRollback: Int64?
     /// How many calls of a script have served several requests.
     private(set) var batches = 0
 
@@ -106,8 +109,8 @@ final class RedisChecker: SimulationChecker {
             var found = queue(name, on: server).map { "\($0) in the queue for \(name)" }
             found += holders(of: name, on: server).map { "\(name) is \($0.value)" }
             let fields = texts(of: name, on: server)?.fields.map(\.name.wordText) ?? []
-            // How former holders held it says nothing of any claim.
-            return found + fields.filter { $0 != "mode" && $0 != "limit" }.map { "\($0) of \(name)" }
+            // These fields describe the past, and stand for no claim.
+            return found + fields.filter { !["mode", "limit", "passed"].contains($0) }.map { "\($0) of \(name)" }
         }
     }
 
@@ -191,6 +194,20 @@ final class RedisChecker: SimulationChecker {
         }
         notesAreLost()
         record(.orderLost)
+    }
+
+    /// A server is about to lose all changes since a snapshot.
+    func serverIsRolledBack(to snapshotTime: Int64) {
+        lastRollback = simulation.now
+        take(.rolledBack(snapshotTime...simulation.now))
+        serverIsEmptied()
+    }
+
+    /// What was granted of some locks until now promises nothing.
+    func forgiveLocks(where isAffected: (String) -> Bool) {
+        for name in conditions.names where isAffected(name) { forgive(name) }
+        let names = WorkloadCall.Kind.allCases.flatMap(\.names)
+        take(.locksLost(names.filter(isAffected), at: simulation.now))
     }
 
     // MARK: Events

@@ -20,6 +20,8 @@ struct RedisConditions: SimulationConditions {
     var isMixed = false
     /// The requests of a burst travel in batches.
     var hasBursts = false
+    /// The slots of a cluster that a client marks when it meets a restart grace. All would take too long.
+    var markedSlots = 0..<2
     /// Without troubles: how long at most a lock is without a user who relies on it, while claims wait for
     /// it.
     let handOverLimit: Duration

@@ -23,7 +23,7 @@ final class RedisProcess: StoreProcess {
             executor: EventLoopExecutor(parts.eventLoop),
             dialer: parts.dialer
         )
-        store = RedisStore(conditions.configuration, on: platform, markedSlots: 0..<2)
+        store = RedisStore(conditions.configuration, on: platform, markedSlots: conditions.markedSlots)
         super.init(simulation, parts, servers: conditions.servers.servers, store: store, ttl: conditions.leaseTime)
     }
 

@@ -22,6 +22,7 @@ struct RedisServerTrouble {
         guard let leader else { return }
         switch trouble {
         case .restarts: restart(leader, keepingData: true, after: duration)
+        case .losses where simulation.hasSnapshots: restartFromSnapshot(leader, after: duration)
         case .losses: restart(leader, keepingData: false, after: duration)
         case .failovers: failOver(leader, after: duration)
         case .lags: delay(replicaOf: leader, for: duration)
@@ -46,6 +47,32 @@ struct RedisServerTrouble {
             }
         }
     }
+
+    /// The server takes a snapshot now, and crashes later. Half of the time a failover follows its restart.
+    private func restartFromSnapshot(_ server: FakeInstance, after duration: Duration) {
+        guard redis.cluster.migration == nil else { return }
+        simulation.note("s\(server.index) takes a snapshot")
+        let snapshot = server.keyspace.snapshot()
+        let taken = simulation.now
+        let halfLease = simulation.conditions.leaseTime / 2
+        simulation.after(simulation.time(.zero...halfLease)) {
+            guard !simulation.isCalm, isLeader(server), simulation.migrationStart < taken else { return }
+            simulation.note("s\(server.index) is stopped, and has only its snapshot")
+            simulation.checker.serverIsRolledBack(to: taken)
+            redis.stop(server.index)
+            simulation.after(duration) {
+                guard !server.isRunning else { return }
+                simulation.note("s\(server.index) runs again")
+                redis.start(server.index, keepingData: false, snapshot: snapshot)
+                guard simulation.chance(50) else { return }
+                simulation.after(simulation.time(.zero...halfLease)) {
+                    if !simulation.isCalm, isLeader(server) { failOver(server, after: duration) }
+                }
+            }
+        }
+    }
+
+    private func isLeader(_ server: FakeInstance) -> Bool { redis.leaders.contains { $0 === server } }
 
     /// The primary ends, the replica takes over, and the former primary becomes a replica of it.
     private func failOver(_ primary: FakeInstance, after duration: Duration) {

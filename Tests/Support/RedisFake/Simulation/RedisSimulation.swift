@@ -22,6 +22,16 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
 
     override var checker: RedisChecker { ownChecker }
 
+    /// Whether a server that loses data returns with a snapshot. It is not drawn, so that recorded seeds keep their
+    /// runs.
+    var hasSnapshots: Bool { flaw == nil && plannedRun.seed % 5 == 4 }
+
+    /// When a server crashed that had only a snapshot, if the holders that it has lost may still work.
+    var recentRollback: Int64? {
+        guard let grace = conditions.restartGrace, let crash = checker.lastRollback else { return nil }
+        return now - crash <= grace.nanoseconds ? crash : nil
+    }
+
     override func addProcess() { _ = RedisProcess(self) }
 
     override func beginTroubles() {
@@ -73,7 +83,10 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
             checker.serving(words, connection)
         }
         redis.tampering = { [unowned self] reply, words, _ in self.reply(to: words, reply) }
-        redis.onPromotion = { [unowned self] in TopologyChaos(simulation: self).announceFailover() }
+        redis.onPromotion = { [unowned self] replica in
+            if hasSnapshots { excuseOldMarks(on: replica) }
+            TopologyChaos(simulation: self).announceFailover()
+        }
         if conditions.servers.topology == .cluster {
             redis.onPublish = { [unowned self] in TopologyChaos(simulation: self).copy($0, on: $1, from: $2) }
         }
@@ -84,6 +97,19 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     }
 
     override var cutsMessages: Bool { true }
+
+    /// The window that docs/stores/redis-restarts.md states: a replica takes over with the marks of a snapshot.
+    private func excuseOldMarks(on replica: FakeInstance) {
+        guard let crash = recentRollback else { return }
+        let crashTime = (replica.wallMicroseconds - (now - crash) / 1_000) / 1_000
+        let isClustered = redis.options.topology == .cluster
+        checker.forgiveLocks { name in
+            let slot = isClustered ? FakeCluster.slot(of: .init(word: name)) : nil
+            let mark = LockKeys.restartMark(prefix: "", slot: slot)
+            guard case .string(let time)? = replica.keyspace.peek(mark.bytes)?.value else { return false }
+            return (time.wordNumber ?? .max) <= crashTime
+        }
+    }
 
     /// Until their first loss of data the servers have had all marks for long. Each is made when it is first needed.
     private func provideMark(for words: [[UInt8]]) {

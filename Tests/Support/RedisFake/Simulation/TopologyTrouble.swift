@@ -77,6 +77,8 @@ struct TopologyChaos {
     }
 
     private func reshard() {
+        // As docs/stores/redis-restarts.md asks. The slot would take its old mark along.
+        guard simulation.recentRollback == nil else { return }
         guard redis.cluster.migration == nil, redis.leaders.count == redis.heads.count,
             let name = simulation.choice(simulation.conditions.names + ["once"])
         else { return }

@@ -50,6 +50,10 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         for record in records where record.fault.loss == .notes {
             bodies.take(.notesLost(Int64(record.begin)...Int64(record.end)))
         }
+        for record in records where record.fault.loss == .recentChanges {
+            bodies.take(.notesLost(Int64(record.begin)...Int64(record.end)))
+            bodies.take(.rolledBack(Int64(record.begin)...Int64(record.end)))
+        }
         foreignGrants = peers.count
         let holds = transcripts.flatMap(\.holds) + peers
         var events = transcripts.flatMap(\.events) + peers.map(Self.request)
