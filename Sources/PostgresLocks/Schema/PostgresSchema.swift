@@ -3,7 +3,7 @@ public import DistributedLocks
 /// The tables and functions that a ``PostgresStore`` needs in its database.
 public struct PostgresSchema: Hashable, Sendable {
     /// The version that this library installs.
-    public static let version = 5
+    public static let version = 6
     /// Older versions resolve names through search paths that other roles control: see SECURITY.md.
     static let oldestSafeVersion = 4
 

@@ -161,8 +161,9 @@ import Testing
                 UPDATE dump SET owner = gen_random_uuid(); TRUNCATE dlock.claims; INSERT INTO dlock.claims TABLE dump
                 """
             )
+            // The second holder is the placeholder for the reader that the dump lacks.
             try await schema.waitFor(
-                ["holds|t", "waits|"],
+                ["holds|t", "holds|t", "waits|"],
                 from: "SELECT state, expires > now() + '5 min' FROM dlock.locks"
             )
             _ = try await first.forceRelease("a")

@@ -7,7 +7,7 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
-/// From the schemas of 0.2.0, 0.3.0 and 0.3.1. `scripts/versions` adds their clients.
+/// From the schemas of 0.2.0 to 0.4.0. `scripts/versions` adds their clients.
 @Suite struct UpgradeTests {
     private func oldSchema(_ kind: PostgresKind = .system, version: Int = 1) async throws -> TestSchema {
         let schema = try await TestSchema.new(kind)
@@ -33,7 +33,7 @@ import Testing
         return rows.map { $0.replacingOccurrences(of: schema.name, with: "dlock") }
     }
 
-    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4])
+    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5])
     func `Concurrent upgrades by an administrator give what the owner would install`(_ kind: PostgresKind, from: Int)
         async throws
     {
@@ -45,7 +45,7 @@ import Testing
             for _ in 0..<3 { group.addTask { try await old.upgrade(as: "admin") } }
         }
         // Older deployments may keep running their SQL.
-        for version in [1, 3, 4] { try await old.connect().run(TestSchema.releasedSQL(version: version)) }
+        for version in [1, 3, 4, 5] { try await old.connect().run(TestSchema.releasedSQL(version: version)) }
         #expect(try await catalog(of: old) == expected)
         #expect(try await version(of: old) == PostgresSchema.version)
     }
@@ -92,7 +92,7 @@ import Testing
         }
     }
 
-    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4])
+    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5])
     func `A holder, its open guard and its waiters last through an upgrade`(_ kind: PostgresKind, from: Int)
         async throws
     {
@@ -110,7 +110,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [1, 3, 4])
+    @Test(arguments: [1, 3, 4, 5])
     func `A guarded counter loses no update during an upgrade through a pooler`(from: Int) async throws {
         let schema = try await oldSchema(version: from)
         func waitForCommits() async throws {

@@ -8,7 +8,7 @@ LANGUAGE sql IMMUTABLE AS $$
     HAVING pg_catalog.count(*) OPERATOR(pg_catalog.=) 1 AND pg_catalog.bool_and(op OPERATOR(pg_catalog.=) wanted)
 $$;
 
--- Grants known names that have no holder, waiter or watcher.
+-- Grants known names that have no holder, waiter or watcher, unless the client has seen a holder.
 CREATE OR REPLACE FUNCTION dlock.acquire_free(batch dlock.request[], t bigint) RETURNS TABLE (i int, answer text)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
@@ -20,7 +20,7 @@ BEGIN
          -- OFFSET keeps these from becoming joins that read all claims.
          WHERE NOT EXISTS (SELECT FROM dlock.claims WHERE name = n.name AND held AND rank >= n.oldest OFFSET 0)
            AND NOT EXISTS (SELECT FROM dlock.claims WHERE name = n.name AND NOT held AND rank >= n.front OFFSET 0)
-           AND NOT watched
+           AND NOT watched AND batch[k].lease IS NULL
     ), counted AS (
         UPDATE dlock.names SET era = next >> 18, token = next, oldest = next, front = greatest(front, t), tokens = NULL
           FROM free WHERE ctid = free.row

@@ -50,6 +50,7 @@ LANGUAGE sql STABLE AS $$
 $$;
 
 -- Reads the name, its holders, and the places of at most so many waiters.
+-- A placeholder beside shared holders makes the name exclusive. Behind an exclusive holder it counts once that is gone.
 CREATE OR REPLACE FUNCTION dlock.read(lock_name bytea, now bigint, most bigint) RETURNS dlock.queue
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -84,7 +85,8 @@ BEGIN
         q.first_end := (q.holder).expires;
         q.last_end := q.first_end;
     ELSIF q.tokens IS NULL OR (q.holder).rank > now - 100000 THEN
-        SELECT count(*), min(rank), min(mode), min(expires), max(expires), NULL::bigint[]
+        SELECT count(*), min(rank), CASE WHEN bool_or(mode = 0) THEN 0 ELSE min(mode) END,
+               min(expires), max(expires), NULL::bigint[]
           INTO q.holders, q.oldest, q.mode, q.first_end, q.last_end, q.tokens
           FROM dlock.claims WHERE name = lock_name AND held AND rank >= q.oldest;
         -- Lookups by token cost more, and pay only behind a long holder.
@@ -92,7 +94,8 @@ BEGIN
             q.tokens := ARRAY(SELECT rank FROM dlock.holding(lock_name, q.oldest, NULL));
         END IF;
     ELSE
-        SELECT count(*), min(rank), min(mode), min(expires), max(expires), array_agg(rank)
+        SELECT count(*), min(rank), CASE WHEN bool_or(mode = 0) THEN 0 ELSE min(mode) END,
+               min(expires), max(expires), array_agg(rank)
           INTO q.holders, q.oldest, q.mode, q.first_end, q.last_end, q.tokens
           FROM dlock.holding(lock_name, q.oldest, q.tokens);
     END IF;

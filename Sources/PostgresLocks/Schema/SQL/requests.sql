@@ -85,27 +85,54 @@ BEGIN
     RETURN seen NOT IN (mark, pg_relation_filenode('dlock.claims')::bigint);
 END $$;
 
+-- Whether the server may have forgotten a holder that the client of w has seen.
+-- A snapshot of the server keeps the mark. But the last token of a name only falls if a grant was lost.
+CREATE OR REPLACE FUNCTION dlock.has_forgotten(w dlock.request, mark bigint, last_token bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    RETURN (dlock.is_replaced(w.tables, mark) OR w.token > last_token) IS TRUE;
+END $$;
+
 -- The waiter w has seen a holder that the server has forgotten. That holder runs until it notices its loss, so a
 -- placeholder keeps the name for the lease that the waiter last saw, at most ten minutes.
+-- The placeholder is exclusive, also beside holders that are left. So no later holder joins them.
 CREATE OR REPLACE FUNCTION dlock.replace_holder(w dlock.request, q dlock.queue) RETURNS dlock.queue
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    lease bigint := least(w.lease, 600000) * 1000;
+    lease constant bigint := least(w.lease, 600000) * 1000;
+    placeholder constant pg_catalog.bytea := 'a holder from before the tables were replaced';
 BEGIN
     PERFORM FROM dlock.claims WHERE owner = w.owner AND expires > w.now;
     IF FOUND THEN RETURN q; END IF;
-    -- These may be from a dump, and end too early.
     IF q.holders > 0 THEN
-        UPDATE dlock.claims SET expires = w.now + lease
-         WHERE name = w.name AND held AND rank >= q.oldest AND expires > w.now AND expires < w.now + lease;
+        -- These may be from a dump, and end too early.
+        UPDATE dlock.claims SET expires = greatest(expires, w.now + lease), alone = false
+         WHERE name = w.name AND held AND rank >= q.oldest AND expires > w.now;
         q.last_end := greatest(q.last_end, w.now + lease);
-        RETURN q;
+        -- That is enough for the very holder that the waiter saw, and for another waiter's placeholder.
+        PERFORM FROM dlock.claims
+          WHERE name = w.name AND held AND rank >= q.oldest AND expires > w.now AND mode = 0
+            AND (rank = w.token OR deferred AND label = placeholder);
+        IF FOUND THEN RETURN q; END IF;
     END IF;
     q := dlock.admit(q, 0, w.now, w.now + lease);
     INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred, label)
-    VALUES (gen_random_uuid(), w.name, true, q.token, 0, lease, w.now + lease, w.now, false, true,
-            'a holder from before the tables were replaced');
+    VALUES (gen_random_uuid(), w.name, true, q.token, 0, lease, w.now + lease, w.now, false, true, placeholder);
     RETURN q;
+END $$;
+
+-- The same for a client that has watched the name instead of queueing for it. Returns whether a holder was lost.
+CREATE OR REPLACE FUNCTION dlock.replace_watched_holder(r dlock.request) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    q dlock.queue := dlock.read(r.name, r.now, 1);
+BEGIN
+    IF NOT dlock.has_forgotten(r, dlock.tables(), q.token) THEN RETURN false; END IF;
+    q := dlock.replace_holder(r, dlock.load(r));
+    -- Nothing has become free, so watchers need no message.
+    q.changed := false;
+    PERFORM dlock.save(r, q, NULL);
+    RETURN true;
 END $$;
 
 -- Confirms r.waiters. Answers with the time to the next check, and for each waiter: how many are ahead, or = and
@@ -126,8 +153,7 @@ BEGIN
     r.waiters := NULL;
     FOR i IN 0 .. jsonb_array_length(waiters) - 1 LOOP
         w := dlock.parse(r, waiters -> i);
-        -- A snapshot of the server keeps the mark. But the last token of a name only falls if a grant was lost.
-        IF w.lease > 0 AND (dlock.is_replaced(w.tables, mark) OR w.token > last_token) THEN
+        IF w.lease > 0 AND dlock.has_forgotten(w, mark, last_token) THEN
             q := dlock.replace_holder(w, q);
         END IF;
         must_pause := must_pause OR dlock.returns_early(w, q);
@@ -213,11 +239,11 @@ BEGIN
     END IF;
     IF c.alone THEN RETURN o; END IF;
     IF c.mode = 0 THEN
-        -- It was the only holder, so the name says all.
+        -- Unless a placeholder has drawn a later token, it was the only holder, so the name says all.
         SELECT ctid, token, oldest, front, watched, 0::bigint, true, true, o.durable
           INTO q.address, q.token, q.oldest, q.front, q.watched, q.holders, q.waiting, q.changed, q.durable
           FROM dlock.names WHERE name = r.name ORDER BY era DESC LIMIT 1;
-        IF FOUND THEN RETURN dlock.save(r, dlock.serve(r, q, false), o.answer); END IF;
+        IF q.token = c.rank THEN RETURN dlock.save(r, dlock.serve(r, q, false), o.answer); END IF;
     END IF;
     RETURN dlock.hand_over(r, o.answer, o.durable);
 END $$;

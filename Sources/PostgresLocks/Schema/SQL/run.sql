@@ -130,6 +130,9 @@ BEGIN
         CONTINUE WHEN lines[i] IS NOT NULL;
         r := batch[i];
         r.now := dlock.now();
+        IF r.lease > 0 AND r.op IN ('acquire', 'watch') THEN
+            IF dlock.replace_watched_holder(r) THEN total.durable := true; END IF;
+        END IF;
         CASE r.op
             WHEN 'release' THEN o := dlock.release(r);
             WHEN 'acquire' THEN o := dlock.acquire(r);

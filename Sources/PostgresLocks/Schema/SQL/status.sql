@@ -64,18 +64,20 @@ BEGIN
               FROM dlock.names n WHERE name = r.name ORDER BY era DESC LIMIT 1);
 END $$;
 
--- The status, and one message at the next change of the holders within r.ms.
+-- The status, and one message at the next change of the holders within r.ms. With r.tables it adds their mark.
 CREATE OR REPLACE FUNCTION dlock.watch(r dlock.request) RETURNS dlock.outcome
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     q dlock.queue := dlock.read(r.name, r.now, 1);
+    seen pg_catalog.text;
 BEGIN
     INSERT INTO dlock.watchers VALUES (r.name, r.client, r.presence, r.now + r.ms * 1000)
         ON CONFLICT (name, client) DO UPDATE SET presence = excluded.presence, expires = excluded.expires;
     UPDATE dlock.claims SET alone = false WHERE name = r.name AND held AND rank >= q.oldest AND alone;
     q.dirty := NOT q.watched;
     q.watched := true;
-    RETURN dlock.save(r, q, concat_ws(' ', 'status', dlock.status(r)));
+    IF r.tables IS NOT NULL THEN seen := concat('seen ', dlock.tables()); END IF;
+    RETURN dlock.save(r, q, concat_ws(' ', 'status', dlock.status(r), seen));
 END $$;
 
 -- A page of the names after r.name, each followed by its status. The last page is empty.
