@@ -18,6 +18,7 @@ final class PostgresClient: Sendable {
     let timers: Timers
     let connector: Connector<Session>
     let positions = Mutex<[OwnerID: QueuePosition]>([:])
+    let watched = Mutex(WatchedHolders())
     let use = Mutex(RecentUse())
     private let onEvent: @Sendable (Event) -> Void
 
@@ -113,9 +114,10 @@ final class PostgresClient: Sendable {
     }
 
     /// Like `send`, with errors for users. `read` returns `nil` for an answer that does not fit the request.
-    func ask<Value>(_ request: Request, read: (Answer) -> Value?) async throws -> Value {
+    func ask<Value>(_ request: Request, inspect: Call.Inspector? = nil, read: (Answer) -> Value?) async throws -> Value
+    {
         do {
-            guard let value = read(try await send(request)) else { throw MalformedAnswer() }
+            guard let value = read(try await send(request, inspect: inspect)) else { throw MalformedAnswer() }
             return value
         } catch {
             throw translate(error)

@@ -12,7 +12,7 @@ enum Answer: Sendable {
     case changed(FencingToken)
     case forced([Holder])
     case spared([Holder])
-    case status([LockStatus.Participant])
+    case status([LockStatus.Participant], tables: Int64?)
     case list([LockStatus])
     case note(LockNote)
     case connections(used: Int32, limit: Int32)
@@ -37,7 +37,7 @@ enum Answer: Sendable {
         case "changed": self = .changed(try words.token())
         case "forced": self = .forced(try words.participants().map(\.holder))
         case "spared": self = .spared(try words.participants().map(\.holder))
-        case "status": self = .status(try words.participants())
+        case "status": self = try .status(words.participants(), tables: words.seenTables())
         case "list":
             var list: [LockStatus] = []
             while !words.isEmpty {

@@ -67,6 +67,12 @@ struct Words {
         return SeenHolders(longestLease: lease, token: isEmpty ? nil : try token())
     }
 
+    /// The end of the answer to a watch, from version 6 of the schema on.
+    mutating func seenTables() throws(MalformedAnswer) -> Int64? {
+        guard !isEmpty, try next() == "seen" else { return nil }
+        return try number() as Int64
+    }
+
     /// The claims up to the next word that is none.
     mutating func participants() throws(MalformedAnswer) -> [LockStatus.Participant] {
         var participants: [LockStatus.Participant] = []

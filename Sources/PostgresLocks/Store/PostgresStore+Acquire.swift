@@ -32,8 +32,12 @@ extension PostgresStore: QueueStore {
         let claimant = record.claimant.queued(at: attempt.queuedAt)
         // It first tries without waiting: the server checks the number of permits only of a claim without a place.
         let lacksPlace = record.lacksNextPlace(attempt)
-        let request = Request(acquire: claimant, mayWait: record.mayWait && !lacksPlace, sent: sent)
+        let mayWait = record.mayWait && !lacksPlace
+        let sighting = client.watched.withLock { $0.sighting(of: record.name, at: sent) }
+        let request = Request(acquire: claimant, mayWait: mayWait, sent: sent)
+            .seen(in: sighting?.tables, behind: sighting?.holders)
         let answer = try await client.send(request, until: deadline) { [self] in
+            if sighting != nil { forgetSighting(of: record.name, after: $0) }
             guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return }
             let position = QueuePosition(record.claim, deadline: record.effort.waitLimit.deadline)
             client.positions.withLock { $0[record.owner] = position }
@@ -50,6 +54,14 @@ extension PostgresStore: QueueStore {
             return .queued
         default: throw MalformedAnswer()
         }
+    }
+
+    /// The server has checked the sighting. Sent again after a restore, it would renew the placeholder.
+    private func forgetSighting(of name: LockName, after answer: Answer) {
+        client.watched.withLock { $0.forget(name) }
+        // Other waiters of this client need a new one. After a grant the server wakes them.
+        if case .granted = answer { return }
+        observers.raise(name)
     }
 
     private func nextPlace(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Int64 {

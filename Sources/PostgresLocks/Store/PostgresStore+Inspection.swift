@@ -1,4 +1,5 @@
 public import DistributedLocks
+import Synchronization
 
 extension PostgresStore {
     /// The schema does not announce that a lease has become shorter.
@@ -15,7 +16,7 @@ extension PostgresStore {
         let longest = signal.coversLeases ? Self.leaseCheckInterval : Request.watchTime
         // Nothing announces the installation of the schema.
         let limit = clock.now.advanced(by: client.installed == nil ? .seconds(1) : longest)
-        let status = try await status(of: name, Request(watch: name))
+        let status = try await watch(name)
         // Nothing announces an expiry.
         let expiries = status.holders.compactMap { $0.remaining.map(clock.now.advanced(by:)) }
         let end = expiries.reduce(limit, min)
@@ -43,7 +44,23 @@ extension PostgresStore {
         try await client.ask(Request(.note, name)) { if case .note(let note) = $0 { note } else { nil } }
     }
 
-    private func status(of name: LockName, _ request: Request) async throws -> LockStatus {
-        try await client.ask(request) { if case .status(let claims) = $0 { LockStatus(name, claims) } else { nil } }
+    private func watch(_ name: LockName) async throws -> LockStatus {
+        let sighting = client.watched.withLock { $0.sighting(of: name, at: clock.now) }
+        // Any mark asks for the present one.
+        let request = Request(watch: name).seen(in: sighting?.tables ?? 0, behind: sighting?.holders)
+        return try await status(of: name, request) { [client] answer in
+            // A dropped schema has no mark. The sighting then stays for the acquire, which installs it again.
+            guard case .status(let claims, let tables?) = answer else { return }
+            client.watched.withLock { $0.note(LockStatus(name, claims), tables: tables, at: client.clock.now) }
+        }
+    }
+
+    private func status(of name: LockName, _ request: Request, inspect: Call.Inspector? = nil) async throws
+        -> LockStatus
+    {
+        try await client.ask(request, inspect: inspect) { answer -> LockStatus? in
+            guard case .status(let claims, _) = answer else { return nil }
+            return LockStatus(name, claims)
+        }
     }
 }

@@ -1,0 +1,38 @@
+import DistributedLocks
+import Testing
+
+@testable import PostgresLocks
+
+@Suite struct WatchedHoldersTests {
+    private static let entry = "dlock-pool +1 0"
+
+    private func time(_ seconds: Int) -> LeaseClock.Instant { .init(offset: .seconds(seconds)) }
+
+    private func status(_ name: String, label: String = entry, lease: Int = 30) throws -> LockStatus {
+        var claim = LockStatus.Participant(holder: Holder(), mode: .shared, owner: OwnerID(high: 0, low: 1))
+        claim.holder.label = label
+        claim.token = FencingToken(rawValue: 2)
+        claim.remaining = .seconds(lease)
+        return LockStatus(try LockName(name), [claim])
+    }
+
+    @Test(arguments: [
+        ("a", entry, true), ("a:pool:0", "job", true), ("a", "job", false), ("a:pool:,yield", entry, false),
+    ])
+    func `Only the holders of resources are kept`(name: String, label: String, isKept: Bool) throws {
+        var watched = WatchedHolders()
+        watched.note(try status(name, label: label), tables: 1, at: time(0))
+        #expect(watched.sightings.isEmpty != isKept)
+    }
+
+    @Test(arguments: [(30, 90), (86_400, 660)])
+    func `A sighting ends a minute after its lease or the longest placeholder`(lease: Int, end: Int) throws {
+        let held = try status("a", lease: lease)
+        var watched = WatchedHolders()
+        watched.note(held, tables: 1, at: time(0))
+        #expect(watched.sighting(of: held.name, at: time(end - 1)) != nil)
+        #expect(watched.sighting(of: held.name, at: time(end)) == nil)
+        watched.note(try status("b"), tables: 1, at: time(end))
+        #expect(watched.sightings.count == 1)
+    }
+}
