@@ -32,29 +32,9 @@ import Testing
         }
     }
 
-    /// A primary, a standby, and the network between them.
-    private func withPair(
-        _ kind: PostgresKind = .system,
-        isSynchronous: Bool,
-        _ body: (TestPostgres, TestPostgres, StreamProxy) async throws -> Void
-    ) async throws {
-        let settings = isSynchronous ? ["synchronous_standby_names = '*'", "synchronous_commit = local"] : []
-        try await TestPostgres.with(kind, .init(settings: settings + ["client_min_messages = error"])) { primary in
-            try await primary.schema.install()
-            let link = try StreamProxy(to: primary.port)
-            defer { link.end() }
-            try await TestPostgres.with(kind, .init(primary: link.port)) { standby in
-                try await waitUntil("replication") {
-                    try await primary.schema.sql("SELECT state FROM pg_stat_replication") == ["streaming"]
-                }
-                try await body(primary, standby, link)
-            }
-        }
-    }
-
     @Test(arguments: PostgresKind.forSlowTests)
     func `A failover to a synchronous standby keeps holders and waiters`(_ kind: PostgresKind) async throws {
-        try await withPair(kind, isSynchronous: true) { primary, standby, _ in
+        try await TestPostgres.withPair(kind, isSynchronous: true) { primary, standby, _ in
             await expectError("unreachable", saying: "read-only", "name the primary") {
                 try await PostgresStore(standby.schema.url()).list()
             }
@@ -77,7 +57,7 @@ import Testing
     }
 
     @Test func `After a failover that loses a grant the guard refuses its holder, and tokens grow`() async throws {
-        try await withPair(isSynchronous: false) { primary, standby, link in
+        try await TestPostgres.withPair(isSynchronous: false) { primary, standby, link in
             let url = primary.schema.url(at: "\(primary.address),\(standby.address)")
             try await StoreKind.postgres.diagnose(url).expect(.warning, "failover", saying: "asynchronous")
             try await primary.schema.withServices(at: url) { first, second in
@@ -95,7 +75,7 @@ import Testing
     /// The same as after a snapshot or a recovery to a point in time: the files are older, and have the same numbers.
     @Test(arguments: [false, true])
     func `A waiter waits out the lease of a grant that a failover has lost`(afterHeartbeat: Bool) async throws {
-        try await withPair(isSynchronous: false) { primary, standby, link in
+        try await TestPostgres.withPair(isSynchronous: false) { primary, standby, link in
             let url = primary.schema.url(at: "\(primary.address),\(standby.address)")
             try await primary.schema.withServices(at: url) { first, second in
                 link.end()
@@ -120,7 +100,7 @@ import Testing
     }
 
     @Test func `A grant does not count if its wait for the standby is cancelled`() async throws {
-        try await withPair(isSynchronous: true) { primary, _, link in
+        try await TestPostgres.withPair(isSynchronous: true) { primary, _, link in
             try await primary.schema.withServices(at: primary.schema.url("timeout=60s")) { service, _ in
                 let earlier = try await service.lock("a").expectFree()
                 link.stall()
@@ -144,7 +124,7 @@ import Testing
     }
 
     @Test func `Clients leave a former primary that cannot commit, and no server process there`() async throws {
-        try await withPair(isSynchronous: true) { primary, standby, _ in
+        try await TestPostgres.withPair(isSynchronous: true) { primary, standby, _ in
             let hosts = "\(primary.address),\(standby.address)"
             try await primary.schema.withServices(at: primary.schema.url(at: hosts)) { first, second in
                 for service in [first, second] { try await service.lock("a").expectFree() }
