@@ -30,8 +30,9 @@ final class CredentialCache: Sendable {
         guard let source = cluster.source else { return Credentials() }
         let known = state.withLock { $0 }
         guard let current = known.current, current != rejected else { return try await load(source).value().get() }
-        if let due = known.due, due <= clock.now { _ = load(source) }
-        return current
+        guard let due = known.due, due <= clock.now else { return current }
+        _ = load(source)
+        return state.withLock { $0.current } ?? current
     }
 
     /// The certificates may have been rotated. A plugin is not rerun for that: an outage would rerun it all the time.
@@ -68,7 +69,9 @@ final class CredentialCache: Sendable {
             let rest = state.current?.expiry.map {
                 min(max(($0 - wallClock.now) * 4 / 5, .seconds(10)), .seconds(86_400))
             }
-            state.due = (source.hasPlugin ? rest : .seconds(60)).map(clock.now.advanced(by:))
+            // A token file that has been empty from the start may be filled at any moment.
+            let fileInterval: Duration = state.current?.token == "" ? .zero : .seconds(60)
+            state.due = (source.hasPlugin ? rest : fileInterval).map(clock.now.advanced(by:))
         }
         return result.mapError { .denied(store: cluster.configuration.label, reason: "\($0)") }
     }

@@ -110,4 +110,13 @@ import Testing
         _ = try await cache.credentials()
         #expect(try await cache.credentials().token == "two")
     }
+
+    @Test func `A token file that is empty at first is read again for the next request`() async throws {
+        try folder.write("", to: "token")
+        let clock = ManualClock()
+        let cache = CredentialCache(try cluster(), clock: clock.leaseClock, wallClock: clock.wallClock)
+        #expect(try await cache.credentials().token == "")
+        try folder.write("one", to: "token")
+        #expect(try await cache.credentials().token == "one")
+    }
 }
