@@ -15,6 +15,7 @@ struct Kubeconfig {
     private let files: [String]
     private let variables: [String: String]
     private let clock: LeaseClock
+    private var pipes: [String: PipedKubeconfig] = [:]
     private var contents = JSON.null
 
     var currentContext: String? { contents["current-context"].string }
@@ -29,6 +30,7 @@ struct Kubeconfig {
             let shown = paths.contains(":") || paths.utf8.count > 200 ? "" : " \(excerpt(paths))"
             throw .invalid("the kubeconfig\(shown) does not exist; set KUBECONFIG to the path of one, or run in a pod")
         }
+        for file in files where pipes[file] == nil { pipes[file] = try PipedKubeconfig(file) }
         // Not --flatten, which replaces the paths of certificates by their present contents.
         var options = ["--minify", "--raw"]
         if let context { options.append("--context=\(context)") }
@@ -47,8 +49,8 @@ struct Kubeconfig {
         let isCommandRelative = command.contains("/") && !command.isAbsolutePath
         guard !keys.isEmpty || isCommandRelative else { return entry }
         let folder = Self.folder(of: try origin(of: kind, named: name))
-        for key in keys { entry[key] = .string(folder + (entry[key].string ?? "")) }
-        if isCommandRelative { entry["exec"]["command"] = .string(folder + command) }
+        for key in keys { entry[key] = .string(Self.resolve(entry[key].string ?? "", in: folder)) }
+        if isCommandRelative { entry["exec"]["command"] = .string(Self.resolve(command, in: folder)) }
         return entry
     }
 
@@ -62,11 +64,19 @@ struct Kubeconfig {
     }
 
     private func view(_ files: [String], options: [String]) throws(LockError) -> JSON {
-        if files.count == 1, let json = JSON(parsing: try KubeContext.read(files[0], "the kubeconfig")) { return json }
+        if files.count == 1 {
+            let bytes =
+                if let pipe = pipes[files[0]] { pipe.bytes } else { try KubeContext.read(files[0], "the kubeconfig") }
+            if let json = JSON(parsing: bytes) { return json }
+        }
+        var copies: [String: String] = [:]
+        defer { for copy in copies.values { unlink(copy) } }
+        for file in Set(files) { copies[file] = try pipes[file]?.makeCopy() }
+        let paths = files.map { copies[$0] ?? $0 }
         let kubectl = Subprocess(
             title: "cannot read the context in \(excerpt(files[0])): kubectl",
             words: ["kubectl", "config", "view", "-o", "json"] + options,
-            variables: variables.merging(["KUBECONFIG": files.joined(separator: ":")]) { $1 },
+            variables: variables.merging(["KUBECONFIG": paths.joined(separator: ":")]) { $1 },
             advice: "it is needed to read a kubeconfig in YAML, or several. Install it, or name one file in JSON"
         )
         guard let json = JSON(parsing: try kubectl.run(on: clock)) else {
@@ -83,5 +93,17 @@ struct Kubeconfig {
     private static func folder(of file: String) -> String {
         let folder = file.lastIndex(of: "/").map { String(file[...$0]) } ?? ""
         return file.isAbsolutePath ? folder : "\(FileManager.default.currentDirectoryPath)/\(folder)"
+    }
+
+    /// Like `kubectl`, removes `..` from the text of the path. That matters if the folder is a symbolic link. If there
+    /// is no such file, the system resolves the path.
+    private static func resolve(_ path: String, in folder: String) -> String {
+        let joined = folder + path
+        var parts: [Substring] = []
+        for part in joined.split(separator: "/") where part != "." {
+            if part == ".." { _ = parts.popLast() } else { parts.append(part) }
+        }
+        let cleaned = "/" + parts.joined(separator: "/")
+        return access(cleaned, F_OK) == 0 ? cleaned : joined
     }
 }

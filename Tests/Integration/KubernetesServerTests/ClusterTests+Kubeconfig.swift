@@ -26,7 +26,8 @@ extension ClusterTests {
         }
         _ = try folders[1].file("plugin", "#!/bin/sh\n" + #"echo '{"status":{"token":"printed"}}'"#, mode: 0o700)
         let variables = [
-            "KUBECONFIG": folders.map { $0.file("config") }.joined(separator: ":"), "HOME": folders[0].path,
+            "KUBECONFIG": "/dev/null:\(folders.map { $0.file("config") }.joined(separator: ":"))",
+            "HOME": folders[0].path,
             "PATH": String(TestCluster.program("kubectl").dropLast("/kubectl".count)),
         ]
         func source(_ context: String) throws -> CredentialSource? {
@@ -39,6 +40,20 @@ extension ClusterTests {
         try folders[1].write("new", to: "file")
         let contents = try files.load(on: .continuous).tls?.contents.mapValues { String(decoding: $0, as: UTF8.self) }
         #expect(contents == ["certificate-authority": "new CA", "client-certificate": "new", "client-key": "new"])
+    }
+
+    /// With a comment, the JSON is YAML.
+    @Test(arguments: ["", "# YAML"])
+    func `A kubeconfig may be a pipe`(firstLine: String) async throws {
+        let namespace = try await TestNamespace()
+        let tool = CommandLineTool(store: "kubernetes://\(namespace.name)?timeout=20s")
+        let script = """
+            PATH=$PATH:$(dirname "\(TestCluster.program("kubectl"))")
+            echo "\(firstLine)" | cat - "\(try namespace.cluster.kubeconfig())" |
+                KUBECONFIG=/dev/stdin dlock run --ttl 1h a -- true
+            """
+        let finished = try await tool.shell(script)
+        #expect(finished.exitCode == 0, "\(finished.errors)")
     }
 
     @Test func `A run keeps its context and namespace when the current context changes`() async throws {

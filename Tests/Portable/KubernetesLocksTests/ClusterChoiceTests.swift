@@ -119,4 +119,19 @@ import Testing
         try folder.write("one", to: "token")
         #expect(try await cache.credentials().token == "one")
     }
+
+    @Test(arguments: [("../token", "one"), ("../other", "behind the link")])
+    func `The parent of a linked folder is that of the link, if it has the file`(path: String, token: String) throws {
+        let target = try TemporaryFolder()
+        try FileManager.default.createDirectory(atPath: target.file("inner"), withIntermediateDirectories: false)
+        try FileManager.default.createSymbolicLink(
+            atPath: folder.file("link"),
+            withDestinationPath: target.file("inner")
+        )
+        for name in ["token", "other"] { try target.write("behind the link", to: name) }
+        try target.write(Self.file(user: #""tokenFile":"\#(path)""#), to: "inner/config")
+        let source = try cluster("kubernetes:?kubeconfig=\(folder.file("link/config"))").source
+        #expect(try source?.load(on: .continuous).token == token)
+        withExtendedLifetime(target) {}
+    }
 }
