@@ -7,7 +7,7 @@ struct APIFailure: Error, Sendable {
         case outage
         /// There has never been a connection, so the address may be wrong.
         case neverConnected
-        /// 401 for a client that has been accepted before. The cluster's authenticator may be failing.
+        /// 401, or a proxy's denial, for a client that has been accepted before. An authenticator may be failing.
         case unauthorized
         /// 403. A server that is starting knows no Role yet.
         case forbidden(wasAccepted: Bool)

@@ -30,6 +30,11 @@ struct ServerHealth: Sendable {
         at now: LeaseClock.Instant
     ) -> APIFailure {
         isConnected = wasOpen
+        // Only a proxy denies a connection. Once its login has worked, that is like a 401.
+        if cause.kind == .denied, lastAnswer != nil {
+            let error = cause.lockError(store: store)
+            return mayBeStarting(at: now) ? APIFailure(.outage, error.asOutage) : APIFailure(.unauthorized, error)
+        }
         lastOutage = now
         var cause = cause
         // The advice about TLS names options that this URL does not have.
@@ -54,11 +59,10 @@ struct ServerHealth: Sendable {
     {
         var failure = APIFailure(.final, refusal.error(of: request.verb, store: store))
         failure.mayTakeEffect = refusal.mayTakeEffect
-        let mayBeStarting = lastOutage.map { $0.duration(to: now) < Self.startTime } ?? false
         switch refusal.status {
         case 403 where refusal.isOfQuota:
             failure.kind = .quotaExceeded
-        case 401 where mayBeStarting, 403 where mayBeStarting:
+        case 401 where mayBeStarting(at: now), 403 where mayBeStarting(at: now):
             failure = APIFailure(.outage, failure.error.asOutage)
         case 401 where lastAnswer != nil:
             failure.kind = .unauthorized
@@ -90,5 +94,9 @@ struct ServerHealth: Sendable {
         if let lastWarning, lastWarning.duration(to: now) < .seconds(60) { return false }
         lastWarning = now
         return true
+    }
+
+    private func mayBeStarting(at now: LeaseClock.Instant) -> Bool {
+        lastOutage.map { $0.duration(to: now) < Self.startTime } ?? false
     }
 }
