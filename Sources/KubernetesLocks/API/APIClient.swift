@@ -158,7 +158,7 @@ final class APIClient: Sendable {
             failure.mayTakeEffect = true
             throw failure
         }
-        if request.verb != .watch { state.withLock { $0.answered(at: now) } }
+        if request.verb != .watch { state.withLock { $0.answered(request.verb, sent: sent, at: now) } }
         return Reply(body: isSuccess ? body : nil, server: ServerClock(date: date, sent: sent, received: now))
     }
 }

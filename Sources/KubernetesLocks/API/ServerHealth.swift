@@ -5,12 +5,17 @@ import NetworkSupport
 struct ServerHealth: Sendable {
     /// A denial so soon after an outage probably comes from a server that is starting.
     private static let startTime = Duration.seconds(10)
+    private static let slowRead = Duration.seconds(1)
 
     private(set) var isConnected = false
     private(set) var hasBeenConnected = false
     private(set) var lastOutage: LeaseClock.Instant?
     /// When the server has last served a request other than a watch.
     private(set) var lastAnswer: LeaseClock.Instant?
+    /// When the server has first answered after the last outage or stall.
+    private(set) var lastRecovery: LeaseClock.Instant?
+    private var awaitsRecovery = false
+    private var wasLastReadQuick = false
     /// The last `Retry-After`.
     private var throttle: (since: LeaseClock.Instant, time: Duration, error: LockError)?
     private var lastWarning: LeaseClock.Instant?
@@ -20,7 +25,18 @@ struct ServerHealth: Sendable {
         hasBeenConnected = true
     }
 
-    mutating func answered(at now: LeaseClock.Instant) { lastAnswer = now }
+    /// The server has served a request other than a watch.
+    mutating func answered(_ verb: APIRequest.Verb, sent: LeaseClock.Instant, at now: LeaseClock.Instant) {
+        if verb == .get {
+            // A client that asks near the end of a stall sees only one slow read. A link that stays slow is no stall.
+            let isQuick = sent.duration(to: now) < Self.slowRead
+            if wasLastReadQuick, !isQuick { awaitsRecovery = true }
+            wasLastReadQuick = isQuick
+        }
+        if awaitsRecovery { lastRecovery = now }
+        awaitsRecovery = false
+        lastAnswer = now
+    }
 
     /// A connection could not be opened, or has failed after that.
     mutating func connectionFailed(
@@ -30,6 +46,7 @@ struct ServerHealth: Sendable {
         at now: LeaseClock.Instant
     ) -> APIFailure {
         isConnected = wasOpen
+        awaitsRecovery = true
         // Only a proxy denies a connection. Once its login has worked, that is like a 401.
         if cause.kind == .denied, lastAnswer != nil {
             let error = cause.lockError(store: store)
@@ -75,6 +92,7 @@ struct ServerHealth: Sendable {
             failure.notBefore = throttling(request.priority, at: now)?.notBefore
         default: break
         }
+        if request.verb != .watch, [.outage, .unauthorized].contains(failure.kind) { awaitsRecovery = true }
         return failure
     }
 

@@ -83,7 +83,7 @@ final class LeaseCache: Sendable {
         let margin = api.cluster.configuration.clockMargin
         var view = LeaseView(name, object, after: last, server: server, margin: margin, at: api.clock.now)
         // The other waiters could not write either.
-        if let outage = api.health.lastOutage { view.spareWaiters(until: outage.advanced(by: .seconds(3))) }
+        if let recovery = api.health.lastRecovery { view.spareWaiters(until: recovery.advanced(by: .seconds(3))) }
         return view
     }
 }

@@ -83,6 +83,8 @@ struct LeaseView: Sendable {
         guard let object, server.sent.duration(to: now) < .seconds(60) else { return false }
         // After a slow reply a read costs little, and bounds the server's clock more closely.
         guard server.roundTrip < .seconds(1) else { return false }
+        // A waiter may have expired in an outage. Only a read finds that out, and spares it.
+        if object.annotation.record.entries.contains(where: { $0.isQueued && expiry(of: $0) <= now }) { return false }
         // Right after a release, a new request is as likely to come first as the next holder's acceptance.
         let limit = object.annotation.record.entries.isEmpty ? Duration.seconds(1) : .milliseconds(50)
         return object.wakes(client) || received.duration(to: now) < limit

@@ -16,9 +16,25 @@ import Testing
     @Test mutating func `The denial of a proxy is final only until its login has worked`() {
         #expect(fail(.proxyLogin, at: 0) == .final)
         health.connected()
-        health.answered(at: time(1))
+        health.answered(.get, sent: time(1), at: time(1))
         #expect(fail(ConnectionFailure(.passing, "closed"), at: 20) == .outage)
         #expect(fail(.proxyLogin, at: 26) == .outage)
         #expect(fail(.proxyLogin, at: 31) == .unauthorized)
+    }
+
+    @Test mutating func `An outage ends with the first answer`() {
+        _ = fail(ConnectionFailure(.passing, "closed"), at: 0)
+        health.answered(.update, sent: time(1), at: time(5))
+        health.answered(.get, sent: time(6), at: time(6))
+        #expect(health.lastRecovery == time(5))
+    }
+
+    @Test mutating func `A slow read is a stall only after a quick one`() {
+        health.answered(.get, sent: time(0), at: time(2))
+        health.answered(.get, sent: time(3), at: time(3))
+        #expect(health.lastRecovery == nil)
+        health.answered(.get, sent: time(4), at: time(6))
+        health.answered(.get, sent: time(7), at: time(9))
+        #expect(health.lastRecovery == time(6))
     }
 }

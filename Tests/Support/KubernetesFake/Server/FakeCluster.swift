@@ -9,6 +9,8 @@ import TestSupport
 final class FakeCluster: SimulatedServers {
     struct Server {
         var isDown = false
+        /// It accepts requests, and serves them only after ``FakeCluster/resume(_:)``.
+        var isStalled = false
         /// By how much its clock is ahead.
         var skew = Duration.zero
         /// The answer to every request.
@@ -36,6 +38,7 @@ final class FakeCluster: SimulatedServers {
         let server: Int
         var received = ByteBuffer()
         var watch: Watch?
+        var stalledRequest: FakeRequest?
 
         init(_ number: Int, to server: Int) {
             self.number = number
@@ -140,6 +143,10 @@ final class FakeCluster: SimulatedServers {
     }
 
     private func handle(_ request: FakeRequest, on connection: Connection) {
+        guard !servers[connection.server].isStalled else {
+            connection.stalledRequest = request
+            return
+        }
         if let refusal = servers[connection.server].refusal { return respond(refusal, to: request, on: connection) }
         if request.isWatch { return beginWatch(request, on: connection) }
         guard request.isWrite, let webhook else { return answer(request, on: connection) }
@@ -224,6 +231,14 @@ final class FakeCluster: SimulatedServers {
         for connection in connections where connection.server == server && connection.watch != nil {
             write(event: ["type": "ERROR", "object": FakeResponse.failure(410, "Expired").body], to: connection)
             endWatch(on: connection)
+        }
+    }
+
+    /// Ends a stall. The requests of closed connections are dropped.
+    func resume(_ server: Int) {
+        servers[server].isStalled = false
+        for connection in connections where connection.server == server {
+            if let request = connection.stalledRequest.take() { handle(request, on: connection) }
         }
     }
 

@@ -53,6 +53,7 @@ struct KubernetesChaos {
         for server in cluster.servers.indices {
             cluster.servers[server].refusal = nil
             cluster.servers[server].watchLag = .zero
+            cluster.resume(server)
             start(server)
         }
     }
@@ -77,6 +78,11 @@ struct KubernetesChaos {
     private func start(_ server: Int) {
         guard cluster.servers[server].isDown, simulation.restoreEnd <= simulation.now else { return }
         cluster.servers[server].isDown = false
+        if !simulation.isCalm, simulation.chance(50) {
+            cluster.servers[server].isStalled = true
+            simulation.after(simulation.time(.zero ... .seconds(8))) { cluster.resume(server) }
+            return
+        }
         cluster.servers[server].refusal = .forbidden
         simulation.after(simulation.time(.zero ... .seconds(1))) { cluster.servers[server].refusal = nil }
     }

@@ -15,7 +15,7 @@ enum KubernetesTrouble: String, SimulatedTrouble {
     case expiredWatches
     /// Servers answer with 401, 403, 429 or 503 for a while.
     case refusals
-    /// A server restarts, and answers with 403 until it has read the Roles.
+    /// A server restarts. It then stalls, or answers with 403 until it has read the Roles.
     case restarts
     /// The clocks of the servers differ and jump, within the margin.
     case skew
