@@ -179,6 +179,7 @@ extension ClaimMonitor: WatchReceiver {
             let name = object.annotation.name
             update(name) { interest in interest.awaitsEvent = false }
             if cache.take(event: object) { review(name) } else { reread(name) }
+            writer.leaseChanged(name)
         case .gone(let object):
             if cache[object.annotation.name]?.object?.version ?? 0 < object.version { reread(object.annotation.name) }
         case .failed, .other: break

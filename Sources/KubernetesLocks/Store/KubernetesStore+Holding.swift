@@ -4,8 +4,9 @@ package import NetworkSupport
 extension KubernetesStore {
     /// Extends leases, with one write for each name; see `LockStore.renew`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
-        // A contended name holds back the answers for the others.
-        let limit = (requests.map(\.ttl).min() ?? .zero) / 4
+        // A contended name holds back the answers for the others. After a third of the lease the service sends
+        // another renewal, so a holder that waits for its turn is never without one.
+        let limit = (requests.map(\.ttl).min() ?? .zero) / 3
         return await withTaskGroup(of: (Int, Renewal).self) { group in
             for (index, request) in requests.enumerated() {
                 group.addTask { (index, await self.renew(request, competesFor: limit)) }

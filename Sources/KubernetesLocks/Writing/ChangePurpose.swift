@@ -24,6 +24,8 @@ enum ChangePurpose: Hashable, Sendable {
         }
     }
 
+    var isRenewal: Bool { if case .renewal = self { true } else { false } }
+
     /// Whether it goes before the others, each of which may need a write of its own.
     var goesFirst: Bool {
         switch self {

@@ -27,6 +27,12 @@ struct LeaseDraft {
     var hasChanges: Bool { next != before }
     var changesHolders: Bool { next.record.holders != before.record.holders }
 
+    /// The holders whose leases it restarts, as they were before.
+    var renewed: [RecordEntry] {
+        let written = Set(next.record.holders.filter { $0.stamp == stamp }.map(\.owner))
+        return before.record.holders.filter { $0.state == .held && written.contains($0.owner) }
+    }
+
     /// A write issues at most one token, and no change may follow that.
     var isFull: Bool { next.record.lastToken != before.record.lastToken }
 

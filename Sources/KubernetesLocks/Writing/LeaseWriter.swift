@@ -75,6 +75,11 @@ final class LeaseWriter: Sendable {
     /// Ends the pause of a name.
     func hurry(_ name: LockName) { state.withLock { $0.lanes[name]?.hurry }?.open(()) }
 
+    /// The cache has a later version of a Lease.
+    func leaseChanged(_ name: LockName) {
+        if state.withLock({ $0.lanes[name]?.machine.awaitsTurn == true }) { hurry(name) }
+    }
+
     /// The last releases follow.
     func beginClosing() { isClosing.store(true, ordering: .relaxed) }
 

@@ -11,7 +11,7 @@ import NetworkSupport
 ///       │                       ├── nothing to write ──────────────▶ the changes are done
 ///       │                       ├── update ── stored ──────────────▶ the changes are done
 ///       │                       │      └───── conflict · failure ──┐
-///       │                       └── a renewal is overdue ──────────┤
+///       │                       └── another renewal goes first ────┤
 ///       └───────────────────────────── pause ◀─────────────────────┘
 /// ```
 ///
@@ -57,6 +57,7 @@ struct WriterMachine: Sendable {
     private var changes: [PendingChange] = []
     private var ended: [(change: any AnyLeaseChange, end: ChangeEnd)] = []
     private var pace: WriterPace
+    private var turns = HolderTurns()
     private var inFlight: Update?
     /// The version that an update without a reply names.
     private var unansweredVersion: UInt64?
@@ -64,6 +65,8 @@ struct WriterMachine: Sendable {
     private var staleVersion: UInt64 = 0
     /// Whether a lease or a hand-over depends on the present attempt.
     private(set) var isUrgent = false
+    /// Whether a renewal has had to wait for another holder, so that a change of the Lease should end the pause.
+    private(set) var awaitsTurn = false
 
     init(client: UInt64, store: String, random: RandomSource) {
         self.client = client
@@ -135,7 +138,8 @@ struct WriterMachine: Sendable {
     /// Another write came first.
     mutating func conflicted(at now: LeaseClock.Instant) -> Step {
         staleVersion = inFlight.take()?.baseVersion ?? .max
-        return giveWay(until: pace.retryTime(afterConflictAt: now, isUrgent: isUrgent), at: now)
+        let isRenewal = changes.contains(where: \.purpose.isRenewal)
+        return giveWay(until: pace.retryTime(afterConflictAt: now, isUrgent: isUrgent, isRenewal: isRenewal), at: now)
     }
 
     mutating func failed(_ failure: APIFailure, at now: LeaseClock.Instant) -> Step {
@@ -184,6 +188,12 @@ struct WriterMachine: Sendable {
             end { $0.stage == .attempted && !$0.purpose.mayYield ? .success(now) : nil }
             return giveWay(until: now.advanced(by: QuietPeriod.pollInterval), at: now)
         }
+        if let end = endOfWaitForTurn(batch, draft, on: view, moment) {
+            awaitsTurn = true
+            guard isCurrent else { return .read }
+            return giveWay(until: min(end, now.advanced(by: QuietPeriod.pollInterval)), at: now)
+        }
+        awaitsTurn = false
 
         for index in changes.indices where changes[index].stage == .attempted { changes[index].stage = .writing }
         inFlight = Update(baseVersion: object.version, stamp: draft.stamp, sent: now)
@@ -208,6 +218,27 @@ struct WriterMachine: Sendable {
         return !change.hasEffect && !change.hasLostReply
     }
 
+    /// Until when a write is held back for the renewals of other holders. A grant or a hand-over never is.
+    private mutating func endOfWaitForTurn(
+        _ batch: [PendingChange],
+        _ draft: LeaseDraft,
+        on view: LeaseView,
+        _ moment: Moment
+    ) -> LeaseClock.Instant? {
+        guard batch.contains(where: \.purpose.isRenewal), batch.allSatisfy(Self.canAwaitTurn) else { return nil }
+        guard !draft.isFull, !view.awaitsAnswer(of: client) else { return nil }
+        return turns.waitEnd(for: draft, on: view, client: client, moment)
+    }
+
+    /// A renewal without an effect has a loss to report.
+    private static func canAwaitTurn(_ change: PendingChange) -> Bool {
+        switch change.purpose {
+        case .renewal(let time): time > .zero && change.hasEffect
+        case .waiting: true
+        default: false
+        }
+    }
+
     private mutating func answerWithoutWrite(at now: LeaseClock.Instant) -> Step {
         end { $0.stage == .attempted ? .success(now) : nil }
         return succeeded()
@@ -217,6 +248,8 @@ struct WriterMachine: Sendable {
         unansweredVersion = nil
         staleVersion = 0
         pace.reset()
+        turns = HolderTurns()
+        awaitsTurn = false
         return .begin
     }
 

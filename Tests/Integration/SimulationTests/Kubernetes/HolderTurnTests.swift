@@ -1,0 +1,57 @@
+import DistributedLocks
+import DistributedLocksTesting
+import TestSupport
+import Testing
+
+@testable import KubernetesFake
+
+/// Holders in separate processes, behind a webhook that begins to hang before their first renewals.
+@Suite(.ownThread) struct HolderTurnTests {
+    private static let seeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<20 : 0..<1
+
+    /// Each holds for three leases. The first `dead` ones are killed when the webhook begins.
+    private func expectNoLoss(
+        _ kind: ScriptedHolds.Kind,
+        holders: Int,
+        dead: Int = 0,
+        ttl: Duration = .seconds(30),
+        _ webhook: FakeCluster.Webhook
+    ) {
+        for seed in Self.seeds {
+            var conditions = KubernetesConditions(storm: ttl * 3 + .seconds(20))
+            conditions.processes = holders
+            conditions.troubles = ["a given webhook"]
+            let simulation = KubernetesSimulation(script: conditions, seed: seed)
+            let holds = ScriptedHolds(capacity: holders)
+            for number in 0..<holders {
+                simulation.at(.milliseconds(300 * number), number) { holds.start(kind, in: $0, for: ttl * 3, ttl: ttl) }
+            }
+            for number in 0..<dead { simulation.at(.seconds(6), number) { $0.die() } }
+            simulation.after(.seconds(6)) { simulation.cluster.webhook = webhook }
+            simulation.after(ttl * 3) { simulation.cluster.webhook = nil }
+            simulation.run()
+            #expect(simulation.violation == nil, "seed \(seed)")
+            #expect(holds.begun.count == holders, "seed \(seed)")
+            #expect(holds.completed == Set(dead..<holders), "seed \(seed)")
+        }
+    }
+
+    @Test(arguments: ScriptedHolds.Kind.allCases)
+    func `Holders keep the default lease through writes of 3 s`(kind: ScriptedHolds.Kind) {
+        expectNoLoss(kind, holders: kind.isShared ? 4 : 1, FakeCluster.Webhook(delay: .seconds(3)))
+    }
+
+    @Test func `Eight holders keep it through writes of 1 s`() {
+        expectNoLoss(.permit, holders: 8, FakeCluster.Webhook(delay: .seconds(1)))
+    }
+
+    @Test(arguments: [1, 3])
+    func `Dead holders do not cost the others their leases`(dead: Int) {
+        expectNoLoss(.permit, holders: 4, dead: dead, FakeCluster.Webhook(delay: .seconds(3)))
+    }
+
+    @Test func `The documented lease is enough behind a mutating webhook`() {
+        let webhook = FakeCluster.Webhook(delay: .seconds(2), isMutating: true)
+        expectNoLoss(.permit, holders: 6, ttl: webhook.delay * (6 + 4 * 6), webhook)
+    }
+}
