@@ -7,13 +7,17 @@ import DistributedLocks
 struct HolderTurns: Sendable {
     /// With faster writes, a random backoff is enough.
     static let shortestWrite = Duration.milliseconds(250)
-    /// A holder is waited for only once it has less than this left, beyond two rounds of turns.
+    /// A holder is waited for only once it has less than this left, beyond three writes for each holder.
     private static let reserve = Duration.seconds(30)
 
     /// The version that the present turn should replace.
     private var turn: (version: UInt64, start: LeaseClock.Instant)?
     /// The holders that have let their turns pass. They may be dead or detached.
     private var absent: Set<RecordEntry.Stamp> = []
+    private var hasConflicted = false
+
+    /// A write of this client has lost against another one.
+    mutating func conflicted() { hasConflicted = true }
 
     /// Until when the renewals of a draft wait, unless the Lease changes; `nil` if they go now.
     mutating func waitEnd(for draft: LeaseDraft, on view: LeaseView, client: UInt64, _ moment: WriterMachine.Moment)
@@ -26,19 +30,24 @@ struct HolderTurns: Sendable {
         let limit = view.expiry(of: own).advanced(by: .zero - own.lifetime / 4)
         guard now < limit else { return nil }
 
-        let length = moment.latency.high * 5 / 4
+        let latency = moment.latency.high
         let others = draft.before.record.holders.filter { $0.state == .held && $0.client != client }
-        let horizon = Self.reserve + length * 2 * others.count
+        let horizon = Self.reserve + latency * 3 * others.count
         let due = others.filter { Self.isDue($0, within: horizon, at: view.server.latest(at: now)) }
         let ahead = due.filter { Self.expiresEarlier($0, own) }.sorted(by: Self.expiresEarlier)
 
         for holder in ahead where !absent.contains(holder.stamp) {
-            let end = startOfTurn(on: version, at: now).advanced(by: length)
+            let end = startOfTurn(on: version, at: now).advanced(by: lengthOfTurn(latency))
             if now < end { return min(end, limit) }
             absent.insert(holder.stamp)
             turn = nil
         }
         return nil
+    }
+
+    /// After a conflict, the next holder may still be busy with a write that has lost too.
+    private func lengthOfTurn(_ latency: Duration) -> Duration {
+        hasConflicted && absent.isEmpty ? latency * 2 : latency * 5 / 4
     }
 
     private mutating func startOfTurn(on version: UInt64, at now: LeaseClock.Instant) -> LeaseClock.Instant {

@@ -138,6 +138,7 @@ struct WriterMachine: Sendable {
     /// Another write came first.
     mutating func conflicted(at now: LeaseClock.Instant) -> Step {
         staleVersion = inFlight.take()?.baseVersion ?? .max
+        turns.conflicted()
         let isRenewal = changes.contains(where: \.purpose.isRenewal)
         return giveWay(until: pace.retryTime(afterConflictAt: now, isUrgent: isUrgent, isRenewal: isRenewal), at: now)
     }
