@@ -56,6 +56,7 @@ extension LockService {
     func acquirePart(
         _ lock: DistributedLock,
         as owner: OwnerID,
+        at place: KeptPlace? = nil,
         _ waitLimit: WaitLimit,
         _ onQueued: (@Sendable (Contention) -> Void)? = nil
     ) async throws -> Lease {
@@ -63,6 +64,7 @@ extension LockService {
         try Task.checkCancellation()
         var request = makeRequest(lock, waitLimit: waitLimit, owner: owner, onQueued: queuedAction(nil, onQueued))
         request.beginsLater = true
+        request.place = place
         return try await obtain(request, lock: lock, start: clock.now, nil)
     }
 

@@ -5,11 +5,16 @@ struct PendingLease: Sendable {
     private let placed = Latch<Contention?>()
 
     /// Begins to acquire. `onChange` is called when that ends, and when the lease is lost.
-    init(_ lock: DistributedLock, as owner: OwnerID, _ limit: WaitLimit, onChange: @escaping @Sendable () -> Void = {})
-    {
+    init(
+        _ lock: DistributedLock,
+        as owner: OwnerID,
+        at place: KeptPlace? = nil,
+        _ limit: WaitLimit,
+        onChange: @escaping @Sendable () -> Void = {}
+    ) {
         task = Task.begun(on: lock.service.configuration.taskExecutor) { [outcome, placed] in
             do {
-                let lease = try await lock.service.acquirePart(lock, as: owner, limit) { placed.open($0) }
+                let lease = try await lock.service.acquirePart(lock, as: owner, at: place, limit) { placed.open($0) }
                 outcome.open(.success(lease))
                 lease.onLoss { _ in onChange() }
             } catch is CancellationError where !Task.isCancelled {

@@ -23,6 +23,8 @@ extension PoolLocks {
         }
         let start = service.clock.now
         let span = service.spans?.startAcquire(name, .shared)
+        let place = KeptPlace()
+        var standIn: PendingLease?
         while true {
             let ticket = service.newOwner(inside: .current)
             let watch = DeadlockWatch(lock, as: ticket, list: list, holding: .current)
@@ -32,6 +34,8 @@ extension PoolLocks {
                 count: count,
                 limit: limit,
                 ticket: ticket,
+                place: place,
+                standIn: standIn.take(),
                 beforeWaiting: beforeWaiting
             ) {
                 watch?.begin()
@@ -41,7 +45,10 @@ extension PoolLocks {
                 guard let leases = try await run(request, watch) else { continue }
                 service.acquireEnded(.acquired, since: start, span)
                 return leases
+            } catch let step as PoolRequest.StepBack {
+                standIn = step.standIn
             } catch {
+                if let unused = request.standIn { await PendingLease.withdraw([unused]) }
                 let error = await aboutPool(error, limit, since: start, watch)
                 service.acquireEnded(AcquireOutcome(error), since: start, span, error: error)
                 throw error
@@ -75,7 +82,13 @@ extension PoolLocks {
         contention.deadlock = deadlock
         switch error {
         case LockError.busy(name, let own): contention.ahead = own.ahead
-        case LockError.timedOut(queueName, _, let own) where !goesNext: contention.ahead = own.ahead.map { $0 + 1 }
+        case LockError.timedOut(queueName, _, let own) where !goesNext:
+            contention.ahead = own.asPoolQueue(on: service.capabilities).ahead
+        default: break
+        }
+        switch error {
+        case LockError.busy(_, let own), LockError.timedOut(_, _, let own):
+            contention.holders += own.barriers.filter { !holders.contains($0) }
         default: break
         }
         return limit == .none ? LockError.busy(name, contention) : .timedOut(name, after: waited, contention)

@@ -24,6 +24,8 @@ struct PoolReader {
     /// The locks that it follows instead of the entries.
     private var followed: [FollowedLock] = []
 
+    /// Whether the queue had no holder, as during a pause or a restart grace. Earlier waiters may be missing then.
+    private(set) var isQueueVacant = false
     /// The waiters ahead. Some of them may have left.
     private(set) var earlier: [LockStatus.Participant] = []
     private var tickets: [PoolTicket] = []
@@ -51,7 +53,7 @@ struct PoolReader {
     /// - Throws: The errors of the store.
     mutating func update(_ search: inout PoolSearch, isFirst: Bool, isLast: Bool) async throws {
         if isLast { follower.forget() }
-        let needsQueue = isFirst || isLast || !hasReadQueue
+        let needsQueue = isFirst || isLast || !hasReadQueue || isQueueVacant
         if needsQueue { try await readQueue(isFirst: isFirst) }
         try await readEntries(&search)
         offers = try await readOffers()
@@ -87,7 +89,9 @@ struct PoolReader {
     }
 
     private mutating func readQueue(isFirst: Bool) async throws {
-        let queued = isFirst ? [] : try await service.store.status(of: pool.queueName).participants
+        let queue = isFirst ? nil : try await service.store.status(of: pool.queueName)
+        isQueueVacant = queue?.holders.isEmpty ?? false
+        let queued = queue?.participants ?? []
         let ahead = Array(queued.prefix { $0.owner != request.ticket })
         hasReadQueue = true
         queueDue = nil

@@ -2,13 +2,12 @@
 /// does not decide its turn, but shows it in a status.
 extension PoolRequest {
     /// - Returns: The leases of the resource and its entry.
-    /// - Throws: ``LockError/lost(_:_:)`` if it has lost its place.
+    /// - Throws: ``LockError/lost(_:_:)`` if it has lost its ticket.
     func waitAhead() async throws -> LeaseGroup {
         try Task.checkCancellation()
         let resource = pool.list[0]
         let changes = StatusFollower(service, polls: .fixed(.zero))
-        let queue = service.lock(pool.queueName, options: ticketOptions)
-        let turn = PendingLease(queue, as: ticket, limit, onChange: changes.waker)
+        let turn = joinQueue(as: ticket, onChange: changes.waker)
         var pending = [turn]
         var leases = LeaseGroup(leases: [])
         do {

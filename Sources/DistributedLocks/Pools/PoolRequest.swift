@@ -1,10 +1,15 @@
 import Logging
 
-/// One request for resources of a pool, with one place in its queue.
+/// One request for resources of a pool, with one ticket in its queue.
 ///
 /// Only the locks of the resources and the entries are needed for safety. The rest gives the order.
 struct PoolRequest: Sendable {
     typealias Resources = [ResourceName: Lease]
+
+    /// Ends a request that lets an earlier waiter pass. The stand-in keeps its place until the next ticket is queued.
+    struct StepBack: Error {
+        let standIn: PendingLease
+    }
 
     /// Entries that are queued side by side are granted together. After this time a drain must be between them.
     private static let entryGap = Duration.seconds(1)
@@ -13,6 +18,9 @@ struct PoolRequest: Sendable {
     let count: Int
     let limit: WaitLimit
     let ticket: OwnerID
+    let place: KeptPlace
+    /// See ``StepBack``.
+    let standIn: PendingLease?
     let beforeWaiting: (@Sendable (LeaseGroup) async -> Void)?
     let onQueued: @Sendable (Contention) -> Void
 
@@ -42,7 +50,12 @@ struct PoolRequest: Sendable {
         )
     }
 
-    /// - Returns: The leases; `nil` if the request has lost its place, and has to queue again.
+    func joinQueue(as owner: OwnerID, onChange: @escaping @Sendable () -> Void = {}) -> PendingLease {
+        let queue = service.lock(pool.queueName, options: ticketOptions)
+        return PendingLease(queue, as: owner, at: place, limit, onChange: onChange)
+    }
+
+    /// - Returns: The leases; `nil` if the request has lost a lease, and has to queue again.
     func run() async throws -> LeaseGroup? {
         do {
             let leases = try await obtain()
@@ -51,6 +64,7 @@ struct PoolRequest: Sendable {
             throw loss
         } catch LockError.lost(_, let reason) where limit != .none && reason != .heldTooLong {
             guard rest != .none else { throw LockError.busy(pool.name, Contention()) }
+            if reason == .revoked { place.forget() }
             return nil
         }
     }
@@ -70,8 +84,10 @@ struct PoolRequest: Sendable {
         var held: Resources = [:]
         do {
             let candidates = PoolSchedule(earlier: earlier, taken: taken).spare(count, of: preferredOrder())
-            _ = try await take(from: candidates, into: &held)
-            guard held.count == count else { throw LockError.busy(pool.name, Contention(ahead: earlier.count)) }
+            let barriers = try await take(from: candidates, into: &held).barriers
+            guard held.count == count else {
+                throw LockError.busy(pool.name, Contention(holders: barriers, ahead: earlier.count))
+            }
             return try await enter(held, holding: [], waitsForDrain: false)
         } catch {
             await LeaseGroup(leases: inOrder(held).map(\.value)).release()
@@ -85,25 +101,29 @@ struct PoolRequest: Sendable {
 
     /// Tries resources, until `held` has enough or the rest cannot be enough.
     ///
-    /// - Returns: Those that it could not get.
-    func take(from candidates: [ResourceName], into held: inout Resources) async throws -> [ResourceName] {
+    /// - Returns: Those that it could not get, and the ``Contention/barriers`` of one of them.
+    func take(from candidates: [ResourceName], into held: inout Resources) async throws -> (
+        busy: [ResourceName], barriers: [Holder]
+    ) {
         var (untried, busy) = (candidates.filter { held[$0] == nil }[...], [ResourceName]())
+        var barriers: [Holder] = []
         var damage: LockError?
         while held.count < count, held.count + untried.count >= count, let resource = untried.popFirst() {
             do {
                 held[resource] = try await service.acquirePart(lock(of: resource), as: newOwner(), .none)
-            } catch LockError.busy {
+            } catch LockError.busy(_, let contention) {
+                if barriers.isEmpty { barriers = contention.barriers }
                 busy.append(resource)
             } catch let error as LockError where error.isAboutDamagedFile {
                 service.configuration.logger.warning("Skipping a resource of a pool: \(error)")
                 busy.append(resource)
                 damage = error
             } catch  where rest != .none && service.outages.isWorthWaiting(after: error) {
-                return busy + [resource]
+                return (busy + [resource], barriers)
             }
         }
         if let damage, held.count < count, rest == .none { throw damage }
-        return busy
+        return (busy, barriers)
     }
 
     /// Checks a resource that it has queued for. A paused waiter can have been granted it and then removed, and reads

@@ -20,9 +20,12 @@ struct PoolWaiter {
     private let follower: StatusFollower
     private var reader: PoolReader
     private var contention = Contention()
+    /// Those that it has met at the locks of resources since its last report.
+    private var barriers: [Holder] = []
     private var pause = pauses
     private var failures = 0
     private var hasWaitedForDrain = false
+    private var hasCheckedTurn = false
     /// What the callbacks know.
     private var reported: (isFirst: Bool?, leases: [OwnerID]) = (nil, [])
 
@@ -38,12 +41,11 @@ struct PoolWaiter {
         search = PoolSearch(request.count, of: request.preferredOrder())
         follower = StatusFollower(request.service, polls: Self.polls)
         reader = PoolReader(request, follower)
-        let queue = request.service.lock(request.pool.queueName, options: request.ticketOptions)
-        turn = PendingLease(queue, as: request.ticket, request.limit, onChange: follower.waker)
+        turn = request.joinQueue(as: request.ticket, onChange: follower.waker)
     }
 
     /// - Returns: The leases of the resources and their entries.
-    /// - Throws: ``LockError/lost(_:_:)`` if it has lost its place.
+    /// - Throws: ``LockError/lost(_:_:)`` if it has lost its ticket; ``PoolRequest/StepBack``.
     static func run(_ request: PoolRequest) async throws -> LeaseGroup {
         try Task.checkCancellation()
         var waiter = PoolWaiter(request)
@@ -63,8 +65,11 @@ struct PoolWaiter {
     }
 
     private mutating func wait() async throws -> LeaseGroup {
-        if let queued = try await turn.place() {
-            contention.ahead = (queued.ahead ?? 0) + 1
+        let queued = try await turn.place()
+        if let standIn = request.standIn { await PendingLease.withdraw([standIn]) }
+        if let queued {
+            contention = queued.asPoolQueue(on: service.capabilities)
+            contention.ahead = contention.ahead ?? 1
             let lock = service.lock(
                 try pool.layout.lane(for: request.count, of: pool.list),
                 options: request.ticketOptions
@@ -81,7 +86,8 @@ struct PoolWaiter {
             let isLast = request.rest == .none
             var polls = false
             if isWatching {
-                let isCurrent = try await read(isLast: isLast)
+                var isCurrent = try await read(isLast: isLast) && !reader.isQueueVacant
+                if isCurrent, !isLast { isCurrent = try await isOrderRestored() }
                 if isCurrent, let leases = try await take() { return leases }
                 if !isLast { try await queue(for: search.toQueueFor(offers: offers, at: service.clock.now)) }
                 polls = !isCurrent || search.isHeldUp(offers: offers ?? []) || search.candidates.count >= request.count
@@ -89,7 +95,7 @@ struct PoolWaiter {
             guard !isLast else {
                 // The store knows whether this is a timeout or an outage.
                 _ = try await turn.value()
-                throw LockError.busy(pool.name, Contention())
+                throw LockError.busy(pool.name, Contention(holders: await lastBarriers()))
             }
             await report()
             if !polls { pause.reset() }
@@ -100,8 +106,19 @@ struct PoolWaiter {
         }
     }
 
+    /// The waits for resources end at the same deadline, with the store's present reason.
+    private func lastBarriers() async -> [Holder] {
+        for (_, pending) in request.inOrder(awaited) {
+            _ = try? await pending.value()
+            guard case .failure(LockError.timedOut(_, _, let last)) = pending.result else { continue }
+            if !last.barriers.isEmpty { return last.barriers }
+        }
+        return barriers
+    }
+
     private mutating func report() async {
         await reportLeases()
+        contention.holders += exchange(&barriers, with: [])
         let isFirst = contention.ahead == 0
         if exchange(&reported.isFirst, with: isFirst) != isFirst, !hasWaitedForDrain { request.onQueued(contention) }
     }
@@ -111,6 +128,29 @@ struct PoolWaiter {
         guard leases.map(\.owner) != reported.leases, !leases.isEmpty else { return }
         reported.leases = leases.map(\.owner)
         await request.beforeWaiting?(LeaseGroup(leases: leases))
+    }
+}
+
+// MARK: - After an outage
+
+extension PoolWaiter {
+    /// Whether the former first waiter has had the time to return. The server does not wait for it, since it was a
+    /// holder there.
+    private mutating func isOrderRestored() async throws -> Bool {
+        guard let pauseEnd = request.place.pauseEnd else { return true }
+        guard service.clock.now >= pauseEnd else { return false }
+        guard let lease = turn.lease, lease.record.start < pauseEnd, !hasCheckedTurn else { return true }
+        hasCheckedTurn = true
+        try await letEarlierWaitersPass()
+        return true
+    }
+
+    /// A status shows no places. So a second claim at its own place finds out whether an earlier waiter is back.
+    private func letEarlierWaitersPass() async throws {
+        let standIn = request.joinQueue(as: request.newOwner())
+        if let ahead = try? await standIn.place()?.ahead, ahead > 0 { throw PoolRequest.StepBack(standIn: standIn) }
+        await PendingLease.withdraw([standIn])
+        try Task.checkCancellation()
     }
 }
 
@@ -178,7 +218,9 @@ extension PoolWaiter {
         }
         // It would be in its own way at a lock that it queues for.
         for resource in search.candidates where awaited[resource] != nil { search.wasBusy(resource) }
-        for resource in try await request.take(from: search.candidates, into: &held) { search.wasBusy(resource) }
+        let refused = try await request.take(from: search.candidates, into: &held)
+        for resource in refused.busy { search.wasBusy(resource) }
+        if !refused.busy.isEmpty { barriers = refused.barriers }
         guard held.count == request.count else {
             await releaseResources()
             return nil

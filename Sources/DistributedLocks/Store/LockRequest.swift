@@ -17,6 +17,8 @@ public struct LockRequest: Sendable {
     package var beginsLater = false
     /// Raised when the service closes, and keeps the store open for its bodies; see ``Interruptible``.
     package var interruption: Interruption
+    /// The place that it shares with earlier and later requests.
+    package var place: KeptPlace?
     /// Whether the claim is that of a detached lease.
     var isAttached = false
     /// Whether it also stays in the store when its lease ends in this process.

@@ -79,6 +79,7 @@ package final class ClaimRecord: Sendable {
     /// What the caller's wait limit means for each step of the acquire.
     package let effort: AcquireEffort
     package let interruption: Interruption
+    let place: KeptPlace?
     /// No other lock is taken under this one, except that of the timers.
     let state = Mutex(State())
     private let signals = LazySignals()
@@ -87,6 +88,7 @@ package final class ClaimRecord: Sendable {
     init(_ request: borrowing LockRequest, nonce: UInt64, effort: AcquireEffort) {
         claimant = Claimant(request, nonce: nonce)
         interruption = request.interruption
+        place = request.place
         self.effort = effort
     }
 

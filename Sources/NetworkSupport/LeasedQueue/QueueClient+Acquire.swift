@@ -6,6 +6,7 @@ extension QueueClient {
     package func acquire(_ request: LockRequest, on store: any QueueStore) async throws -> Acquisition {
         let record = try begin(request)
         var retries = AcquireRetries()
+        if let time = record.place?.beginRequest() { retries.attempt.advance(queuedAt: time) }
         var onQueued = request.onQueued
         do {
             while true {

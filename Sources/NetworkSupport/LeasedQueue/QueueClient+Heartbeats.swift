@@ -38,6 +38,10 @@ package struct Heartbeat: Sendable {
     package func answered(_ answer: HeartbeatAnswer, for claimants: [Claimant], sent: LeaseClock.Instant) {
         let granted = client.state.withLock { state -> [(WaitSlot<ServerGrant>?, ServerGrant)] in
             guard state.queues[name]?.number == queue else { return [] }
+            for claimant in claimants {
+                guard let record = state.records[claimant.claim.owner] else { continue }
+                client.confirmPlace(of: record, behind: answer.blocker)
+            }
             let granted = client.change(name, &state) {
                 $0.heartbeatAnswered(answer, owners: claimants.map(\.claim.owner), sent: sent, at: client.clock.now)
             }

@@ -21,6 +21,7 @@ extension QueueClient {
         let replaced = try whileOpen { enter(record, as: .held, &$0) }
         // A repeated request may be granted while its first copy still waits.
         replaced?.announce(.again, to: store)
+        record.place?.wasGranted(at: clock.now)
         store.holdBegan(record)
         let deadline = LeaseTerm(ttl: record.claimant.ttl).deadline(confirmedBySending: grant.confirmed)
         return Grant(claim: record.claim, token: grant.token, validity: .until(deadline), signals: record)

@@ -40,6 +40,8 @@ extension QueueClient {
         let waiter = Waiter(claimant: record.claimant.queued(at: place), confirmed: sent, contention: contention)
         let sender = store.heartbeats
         record.markStored()
+        record.place?.wasQueued(at: place)
+        confirmPlace(of: record, behind: blocker)
         record.state.withLock { state in
             state.admission = ClaimRecord.Admission(slot: slot, contention: contention, queuedAt: place)
             state.wasQueued = true
@@ -62,6 +64,13 @@ extension QueueClient {
         } catch {
             slot.open(.failed(error))
         }
+    }
+
+    /// The server has answered a waiter.
+    func confirmPlace(of record: ClaimRecord, behind blocker: Blocker) {
+        guard let place = record.place else { return }
+        let interval = blocker.heartbeatInterval ?? WaiterQueue.usualInterval(record.claimant.ttl)
+        place.wasConfirmed(at: clock.now, interval: interval)
     }
 
     /// Ends a wait, so that the acquire repeats its request.

@@ -195,7 +195,7 @@ struct WaiterQueue {
         (givenInterval ?? Self.usualInterval(ttl)) * (1 - earliness)
     }
 
-    private static func usualInterval(_ ttl: Duration) -> Duration {
+    static func usualInterval(_ ttl: Duration) -> Duration {
         max(shortestInterval, min(ttl / 3, longestInterval))
     }
 

@@ -1,0 +1,35 @@
+import DistributedLocks
+import RedisLocks
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+@Suite struct PoolGraceTests {
+    private func expectOnlyGrace(_ contention: Contention?, at place: SourceLocation = #_sourceLocation) {
+        let isGrace = contention?.holders.map { $0.description.hasPrefix("the restart grace") }
+        #expect(isGrace == [true], sourceLocation: place)
+        #expect(contention?.ahead == 0, sourceLocation: place)
+    }
+
+    @Test func `A pool names the restart grace, and no waiter`() async throws {
+        try await TestRedisServer.with { server in
+            let store = try RedisStore(server.url + TestRedisServer.longTimeouts + "&restart-grace=1h")
+            try await closing(LockService(store)) { service in
+                let pool = try PoolLocks(service, LockName("gpu"), resources: ["0", "1"], options: LockOptions())
+                let refusal = await #expect(throws: LockError.self) { try await pool.acquire(.none) }
+                guard case .busy(_, let busy)? = refusal else { throw TestFailure("\(refusal as Any)") }
+                expectOnlyGrace(busy)
+
+                let progress = Shared<Contention?>(nil)
+                let limit = WaitLimit.until(service.clock.now.advanced(by: .seconds(5)))
+                let timeout = await #expect(throws: LockError.self) {
+                    try await pool.acquire(limit, onQueued: { contention in progress.withLock { $0 = contention } })
+                }
+                guard case .timedOut(_, _, let last)? = timeout else { throw TestFailure("\(timeout as Any)") }
+                expectOnlyGrace(progress.withLock { $0 })
+                expectOnlyGrace(last)
+            }
+        }
+    }
+}
