@@ -35,7 +35,7 @@ import Testing
             redis.stall(server.index, true)
             return simulation.after(time) { redis.stall(server.index, false) }
         }
-        if outage == .emptyRestart { simulation.checker.forgiveAll() }
+        if outage == .emptyRestart { simulation.checker.serverIsEmptied() }
         redis.stop(server.index)
         simulation.after(outage == .loading ? .zero : time) {
             redis.start(server.index, keepingData: outage != .emptyRestart)
@@ -96,5 +96,76 @@ import Testing
             #expect(simulation.violation == nil, "seed \(seed)")
             #expect(order == Array(0...Self.waiters), "seed \(seed), \(time): \(simulation.conditions.description)")
         }
+    }
+}
+
+/// All kinds of locks share one outage of a single server, with the default lease and timeouts.
+extension OutageOrderTests {
+    private static let kindSeeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<100 : 0..<4
+    private static let kindWaiters = 4
+    /// These end no lease; perhaps that of a pool's first waiter; certainly that one; and all leases.
+    private static let lengths: [Duration] = [.milliseconds(100), .seconds(12), .seconds(18), .seconds(40)]
+
+    private func singleServer(seed: UInt64, grace: Duration?) -> RedisSimulation {
+        var random = SeededGenerator(seed: seed)
+        var conditions = RedisConditions(from: &random, flaw: nil)
+        conditions.servers = FakeOptions(servers: 1)
+        conditions.configuration = RedisConfiguration(addresses: [.host("s0", port: RedisAddress.defaultPort)])
+        conditions.configuration.restartGrace = grace
+        conditions.processes = 1 + Self.kindWaiters
+        conditions.latency = .milliseconds(2)
+        conditions.storm = .seconds(150)
+        conditions.troubles = ["one outage"]
+        var plan = SimulationPlan(conditions, seed: seed * 4)
+        plan.plannedRun.requests = 0
+        return RedisSimulation(plan, isTraced: false)
+    }
+
+    private func expectOrderOfAllKinds(through outage: Outage, grace: Duration? = nil, seed: UInt64) {
+        let simulation = singleServer(seed: seed, grace: grace)
+        let start = simulation.time(.seconds(5) ... .seconds(15))
+        let length = Self.lengths[Int(seed) % Self.lengths.count]
+        let lines = LockKind.allCases.map { KindLine($0) }
+        func act(as number: Int, after time: Duration, _ action: @escaping (StoreProcess) -> Void) {
+            simulation.after(time) {
+                let process = simulation.storeProcesses[number]
+                process.schedule(.zero) { action(process) }
+            }
+        }
+
+        var holders: [KindLine.Occupant] = []
+        act(as: 0, after: .zero) { process in
+            holders = lines.map { $0.addHolder(process.service, on: process.threads) }
+        }
+        for number in 1...Self.kindWaiters {
+            act(as: number, after: .milliseconds(700) * number) { process in
+                for line in lines { line.addWaiter(process.service, on: process.threads) }
+            }
+        }
+        simulation.after(start) { begin(outage, lasting: length, in: simulation) }
+        act(as: 0, after: start + length / 2) { _ in
+            for holder in holders { holder.release() }
+        }
+        var servedEarly: [LockKind]?
+        let lastBlocked = grace.map { start + length + $0 - .seconds(1) } ?? start
+        simulation.after(lastBlocked) { servedEarly = lines.filter { !$0.served.isEmpty }.map(\.kind) }
+        simulation.run()
+
+        #expect(simulation.violation == nil, "seed \(seed)")
+        #expect(servedEarly == [], "seed \(seed)")
+        for line in lines {
+            #expect(line.served == Array(1...Self.kindWaiters), "\(line.kind), seed \(seed), \(length)")
+            #expect(line.errors == [], "\(line.kind), seed \(seed), \(length)")
+        }
+    }
+
+    @Test(.serialized, arguments: Outage.allCases)
+    func `Waiters of every kind keep their order`(through outage: Outage) {
+        for seed in Self.kindSeeds { expectOrderOfAllKinds(through: outage, seed: seed) }
+    }
+
+    @Test(.serialized, arguments: [Outage.restart, .emptyRestart])
+    func `Waiters of every kind keep their order through a restart grace`(after outage: Outage) {
+        for seed in Self.kindSeeds { expectOrderOfAllKinds(through: outage, grace: KindLine.defaultLease, seed: seed) }
     }
 }

@@ -13,6 +13,7 @@ protocol Network: Sendable {
 
     func stall(_ directions: NetworkDirection...)
     func flow()
+    func delay(_ direction: NetworkDirection, by time: Duration)
     func cut()
     func refuse()
     func accept() throws

@@ -7,6 +7,8 @@ enum Scenario: String, CaseIterable, Sendable {
     case brokenNetwork = "the random workload on a broken network"
     case pausedServer = "a paused server"
     case restartedServer = "a restart, with and without data"
+    case allKinds = "outages and slow replies with every kind of lock"
+    case returningWaiter = "an expired waiter of every kind returns"
     case pausedClient = "a paused or killed client"
     case starvedClient = "a starved client"
     case missingServer = "no server, or another kind"
@@ -25,6 +27,7 @@ enum Scenario: String, CaseIterable, Sendable {
         switch (store, self) {
         case (.folder, _): "it has no server and no leases"
         case (.zookeeper, .refusedPassword): "the server accepts any password"
+        case (.zookeeper, .returningWaiter): "a place ends with its session"
         case (.kubernetes, .severalHosts): "a kubeconfig names one server"
         default: nil
         }

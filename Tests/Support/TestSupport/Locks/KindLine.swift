@@ -1,0 +1,82 @@
+import DistributedLocks
+import Synchronization
+
+/// The holders and waiters of one ``LockKind``, in real or simulated time. A waiter releases as soon as it is served.
+final class KindLine: Sendable {
+    /// A client that holds until it is told to release.
+    final class Occupant: Sendable {
+        fileprivate let granted = Latch<Lease>()
+        fileprivate let end = Latch<Void>()
+        fileprivate let cancelled = Latch<Void>()
+
+        var lease: Lease? { granted.current }
+        /// Whether its lease is lost, and its body was cancelled.
+        var knowsOfLoss: Bool { cancelled.current != nil && lease?.state.lossReason != nil }
+
+        func release() { end.open(()) }
+    }
+
+    private struct State {
+        var waiters = 0
+        var served: [Int] = []
+        var ended = 0
+        var errors: [String] = []
+    }
+
+    static let defaultLease = LockConfiguration().ttl
+
+    let kind: LockKind
+    private let capacity: Int
+    private let state = Mutex(State())
+
+    init(_ kind: LockKind, capacity: Int = 1) {
+        self.kind = kind
+        self.capacity = capacity
+    }
+
+    var waiterCount: Int { state.withLock { $0.waiters } }
+    /// The waiters in the order of their turns. The first to join is 1.
+    var served: [Int] { state.withLock { $0.served } }
+    /// Those of the waiters.
+    var errors: [String] { state.withLock { $0.errors } }
+    var isDone: Bool { state.withLock { $0.ended == $0.waiters } }
+
+    func addHolder(_ service: LockService, ttl: Duration = defaultLease, on executor: (any TaskExecutor)? = nil)
+        -> Occupant
+    {
+        let occupant = Occupant()
+        let request = Latch<Task<Void, any Error>>()
+        let task = Task(executorPreference: executor) { [kind, capacity] in
+            try await kind.hold(on: service, number: 0, capacity: capacity, ttl: ttl) { lease in
+                occupant.granted.open(lease)
+                do {
+                    try await occupant.end.value()
+                } catch {
+                    occupant.cancelled.open(())
+                    // A leader would campaign again.
+                    request.current?.cancel()
+                    throw error
+                }
+            }
+        }
+        request.open(task)
+        return occupant
+    }
+
+    func addWaiter(_ service: LockService, on executor: (any TaskExecutor)? = nil) {
+        let number = state.withLock { state in
+            state.waiters += 1
+            return state.waiters
+        }
+        Task(executorPreference: executor) { [self] in
+            do {
+                try await kind.hold(on: service, number: number, capacity: capacity, ttl: Self.defaultLease) { _ in
+                    self.state.withLock { $0.served.append(number) }
+                }
+            } catch {
+                state.withLock { $0.errors.append("waiter \(number): \(error)") }
+            }
+            state.withLock { $0.ended += 1 }
+        }
+    }
+}
