@@ -15,6 +15,8 @@ struct NetworkErrorText: Sendable {
         case let error as IOError:
             return "\(String(cString: strerror(error.errnoCode))) \(LockError.Cause.system(errno: error.errnoCode))"
         case ChannelError.connectTimeout(let amount): return "no answer within \(amount.nanoseconds / 1_000_000) ms"
+        // Only after a handshake that has succeeded.
+        case NIOSSLError.uncleanShutdown: return "the server closed the connection"
         case let error as NIOSSLError: return describe(tls: "\(error)")
         case let error as BoringSSLError: return describe(tls: "\(error)")
         case let error as NIOSSLExtraError: return describe(tls: "\(error)")
@@ -45,7 +47,7 @@ struct NetworkErrorText: Sendable {
         if text.contains("failedToValidateHostname") {
             return "its certificate is for another name; say which one to expect (server-name=…) if that is right"
         }
-        if text.contains("WRONG_VERSION_NUMBER") || text.contains("uncleanShutdown") || Self.isEndOfStream(text) {
+        if text.contains("WRONG_VERSION_NUMBER") || Self.isEndOfStream(text) {
             return "it does not speak TLS there, or ended the connection; is it the port for TLS (\(tlsScheme)://)?"
         }
         if text.contains("HANDSHAKE_FAILURE_ON_CLIENT_HELLO") {

@@ -17,8 +17,13 @@ import Testing
         #expect(text.describe(ChannelError.ioOnClosedChannel) == "the server closed the connection at once")
     }
 
+    @Test func `A connection that ends after the handshake is not blamed on the port`() {
+        #expect(text.describe(NIOSSLError.uncleanShutdown) == "the server closed the connection")
+    }
+
     @Test func `An error of TLS has its remedy`() {
-        #expect(text.describe(NIOSSLError.uncleanShutdown).contains("is it the port for TLS (zookeepers://)?"))
+        let hangUp = NIOSSLError.handshakeFailed(.sslError([.eofDuringHandshake]))
+        #expect(text.describe(hangUp).contains("is it the port for TLS (zookeepers://)?"))
         #expect(text.describe(NIOSSLExtraError.failedToValidateHostname).contains("server-name="))
         #expect(text.describe(NIOSSLError.handshakeFailed(.sslError([]))).contains("cert=…, key=…"))
     }
