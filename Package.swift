@@ -35,6 +35,7 @@ extension Target.Dependency {
     }
 
     static var argumentParser: Self { product("ArgumentParser", of: "swift-argument-parser", traits: ["Command"]) }
+    static var asn1: Self { network("SwiftASN1", of: "swift-asn1") }
     static var configuration: Self {
         product("Configuration", of: "swift-configuration", traits: isCheck ? nil : ["ConfigurationSupport"])
     }
@@ -100,7 +101,7 @@ let modules: [Target] = [
     // What the wire drivers need beside SwiftNIO; not a product.
     module(
         "NetworkSupport",
-        ["DistributedLocks", "SystemCLibrary", .crypto, .logging, .nioCore, .nioPosix, .nioSSL, .nioTLS]
+        ["DistributedLocks", "SystemCLibrary", .asn1, .crypto, .logging, .nioCore, .nioPosix, .nioSSL, .nioTLS]
     ),
     // The Lua and the SQL as strings. SwiftPM's `embedInCode` writes array literals, which take seconds to compile.
     .target(name: "CRedisScripts"),
@@ -124,10 +125,9 @@ let modules: [Target] = [
         "PostgresLocks",
         [
             "CPostgresSchema", "CPostgresTraitCheck", "DistributedLocks", "SystemCLibrary",
-            .module("NetworkSupport", if: "Postgres"), .deque, .logging, .nioCore,
+            .module("NetworkSupport", if: "Postgres"), .asn1, .deque, .logging, .nioCore,
             .product("Crypto", of: "swift-crypto", traits: ["Postgres"]),
             .product("_CryptoExtras", of: "swift-crypto", traits: ["Postgres"]),
-            .product("SwiftASN1", of: "swift-asn1", traits: ["Postgres"]),
         ],
         exclude: ["Schema/SQL"]
     ),
@@ -209,7 +209,7 @@ let portableTests: [Target] = [
         "Portable/FuzzTests",
         [
             "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "KubernetesLocks", "LockStores",
-            "NetworkSupport", "PostgresLocks", "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore,
+            "NetworkSupport", "PostgresLocks", "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore, .nioSSL,
         ],
         exclude: ["Fuzzer"],
         corpus: "Corpus"
@@ -260,7 +260,7 @@ let portableTests: [Target] = [
 
 /// What only `scripts/test` builds. It needs Linux, servers or a long time.
 let integrationTests: [Target] = [
-    tests("Integration/AllStoresTests", ["RedisFake", "ServerSupport"]),
+    tests("Integration/AllStoresTests", ["RedisFake", "ServerSupport", .nioSSL]),
     tests(
         "Integration/DLockProcessTests",
         ["Examples", "ServerSupport"],
@@ -331,7 +331,7 @@ let package = Package(
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
-        .package(url: "https://github.com/apple/swift-asn1", from: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-asn1", from: "1.3.1"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
         .package(url: "https://github.com/apple/swift-crypto", "3.12.0"..<"5.0.0"),

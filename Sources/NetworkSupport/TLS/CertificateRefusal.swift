@@ -1,15 +1,23 @@
-import DistributedLocks
-import NIOCore
-import NIOSSL
-
 /// Why a server's certificate was refused.
 enum CertificateRefusal: Error, Hashable, Sendable {
-    /// The certificate has expired.
-    case expired(UnixTime)
-    /// The validity of the certificate has not begun.
-    case notYetValid(UnixTime)
-    /// The certificate was made for another use, such as for clients.
-    case notForServers
+    /// The certificate itself has a flaw.
+    case unfit(CertificateFlaw)
+    /// The issuer with this name has one.
+    case unfitIssuer(String, CertificateFlaw)
+    /// The issuer with this name allows fewer CAs below it.
+    case pathTooLong(String)
+    /// The key of the issuer with this name does not verify the certificate below it.
+    case wrongSignature(String)
+    /// The issuer with this name is limited to some IP addresses, which BoringSSL cannot check.
+    case addressConstraints(String)
+    /// A CA of the file has the name of the issuer, but BoringSSL has passed it over.
+    case namesake(String)
+    /// An issuer is limited to other names.
+    case outsideNameConstraints
+    /// An issuer requires a certificate policy, and none holds for the whole chain.
+    case noPolicy
+    /// A certificate of the chain cannot be read.
+    case malformed
     /// The certificate is self-signed.
     case selfSigned
     /// None of the authorities that are trusted has issued it, or the chain to one of them is broken.
@@ -24,14 +32,37 @@ extension CertificateRefusal: CustomStringConvertible {
     /// The problem, and the remedy.
     var description: String {
         switch self {
-        case .expired(let time): "its certificate is not valid now: it expired at \(time); renew it"
-        case .notYetValid(let time):
-            "its certificate is not valid now: it becomes valid at \(time); are the clocks of both machines right?"
-        case .notForServers: "its certificate is not a server certificate (extended key usage); issue another one"
+        case .unfit(let flaw): "its certificate \(flaw)"
+        case .unfitIssuer(let name, let flaw): "its certificate is not trusted: the issuer '\(name)' \(flaw)"
+        case .pathTooLong(let name):
+            "its certificate is not trusted: the issuer '\(name)' allows fewer CAs below it (path length); shorten the chain"
+        case .wrongSignature(let name):
+            """
+            its certificate is not trusted: a signature does not match the key of the issuer '\(name)'; if another CA \
+            has the same name, name only the right one (ca=…)
+            """
+        case .addressConstraints(let name):
+            """
+            its certificate is not trusted: the issuer '\(name)' has name constraints for IP addresses, which the TLS \
+            library cannot check; issue a certificate without addresses, or add the server's own to the CA file (ca=…)
+            """
+        case .namesake(let name):
+            """
+            its certificate is not trusted: '\(name)' in the CA file is another CA with the issuer's name, or is \
+            malformed; name the current one (ca=…)
+            """
+        case .outsideNameConstraints:
+            "its certificate is not trusted: it has a name outside the name constraints of its CA; issue another one"
+        case .noPolicy:
+            "its certificate is not trusted: it lacks a certificate policy that its CA requires; issue another one"
+        case .malformed: "its certificate, or one of its chain, is malformed; issue another one"
         case .selfSigned:
             "its certificate is not trusted: it is self-signed; if that is right, name it (ca=…), or pin it (fingerprint=…)"
         case .untrusted:
-            "its certificate is not trusted: no trusted CA has issued it; name yours (ca=…)"
+            """
+            its certificate is not trusted: no trusted CA has issued it; name yours (ca=…), or have the server send \
+            its intermediate CAs, with the key usage keyCertSign
+            """
         case .otherServer(let expected, let names): Self.describe(expected, names)
         case .otherFingerprint(let found):
             "its certificate has another fingerprint, \(found); if the provider has replaced it, update fingerprint=…"
@@ -46,59 +77,5 @@ extension CertificateRefusal: CustomStringConvertible {
             its certificate is not for \(expected) but for \(found); issue one for this \(remedy), or say which name \
             to expect (server-name=…)
             """
-    }
-}
-
-extension CertificateRefusal {
-    /// Finds out why the TLS library has refused a certificate.
-    init(_ certificate: NIOSSLCertificate, now: UnixTime) {
-        self =
-            if certificate.validUntil < now {
-                .expired(certificate.validUntil)
-            } else if now < certificate.validFrom {
-                .notYetValid(certificate.validFrom)
-            } else if !certificate.isForServers {
-                .notForServers
-            } else {
-                certificate.isSelfIssued ? .selfSigned : .untrusted
-            }
-    }
-
-    /// Refuses the certificate of another server.
-    init?(_ certificate: NIOSSLCertificate, unlessFor identity: ServerIdentity) {
-        let names = certificate.alternativeNames
-        guard !names.contains(where: identity.matches) else { return nil }
-        self = .otherServer(identity, names)
-    }
-}
-
-/// Says why a certificate was refused, which the TLS library does not say.
-final class CertificateRefusalHandler: ChannelInboundHandler {
-    typealias InboundIn = ByteBuffer
-
-    private let encryption: NIOSSLClientHandler
-    private let isPinned: Bool
-    /// The reason, if it was not the TLS library that refused the certificate.
-    private let ownReason: (NIOSSLCertificate) -> CertificateRefusal?
-
-    /// A handler to be right behind the one that encrypts.
-    init(
-        behind encryption: NIOSSLClientHandler,
-        isPinned: Bool = false,
-        ownReason: @escaping (NIOSSLCertificate) -> CertificateRefusal? = { _ in nil }
-    ) {
-        self.encryption = encryption
-        self.isPinned = isPinned
-        self.ownReason = ownReason
-    }
-
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        guard error is NIOSSLError, "\(error)".contains("CERTIFICATE_VERIFY_FAILED"),
-            let certificate = encryption.peerCertificate
-        else { return context.fireErrorCaught(error) }
-        if isPinned, let found = CertificateFingerprint(of: certificate) {
-            return context.fireErrorCaught(CertificateRefusal.otherFingerprint(found))
-        }
-        context.fireErrorCaught(ownReason(certificate) ?? CertificateRefusal(certificate, now: WallClock.system.now))
     }
 }

@@ -31,7 +31,7 @@ struct TLSFiles: Equatable, Sendable {
     /// Parses the other files.
     ///
     /// - Throws: `LockError.invalid` that says which file it is, and what is wrong with it.
-    func makeContext(trusting anchors: TrustAnchors?) throws(LockError) -> NIOSSLContext {
+    func makeContext(trusting anchors: TrustAnchors?, or system: SystemTrust) throws(LockError) -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
         // The library's defaults, and P-521 and Ed25519.
@@ -40,9 +40,9 @@ struct TLSFiles: Equatable, Sendable {
             .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
             .rsaPkcs1Sha384, .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
         ]
-        // The name is checked by TLSContext, which is stricter.
+        // The name is checked by ServerVerifier, which is stricter.
         configuration.certificateVerification = options.verification == .full ? .noHostnameVerification : .none
-        if let anchors { configuration.trustRoots = try anchors.makeTrustRoots() }
+        if let anchors { configuration.trustRoots = .certificates(anchors.issuers.map(\.original)) }
         if let certificateChain, let privateKey {
             let chain = try Self.certificates(certificateChain, options.certificateChain, Self.certificateName)
             configuration.certificateChain = chain.map { .certificate($0) }
@@ -53,6 +53,7 @@ struct TLSFiles: Equatable, Sendable {
             configuration.privateKey = .privateKey(key)
         }
         do {
+            if anchors == nil, options.verification == .full { return try system.makeContext(configuration) }
             return try NIOSSLContext(configuration: configuration)
         } catch {
             guard let certificate = options.certificateChain, let key = options.privateKey else {

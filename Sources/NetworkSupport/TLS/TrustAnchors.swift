@@ -1,50 +1,22 @@
 import DistributedLocks
 import NIOSSL
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 /// The certificates of a CA file at one moment. As in Go, each of them is a trust anchor.
-///
-/// BoringSSL ends a chain only at a certificate that is self-signed or has trust settings. NIOSSL does not offer its
-/// flag for partial chains.
-struct TrustAnchors: Equatable, Sendable {
-    let certificates: [NIOSSLCertificate]
-    /// The usable certificates of a file without a CA, which are pinned. NIOSSL can replace the verification of
-    /// BoringSSL, but has no safe way to add to it.
-    let leaves: [NIOSSLCertificate]
-    private let intermediates: [NIOSSLCertificate]
+struct TrustAnchors: Sendable {
+    let certificates: [Certificate]
+    /// Those that may issue server certificates now. BoringSSL gets no others: it takes the first issuer that it finds,
+    /// tries no second one, and checks neither its CA flag nor its usage.
+    let issuers: [Certificate]
+    private let moment: UnixTime
 
-    init(_ certificates: [NIOSSLCertificate], at now: UnixTime) {
-        self.certificates = certificates
-        // BoringSSL checks neither the dates, nor the usage, nor the CA flag of such an anchor.
-        let usable = certificates.filter { !$0.isSelfIssued && $0.isUsable(at: now) }
-        leaves = certificates.contains(where: \.mayIssue) ? [] : usable
-        intermediates = usable.filter(\.isCA)
+    init(_ originals: [NIOSSLCertificate], at now: UnixTime) {
+        certificates = originals.compactMap(Certificate.init)
+        issuers = certificates.filter { $0.flaw(as: .issuer, at: now) == nil }
+        moment = now
     }
 
-    /// The certificates for BoringSSL. Those of servers are left out, since it would let them issue others.
-    func makeTrustRoots() throws(LockError) -> NIOSSLTrustRoots {
-        let issuers = certificates.filter(\.mayIssue)
-        do {
-            let trusted = try intermediates.flatMap(Self.addingTrustSettings)
-            return .certificates(trusted + issuers.filter { !intermediates.contains($0) })
-        } catch {
-            throw .invalid("cannot prepare TLS: \(error)")
-        }
-    }
-
-    /// Does what `openssl x509 -addtrust serverAuth` does.
-    private static func addingTrustSettings(to certificate: NIOSSLCertificate) throws -> [NIOSSLCertificate] {
-        // A sequence with the sequence of trusted uses.
-        let settings = [0x30, 12, 0x30, 10] + NIOSSLCertificate.serverUse
-        let data = Data(try certificate.toDERBytes() + settings)
-        let lines = data.base64EncodedString(options: .lineLength64Characters).withoutUnseenEnds
-        let text = "-----BEGIN TRUSTED CERTIFICATE-----\n\(lines)\n-----END TRUSTED CERTIFICATE-----\n"
-        // Only this function reads the settings, and only those of a first certificate.
-        return try NIOSSLCertificate.fromPEMBytes(Array(text.utf8))
+    /// Whether none has expired or become valid since.
+    func isCurrent(at now: UnixTime) -> Bool {
+        certificates.allSatisfy { $0.flawOfDates(at: now) == $0.flawOfDates(at: moment) }
     }
 }

@@ -9,7 +9,7 @@ import Testing
 @Suite struct TrustAnchorTests {
     private static let anchors: [[TestChain]] = [
         [.intermediate], [.sibling, .intermediate], [.root, .intermediate], [.server], [.siblingServer, .server],
-        [.siblingServer, .intermediate],
+        [.siblingServer, .intermediate], [.sibling, .server],
     ]
 
     @Test(
@@ -25,9 +25,9 @@ import Testing
             ([.sibling], [.server, .intermediate, .root], "no trusted CA"),
             ([.intermediate], [.siblingServer, .sibling, .intermediate, .root], "no trusted CA"),
             ([.server], [.siblingServer, .server], "no trusted CA"),
-            ([.server], [.forgedServer, .server], "no trusted CA"),
-            ([.server, .intermediate], [.forgedServer, .server], "no trusted CA"),
-            ([.expiredCA], [.orphanedServer], "no trusted CA"),
+            ([.server], [.forgedServer, .server], "may not issue certificates"),
+            ([.server, .intermediate], [.forgedServer, .server], "may not issue certificates"),
+            ([.expiredCA], [.orphanedServer], "expired at"),
             ([.intermediate], [.expiredServer], "expired at"),
             ([.expiredServer], [.expiredServer], "expired at"),
             ([.server, .intermediate], [.expiredServer], "expired at"),
@@ -63,8 +63,8 @@ import Testing
         tls.contents["ca"] = Array(TestChain.expiredCA.pem.utf8)
         let client = try TLSClient(tls)
         let in2020 = UnixTime(microseconds: 1_600_000_000_000_000)
-        let context = try client.makeContext(at: in2020)
-        #expect(try client.makeContext(at: in2020) === context)
-        #expect(try client.makeContext() !== context)
+        let context = try client.prepare(at: in2020).context
+        #expect(try client.prepare(at: in2020).context === context)
+        #expect(try client.prepare().context !== context)
     }
 }

@@ -15,7 +15,7 @@ import Testing
         var tls = ServerTLS()
         change(&tls)
         do {
-            _ = try TLSClient(tls).makeContext()
+            _ = try TLSClient(tls).prepare().context
             return ""
         } catch {
             return "\(error)"
@@ -70,14 +70,14 @@ import Testing
         tls.certificateChain = try folder.file("cert.pem", TestCertificate.certificate)
         tls.privateKey = try folder.file("key.pem", TestCertificate.key)
         let client = try TLSClient(tls)
-        let first = try client.makeContext()
-        #expect(try client.makeContext() === first)
+        let first = try client.prepare().context
+        #expect(try client.prepare().context === first)
         // In the middle of a rotation the key does not fit.
         _ = try folder.file("key.pem", TestCertificate.otherKey)
-        #expect(throws: LockError.self) { try client.makeContext() }
+        #expect(throws: LockError.self) { try client.prepare().context }
         _ = try folder.file("key.pem", TestCertificate.key)
-        #expect(try client.makeContext() === first)
+        #expect(try client.prepare().context === first)
         _ = try folder.file("ca.pem", TestCertificate.certificate + "\n")
-        #expect(try client.makeContext() !== first)
+        #expect(try client.prepare().context !== first)
     }
 }

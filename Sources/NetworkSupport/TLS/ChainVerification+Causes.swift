@@ -1,0 +1,40 @@
+/// Finds the words for a refusal. Nothing here decides whether a chain is accepted.
+extension ChainVerification {
+    func cause(ofFailed certificate: Certificate) -> CertificateRefusal {
+        if chain.last == server { return brokenConstraint(by: certificate) }
+        if let flaw = server.flaw(as: .server, at: now) { return .unfit(flaw) }
+        let role: Certificate.Role = certificate == server ? .server : .issuer
+        if let flaw = certificate.flaw(as: role, at: now) { return refusal(of: certificate, for: flaw) }
+        if chain.isEmpty, certificate.isSelfIssued { return role == .server ? .selfSigned : .untrusted }
+        if let flaw = certificate.flawBelowAnchor(as: role) { return refusal(of: certificate, for: flaw) }
+        if role == .issuer, exceedsPathLength(certificate) { return .pathTooLong(certificate.name) }
+        if let issuer = chain.last { return .wrongSignature(issuer.name) }
+        if let unfit = unfitAnchor(above: certificate) { return unfit }
+        return trustedIssuers.first(where: certificate.namesAsIssuer).map { .namesake($0.name) } ?? .untrusted
+    }
+
+    func refusal(of certificate: Certificate, for flaw: CertificateFlaw) -> CertificateRefusal {
+        certificate == server ? .unfit(flaw) : .unfitIssuer(certificate.name, flaw)
+    }
+
+    /// Why BoringSSL did not get the issuer of a certificate, if the CA file has it.
+    func unfitAnchor(above certificate: Certificate) -> CertificateRefusal? {
+        guard !certificate.isSelfIssued else { return nil }
+        guard let issuer = anchors?.certificates.first(where: certificate.namesAsIssuer) else { return nil }
+        return issuer.flaw(as: .issuer, at: now).map { .unfitIssuer(issuer.name, $0) }
+    }
+
+    /// The CAs below it have not been reported yet, so they cannot be counted.
+    private func exceedsPathLength(_ issuer: Certificate) -> Bool {
+        guard let limit = issuer.extensions.pathLength, !server.namesAsIssuer(issuer) else { return false }
+        return limit == 0 || trustedIssuers.contains(where: issuer.namesAsIssuer)
+    }
+
+    private func brokenConstraint(by certificate: Certificate) -> CertificateRefusal {
+        let limited = chain.prefix { $0 != certificate }.filter { $0.extensions.has(.nameConstraints) }
+        if certificate.extensions.namesAddresses, let issuer = limited.last(where: \.extensions.constrainsAddresses) {
+            return .addressConstraints(issuer.name)
+        }
+        return limited.isEmpty ? .malformed : .outsideNameConstraints
+    }
+}
