@@ -1,0 +1,56 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// All stores share this code.
+@Suite(.timeLimit(.minutes(20))) struct ChainTests {
+    @Test func `Chains are judged as by OpenSSL, and a refusal names its cause`() async throws {
+        let failures = try await blocking {
+            let workshop = try CertificateWorkshop()
+            return try ChainCase.all.compactMap { try $0.failure(in: workshop) }
+        }
+        #expect(failures == [])
+    }
+
+    @Test func `The manual has each difference from OpenSSL`() throws {
+        let page = URL(filePath: #filePath).appending(path: "../../../../../docs/operating/tls.md").standardized
+        let text = try String(contentsOf: page, encoding: .utf8)
+        #expect(ChainCase.Difference.allCases.filter { !text.contains($0.rawValue) } == [])
+    }
+
+    @Test func `SSL_CERT_FILE and SSL_CERT_DIR add CAs, unless a CA file is named`() async throws {
+        let refusals = try await blocking { try Self.refusalsWithVariables() }
+        #expect(Set(refusals.keys) == ["unset", "missing", "overruled", "no CA"])
+        #expect(refusals["missing"]?.contains("no trusted CA") == true)
+        #expect(refusals["no CA"]?.contains("may not issue") == true)
+    }
+
+    private static func refusalsWithVariables() throws -> [String: String] {
+        let workshop = try CertificateWorkshop()
+        let folder = workshop.folder.file("hashed")
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        let file = try workshop.file("hashed/root.pem", of: [.root])
+        try ChildProgram.run(["openssl", "rehash", folder])
+        let missing = workshop.folder.file("missing")
+        let noCA = try workshop.file("no-ca", of: [.root.with("basicConstraints", "CA:FALSE")])
+        let environments = [
+            "unset": [:],
+            "file": ["SSL_CERT_FILE": file],
+            "folders": ["SSL_CERT_DIR": "\(missing):\(folder)", "SSL_CERT_FILE": try workshop.file("empty", of: [])],
+            "missing": ["SSL_CERT_DIR": missing, "SSL_CERT_FILE": missing],
+            "no CA": ["SSL_CERT_FILE": noCA],
+        ]
+        let sent = [CertificateRecipe.server.issued(by: .root)]
+        var refusals = try environments.compactMapValues {
+            try workshop.refusal(of: sent, trusting: nil, variables: $0)
+        }
+        refusals["overruled"] = try workshop.refusal(
+            of: sent,
+            trusting: [.intermediate],
+            variables: ["SSL_CERT_FILE": file]
+        )
+        return refusals
+    }
+}
