@@ -50,9 +50,7 @@ import Testing
             // The release of a detached lease is retried only briefly.
             let release = Duration.seconds(kind == .detached ? 50 : 25)
             let order = order(of: kind, outage, release: release, seed: seed)
-            // The first waiter of a pool holds its queue, with a lease that this outage ends.
-            let kept = order.filter { kind != .pool || $0 != 1 }
-            #expect(kept == kept.sorted(), "seed \(seed)")
+            #expect(order == [1, 2, 3, 4, 5], "seed \(seed)")
         }
     }
 
