@@ -105,8 +105,20 @@ package final class ChaosRun: Sendable {
         let now = ContinuousClock.now
         if now < end { return true }
         guard now < end + waitTimeout else { return false }
-        let grants = state.withLock { $0.workers }.reduce(0) { $0 + $1.transcript.holds.count }
-        return grants < ChaosReport.fewestGrants
+        // Only the report knows which grants a fault has excused. Those do not count.
+        let time = PeerProcess.now
+        let (records, workers) = state.withLock { ($0.records, $0.workers) }
+        let transcripts = workers.map(\.transcript)
+        let report = ChaosReport(
+            options,
+            records,
+            transcripts,
+            peers: [],
+            faultsEnded: time,
+            finished: time,
+            remains: []
+        )
+        return report.grants < ChaosReport.fewestGrants
     }
 
     /// Between two faults: seldom so long that everything is as before.
