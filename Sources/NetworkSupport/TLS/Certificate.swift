@@ -19,6 +19,14 @@ struct Certificate: Equatable, Sendable {
     var validUntil: UnixTime { UnixTime(microseconds: Int64(original.notValidAfter) * 1_000_000) }
     var isSelfIssued: Bool { namesAsIssuer(self) }
 
+    /// Whether BoringSSL takes it for a root. The link between two keys of one CA is self-issued too.
+    var isRoot: Bool { isSelfIssued && extensions.permits(.keyCertSign) && !extensions.namesOtherKey }
+
+    /// The form in which BoringSSL gets an anchor. It never reports one that has trust settings and is no root.
+    var asAnchor: NIOSSLCertificate? {
+        isRoot ? original : try? NIOSSLCertificate(bytes: original.toDERBytes(), format: .der)
+    }
+
     /// A short name for messages.
     var name: String {
         let parts = original.subjectName

@@ -2,8 +2,10 @@ import SwiftASN1
 
 /// The extensions of a certificate (RFC 5280, section 4.2). One that cannot be read permits nothing.
 struct CertificateExtensions: Sendable {
-    /// Those that may be critical, as in OpenSSL.
+    /// All but the key identifiers may be critical, as in OpenSSL.
     enum Kind: String {
+        case subjectKey = "2.5.29.14"
+        case authorityKey = "2.5.29.35"
         case keyUsage = "2.5.29.15"
         case alternativeNames = "2.5.29.17"
         case basicConstraints = "2.5.29.19"
@@ -68,6 +70,12 @@ struct CertificateExtensions: Sendable {
     func permits(anyOf purposes: Set<ASN1ObjectIdentifier>) -> Bool {
         guard has(.extendedKeyUsage) else { return true }
         return !purposes.isDisjoint(with: elements(of: .extendedKeyUsage).compactMap(\.objectIdentifier))
+    }
+
+    /// Whether the key identifiers say that another key has signed it.
+    var namesOtherKey: Bool {
+        guard let own = self[.subjectKey]?.bytes, let signer = self[.authorityKey]?[tag: 0]?.bytes else { return false }
+        return own != signer
     }
 
     var hasCAFlag: Bool { elements(of: .basicConstraints).first?.isTrue ?? false }

@@ -49,7 +49,9 @@ extension Certificate {
     /// The rules for every certificate, even a trust anchor.
     func flaw(as role: Role, at now: UnixTime) -> CertificateFlaw? {
         if let flaw = flawOfDates(at: now) { return flaw }
-        if extensions.critical.contains(nil) { return .unknownCriticalExtension }
+        if !extensions.critical.isDisjoint(with: [nil, .subjectKey, .authorityKey]) {
+            return .unknownCriticalExtension
+        }
         if let bits = fields.rsaBits, bits < Self.minimumRSABits { return .weakKey(bits: bits) }
         return role == .server ? flawOfServer : flawOfIssuer
     }

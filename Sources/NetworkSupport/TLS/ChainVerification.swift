@@ -84,7 +84,7 @@ struct ChainVerification {
 
     /// The chain without its top. In doubt the first certificate stays, which makes the check of policies stricter.
     private var belowTop: ArraySlice<Certificate> {
-        guard intermediateAnchor == nil, let first = passed.first, first.isSelfIssued else { return passed[...] }
+        guard intermediateAnchor == nil, let first = passed.first, first.isRoot else { return passed[...] }
         let isRoot = anchors?.certificates.contains(first) ?? true
         return passed.dropFirst(isRoot ? 1 : 0)
     }

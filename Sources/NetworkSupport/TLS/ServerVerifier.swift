@@ -10,16 +10,16 @@ final class ServerVerifier: ChannelInboundHandler {
     private let options: ServerTLS
     private let identity: ServerIdentity
     private let anchors: TrustAnchors?
-    private let now: UnixTime
+    private let clock: WallClock
     private weak var encryption: NIOSSLClientHandler?
     private var verification: ChainVerification?
     private var refusal: CertificateRefusal?
 
-    init(_ options: ServerTLS, host: String, anchors: TrustAnchors?, at now: UnixTime) {
+    init(_ options: ServerTLS, host: String, anchors: TrustAnchors?, clock: WallClock) {
         self.options = options
         identity = options.identity(of: host)
         self.anchors = anchors
-        self.now = now
+        self.clock = clock
     }
 
     /// Makes the handler that encrypts, whose handshake depends on this verifier.
@@ -94,7 +94,7 @@ final class ServerVerifier: ChannelInboundHandler {
 
     private func begin(with original: NIOSSLCertificate?) throws(CertificateRefusal) -> ChainVerification {
         guard let server = original.flatMap(Certificate.init) else { throw .malformed }
-        return ChainVerification(of: server, for: options.checksName ? identity : nil, anchors: anchors, at: now)
+        return ChainVerification(of: server, for: options.checksName ? identity : nil, anchors: anchors, at: clock.now)
     }
 
     private func verdict(_ check: () throws -> Void) -> NIOSSLVerificationResult {

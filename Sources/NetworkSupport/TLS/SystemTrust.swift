@@ -1,3 +1,4 @@
+import DistributedLocks
 import NIOSSL
 
 #if canImport(FoundationEssentials)
@@ -6,7 +7,7 @@ import NIOSSL
     import Foundation
 #endif
 
-/// The CAs of the system, with those that `SSL_CERT_FILE` and `SSL_CERT_DIR` add. The TLS library parses them all.
+/// The CAs of the system, with those that `SSL_CERT_FILE` and `SSL_CERT_DIR` add.
 struct SystemTrust: Sendable {
     #if canImport(Darwin)
         /// NIOSSL asks the Security framework in place of BoringSSL.
@@ -29,9 +30,11 @@ struct SystemTrust: Sendable {
     }
 
     /// As in OpenSSL, a file that cannot be loaded is left out.
-    func makeContext(_ configuration: TLSConfiguration) throws -> NIOSSLContext {
+    func makeContext(_ configuration: TLSConfiguration, at now: UnixTime) throws -> NIOSSLContext {
         let paths = files + folders.flatMap(Self.hashedFiles)
-        let added = paths.flatMap { (try? NIOSSLCertificate.fromPEMFile($0)) ?? [] }
+        let found = paths.flatMap { (try? NIOSSLCertificate.fromPEMFile($0)) ?? [] }.compactMap(Certificate.init)
+        // An expired one would hide its renewal.
+        let added = found.filter { $0.flawOfDates(at: now) == nil }.compactMap(\.asAnchor)
         var configuration = configuration
         configuration.additionalTrustRoots = [.certificates(added)]
         do {

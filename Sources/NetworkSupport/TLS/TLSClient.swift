@@ -13,7 +13,7 @@ final class TLSClient: Sendable {
         init(_ files: TLSFiles, _ system: SystemTrust, at now: UnixTime) throws(LockError) {
             self.files = files
             anchors = try files.trustedCertificates().map { TrustAnchors($0, at: now) }
-            context = try files.makeContext(trusting: anchors, or: system)
+            context = try files.makeContext(trusting: anchors, or: system, at: now)
         }
     }
 
@@ -61,9 +61,8 @@ final class TLSClient: Sendable {
         to host: String,
         at position: ChannelPipeline.SynchronousOperations.Position = .last
     ) throws {
-        let now = WallClock.system.now
-        let prepared = try prepare(at: now)
-        let verifier = ServerVerifier(options, host: host, anchors: prepared.anchors, at: now)
+        let prepared = try prepare()
+        let verifier = ServerVerifier(options, host: host, anchors: prepared.anchors, clock: .system)
         let handler = try verifier.makeEncryption(prepared.context)
         try channel.pipeline.syncOperations.addHandler(handler, position: position)
         try channel.pipeline.syncOperations.addHandler(verifier, position: .after(handler))

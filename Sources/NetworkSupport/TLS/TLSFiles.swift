@@ -31,7 +31,9 @@ struct TLSFiles: Equatable, Sendable {
     /// Parses the other files.
     ///
     /// - Throws: `LockError.invalid` that says which file it is, and what is wrong with it.
-    func makeContext(trusting anchors: TrustAnchors?, or system: SystemTrust) throws(LockError) -> NIOSSLContext {
+    func makeContext(trusting anchors: TrustAnchors?, or system: SystemTrust, at now: UnixTime) throws(LockError)
+        -> NIOSSLContext
+    {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
         // The library's defaults, and P-521 and Ed25519.
@@ -42,7 +44,7 @@ struct TLSFiles: Equatable, Sendable {
         ]
         // The name is checked by ServerVerifier, which is stricter.
         configuration.certificateVerification = options.verification == .full ? .noHostnameVerification : .none
-        if let anchors { configuration.trustRoots = .certificates(anchors.issuers.map(\.original)) }
+        if let anchors { configuration.trustRoots = .certificates(anchors.issuers.compactMap(\.asAnchor)) }
         if let certificateChain, let privateKey {
             let chain = try Self.certificates(certificateChain, options.certificateChain, Self.certificateName)
             configuration.certificateChain = chain.map { .certificate($0) }
@@ -53,7 +55,7 @@ struct TLSFiles: Equatable, Sendable {
             configuration.privateKey = .privateKey(key)
         }
         do {
-            if anchors == nil, options.verification == .full { return try system.makeContext(configuration) }
+            if anchors == nil, options.verification == .full { return try system.makeContext(configuration, at: now) }
             return try NIOSSLContext(configuration: configuration)
         } catch {
             guard let certificate = options.certificateChain, let key = options.privateKey else {

@@ -112,9 +112,13 @@ final class CertificateWorkshop {
             try folder.write(recipe.extensions.map { "\($0)=\($1)\n" }.sorted().joined(), to: "extensions")
             words += ["-extfile", folder.file("extensions")]
         }
-        let path = folder.file("certificate-\(certificates.count)")
+        var path = folder.file("certificate-\(certificates.count)")
         try folder.write("", to: "index")
         try ChildProgram.run(words + ["-outdir", folder.path, "-out", path])
+        if recipe.hasTrustSettings {
+            try ChildProgram.run(["openssl", "x509", "-addtrust", "serverAuth", "-in", path, "-out", path + ".trusted"])
+            path += ".trusted"
+        }
         certificates[recipe] = path
         return path
     }

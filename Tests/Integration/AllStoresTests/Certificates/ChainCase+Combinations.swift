@@ -36,6 +36,20 @@ extension ChainCase {
         ]
     }
 
+    static var trustSettings: [Self] {
+        let anchor = middle.changed { $0.hasTrustSettings = true }
+        let weak = server.changed { $0.hash = "sha1" }
+        return [
+            Self(
+                "a root with trust settings",
+                trusted: [root.changed { $0.hasTrustSettings = true }],
+                sent: [server, middle]
+            ),
+            Self("an intermediate with trust settings", trusted: [anchor], sent: [server]),
+            Self("SHA-1 below trust settings", trusted: [anchor], sent: [weak], cause: "SHA-1"),
+        ]
+    }
+
     static var strangers: [Self] {
         let impostor = middle.changed { $0.subject.key = "impostor" }
         let forged = server.issued(by: impostor).with("authorityKeyIdentifier", "none")

@@ -35,7 +35,7 @@ struct ChainCase: Sendable {
         self.difference = difference
     }
 
-    static let all = CertificateVariant.chains + renewals + strangers + limits + encodings + policies
+    static let all = CertificateVariant.chains + renewals + strangers + limits + encodings + policies + trustSettings
 
     /// What is wrong with the client's verdict, if anything.
     func failure(in workshop: CertificateWorkshop) throws -> String? {

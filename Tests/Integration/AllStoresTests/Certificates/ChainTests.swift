@@ -40,6 +40,7 @@ import Testing
             "file": ["SSL_CERT_FILE": file],
             "folders": ["SSL_CERT_DIR": "\(missing):\(folder)", "SSL_CERT_FILE": try workshop.file("empty", of: [])],
             "missing": ["SSL_CERT_DIR": missing, "SSL_CERT_FILE": missing],
+            "renewed": ["SSL_CERT_FILE": try workshop.file("renewed", of: [.root.valid(in: 2020...2021), .root])],
             "no CA": ["SSL_CERT_FILE": noCA],
         ]
         let sent = [CertificateRecipe.server.issued(by: .root)]
