@@ -42,7 +42,7 @@ extension KubernetesStore: QueueStore {
         let outcome = await change.outcome(interruptedBy: record.interruption)
         if outcome.end.mayBeWritten { record.markStored() }
         // The time was up before it could join the queue, for example in a quiet period.
-        if case .failure(RequestFailure.overdue) = outcome.end.sent, attempt.isFirst, !outcome.end.mayBeWritten,
+        if case .failure(RequestFailure.overdue) = outcome.end.sent, !record.mayBeStored,
             isAnswering, case .success((.queued(_, let ahead)?, let blocker)) = outcome.lastResult
         {
             return .busy(Contention(holders: blocker.holders, ahead: ahead))

@@ -6,7 +6,7 @@ import DistributedLocks
 /// holder could lose them all. Exclusion does not depend on the turns.
 struct HolderTurns: Sendable {
     /// With faster writes, a random backoff is enough.
-    static let shortestWrite = Duration.milliseconds(250)
+    private static let shortestWrite = Duration.milliseconds(250)
     /// A holder is waited for only once it has less than this left, beyond three writes for each holder.
     private static let reserve = Duration.seconds(30)
 
@@ -15,16 +15,22 @@ struct HolderTurns: Sendable {
     /// The holders that have let their turns pass. They may be dead or detached.
     private var absent: Set<RecordEntry.Stamp> = []
     private var hasConflicted = false
+    /// Whether writes are slow enough for turns, which then replace the backoff.
+    private(set) var areInUse = false
 
     /// A write of this client has lost against another one.
-    mutating func conflicted() { hasConflicted = true }
+    mutating func conflicted(after time: Duration) {
+        hasConflicted = true
+        if time >= WriteLatency.slow { areInUse = true }
+    }
 
     /// Until when the renewals of a draft wait, unless the Lease changes; `nil` if they go now.
     mutating func waitEnd(for draft: LeaseDraft, on view: LeaseView, client: UInt64, _ moment: WriterMachine.Moment)
         -> LeaseClock.Instant?
     {
         let now = moment.now
-        guard moment.latency.high >= Self.shortestWrite, let version = view.object?.version else { return nil }
+        areInUse = moment.latency.high >= Self.shortestWrite
+        guard areInUse, let version = view.object?.version else { return nil }
         guard let own = draft.renewed.min(by: Self.expiresEarlier) else { return nil }
         // The last quarter is for its own write, whatever the others do.
         let limit = view.expiry(of: own).advanced(by: .zero - own.lifetime / 4)

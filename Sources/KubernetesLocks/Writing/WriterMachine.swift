@@ -137,10 +137,11 @@ struct WriterMachine: Sendable {
 
     /// Another write came first.
     mutating func conflicted(at now: LeaseClock.Instant) -> Step {
-        staleVersion = inFlight.take()?.baseVersion ?? .max
-        turns.conflicted()
-        let isRenewal = changes.contains(where: \.purpose.isRenewal)
-        return giveWay(until: pace.retryTime(afterConflictAt: now, isUrgent: isUrgent, isRenewal: isRenewal), at: now)
+        let update = inFlight.take()
+        staleVersion = update?.baseVersion ?? .max
+        turns.conflicted(after: update?.sent.duration(to: now) ?? .zero)
+        let takesTurns = turns.areInUse && changes.contains(where: \.purpose.isRenewal)
+        return giveWay(until: pace.retryTime(afterConflictAt: now, isUrgent: isUrgent, takesTurns: takesTurns), at: now)
     }
 
     mutating func failed(_ failure: APIFailure, at now: LeaseClock.Instant) -> Step {

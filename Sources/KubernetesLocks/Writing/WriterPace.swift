@@ -16,16 +16,15 @@ struct WriterPace: Sendable {
     mutating func attemptBegan(at now: LeaseClock.Instant) { attemptStart = now }
 
     /// Exponential backoff with full jitter, in units of the last attempt. Holders back off only for other holders.
-    mutating func retryTime(afterConflictAt now: LeaseClock.Instant, isUrgent: Bool, isRenewal: Bool)
+    mutating func retryTime(afterConflictAt now: LeaseClock.Instant, isUrgent: Bool, takesTurns: Bool)
         -> LeaseClock.Instant
     {
         conflicts += 1
         var attempts = (1 << min(conflicts, 10)) - 1
         if isUrgent { attempts = min(attempts, max(0, holderCount - 1)) }
-        let duration = (attemptStart ?? now).duration(to: now)
-        // Slow renewals take turns instead, and the next turn may be this one's.
-        if isRenewal, duration >= HolderTurns.shortestWrite { attempts = 0 }
-        var limit = duration * attempts
+        // The next turn may be this one's.
+        if takesTurns { attempts = 0 }
+        var limit = (attemptStart ?? now).duration(to: now) * attempts
         // A server that always answers with a conflict must not be asked without a pause.
         if conflicts > 5 { limit = max(limit, .milliseconds(300)) }
         return now.advanced(by: random.jitter(upTo: min(limit, Self.longestBackoff)))
