@@ -13,7 +13,7 @@ extension CommandRunner {
         switch error {
         case .busy(let name, let contention), .timedOut(let name, _, let contention):
             if await alerts(of: name, knownHolders: contention.holders) { return DLockExit.conflict }
-            if !request.quiet || error.isCausedByRestartGrace {
+            if !request.quiet || error.restartGrace != nil {
                 Console.error(error.description + (await leaseEnd(of: name)))
             }
         default:

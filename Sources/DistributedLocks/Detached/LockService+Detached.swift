@@ -88,7 +88,7 @@ extension LockService {
     /// - Returns: The lease, with the same fencing token.
     /// - Throws: As ``renew(_:ttl:)``.
     public func attach(_ lease: DetachedLease) async throws -> Lease {
-        if storeWithGrace != nil {
+        if store.withRestartGrace != nil {
             // Borrowed while it waits for the grace, so that a cancellation does not release the lock.
             try await borrow([lease]).release()
         }

@@ -1,6 +1,6 @@
 extension Contention {
     /// The holders that are no clients, but a store's reason to grant nothing, such as a restart grace.
-    var barriers: [Holder] {
+    private var barriers: [Holder] {
         holders.filter { $0.label != nil && $0.host == nil && $0.processID == nil && $0.waitingSince == nil }
     }
 

@@ -24,6 +24,7 @@ extension PoolLocks {
         let start = service.clock.now
         let span = service.spans?.startAcquire(name, .shared)
         let place = KeptPlace()
+        let resourcePlace = KeptPlace()
         var standIn: PendingLease?
         while true {
             let ticket = service.newOwner(inside: .current)
@@ -35,6 +36,7 @@ extension PoolLocks {
                 limit: limit,
                 ticket: ticket,
                 place: place,
+                resourcePlace: resourcePlace,
                 standIn: standIn.take(),
                 beforeWaiting: beforeWaiting
             ) {
@@ -86,11 +88,14 @@ extension PoolLocks {
             contention.ahead = own.asPoolQueue(on: service.capabilities).ahead
         default: break
         }
-        switch error {
-        case LockError.busy(_, let own), LockError.timedOut(_, _, let own):
-            contention.holders += own.barriers.filter { !holders.contains($0) }
-        default: break
-        }
+        if let grace = await restartGrace(in: error) { contention.holders.append(grace) }
         return limit == .none ? LockError.busy(name, contention) : .timedOut(name, after: waited, contention)
+    }
+
+    /// A request that has tried no lock has not met the grace, so the store is asked too.
+    private func restartGrace(in conflict: any Error) async -> Holder? {
+        if let met = (conflict as? LockError)?.restartGrace { return met }
+        guard let remaining = try? await service.store.withRestartGrace?.remainingGrace(of: name) else { return nil }
+        return remaining > .zero ? .restartGrace(endingIn: remaining) : nil
     }
 }

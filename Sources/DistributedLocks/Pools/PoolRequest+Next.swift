@@ -13,7 +13,13 @@ extension PoolRequest {
         do {
             try await turn.place()
             _ = try turn.result?.get()
-            let claim = PendingLease(try lock(of: resource), as: newOwner(), rest, onChange: changes.waker)
+            let claim = PendingLease(
+                try lock(of: resource),
+                as: newOwner(),
+                at: resourcePlace,
+                rest,
+                onChange: changes.waker
+            )
             pending.append(claim)
             if let contention = try await claim.place() { onQueued(contention) }
             let lease = try await wait(for: claim, keeping: turn, changes)

@@ -19,6 +19,8 @@ struct PoolRequest: Sendable {
     let limit: WaitLimit
     let ticket: OwnerID
     let place: KeptPlace
+    /// That of a request that goes next, in the queue for its resource.
+    let resourcePlace: KeptPlace
     /// See ``StepBack``.
     let standIn: PendingLease?
     let beforeWaiting: (@Sendable (LeaseGroup) async -> Void)?
@@ -64,7 +66,10 @@ struct PoolRequest: Sendable {
             throw loss
         } catch LockError.lost(_, let reason) where limit != .none && reason != .heldTooLong {
             guard rest != .none else { throw LockError.busy(pool.name, Contention()) }
-            if reason == .revoked { place.forget() }
+            if reason == .revoked {
+                place.forget()
+                resourcePlace.forget()
+            }
             return nil
         }
     }
@@ -84,10 +89,8 @@ struct PoolRequest: Sendable {
         var held: Resources = [:]
         do {
             let candidates = PoolSchedule(earlier: earlier, taken: taken).spare(count, of: preferredOrder())
-            let barriers = try await take(from: candidates, into: &held).barriers
-            guard held.count == count else {
-                throw LockError.busy(pool.name, Contention(holders: barriers, ahead: earlier.count))
-            }
+            _ = try await take(from: candidates, into: &held)
+            guard held.count == count else { throw LockError.busy(pool.name, Contention(ahead: earlier.count)) }
             return try await enter(held, holding: [], waitsForDrain: false)
         } catch {
             await LeaseGroup(leases: inOrder(held).map(\.value)).release()
@@ -101,29 +104,28 @@ struct PoolRequest: Sendable {
 
     /// Tries resources, until `held` has enough or the rest cannot be enough.
     ///
-    /// - Returns: Those that it could not get, and the ``Contention/barriers`` of one of them.
-    func take(from candidates: [ResourceName], into held: inout Resources) async throws -> (
-        busy: [ResourceName], barriers: [Holder]
-    ) {
+    /// - Returns: Those that it could not get.
+    func take(from candidates: [ResourceName], into held: inout Resources) async throws -> [ResourceName] {
         var (untried, busy) = (candidates.filter { held[$0] == nil }[...], [ResourceName]())
-        var barriers: [Holder] = []
-        var damage: LockError?
+        var obstacle: LockError?
         while held.count < count, held.count + untried.count >= count, let resource = untried.popFirst() {
             do {
                 held[resource] = try await service.acquirePart(lock(of: resource), as: newOwner(), .none)
-            } catch LockError.busy(_, let contention) {
-                if barriers.isEmpty { barriers = contention.barriers }
+            } catch let error as LockError where limit == .none && error.restartGrace != nil {
+                busy.append(resource)
+                obstacle = error
+            } catch LockError.busy {
                 busy.append(resource)
             } catch let error as LockError where error.isAboutDamagedFile {
                 service.configuration.logger.warning("Skipping a resource of a pool: \(error)")
                 busy.append(resource)
-                damage = error
+                obstacle = error
             } catch  where rest != .none && service.outages.isWorthWaiting(after: error) {
-                return (busy + [resource], barriers)
+                return busy + [resource]
             }
         }
-        if let damage, held.count < count, rest == .none { throw damage }
-        return (busy, barriers)
+        if let obstacle, held.count < count, rest == .none { throw obstacle }
+        return busy
     }
 
     /// Checks a resource that it has queued for. A paused waiter can have been granted it and then removed, and reads

@@ -20,8 +20,6 @@ struct PoolWaiter {
     private let follower: StatusFollower
     private var reader: PoolReader
     private var contention = Contention()
-    /// Those that it has met at the locks of resources since its last report.
-    private var barriers: [Holder] = []
     private var pause = pauses
     private var failures = 0
     private var hasWaitedForDrain = false
@@ -95,7 +93,7 @@ struct PoolWaiter {
             guard !isLast else {
                 // The store knows whether this is a timeout or an outage.
                 _ = try await turn.value()
-                throw LockError.busy(pool.name, Contention(holders: await lastBarriers()))
+                throw LockError.busy(pool.name, Contention())
             }
             await report()
             if !polls { pause.reset() }
@@ -106,19 +104,8 @@ struct PoolWaiter {
         }
     }
 
-    /// The waits for resources end at the same deadline, with the store's present reason.
-    private func lastBarriers() async -> [Holder] {
-        for (_, pending) in request.inOrder(awaited) {
-            _ = try? await pending.value()
-            guard case .failure(LockError.timedOut(_, _, let last)) = pending.result else { continue }
-            if !last.barriers.isEmpty { return last.barriers }
-        }
-        return barriers
-    }
-
     private mutating func report() async {
         await reportLeases()
-        contention.holders += exchange(&barriers, with: [])
         let isFirst = contention.ahead == 0
         if exchange(&reported.isFirst, with: isFirst) != isFirst, !hasWaitedForDrain { request.onQueued(contention) }
     }
@@ -218,9 +205,7 @@ extension PoolWaiter {
         }
         // It would be in its own way at a lock that it queues for.
         for resource in search.candidates where awaited[resource] != nil { search.wasBusy(resource) }
-        let refused = try await request.take(from: search.candidates, into: &held)
-        for resource in refused.busy { search.wasBusy(resource) }
-        if !refused.busy.isEmpty { barriers = refused.barriers }
+        for resource in try await request.take(from: search.candidates, into: &held) { search.wasBusy(resource) }
         guard held.count == request.count else {
             await releaseResources()
             return nil

@@ -9,7 +9,7 @@ public struct Holder: Hashable, Sendable {
     /// Whether its request has ``LockOptions/goesNext``.
     public internal(set) var goesNext = false
     /// Whether this stands for the restart grace of a server, and not for a process.
-    package var isRestartGrace = false
+    var isRestartGrace = false
     /// The Unix user of that process. Only a history, and a status of a folder that a group shares, have it.
     public var user: String?
     /// On PostgreSQL, if the lease has ended: the server process whose guarded transaction still keeps the lock.

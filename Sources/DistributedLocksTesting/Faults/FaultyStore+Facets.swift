@@ -62,7 +62,7 @@ extension FaultyStore: WaiterRemoving {
 extension FaultyStore: RestartAware {
     private var restarting: (any RestartAware)? { base as? any RestartAware }
 
-    package var hasRestartGrace: Bool { restarting?.hasRestartGrace ?? false }
+    package var restartGrace: Duration? { restarting?.restartGrace }
 
     package func remainingGrace(of name: LockName) async throws -> Duration {
         try await restarting?.remainingGrace(of: name) ?? .zero

@@ -11,12 +11,7 @@ extension Blocker {
         let kind = fields.count > 2 ? fields[2].text : nil
         var holders = kind.map { LockValue.holders(kind: $0, texts: fields[3...].compactMap(\.text)) } ?? []
         let isInGrace = hands == 2
-        if isInGrace {
-            let time = Duration.milliseconds(remaining).shortText
-            var grace = Holder(label: "the restart grace, which ends in \(time)")
-            grace.isRestartGrace = true
-            holders.append(grace)
-        }
+        if isInGrace { holders.append(.restartGrace(endingIn: .milliseconds(remaining))) }
         self.init(
             handsOver: hands == 1 || isInGrace,
             remaining: remaining >= 0 ? .milliseconds(remaining) : nil,

@@ -11,7 +11,7 @@ extension Script {
     static let heartbeat = Script(
         "heartbeat",
         dlock_heartbeat_lua,
-        sha1: "8d5259296bde0962be97cdddd7a78e1094fd7021"
+        sha1: "1bec096cd05e07496ea99c51c8170cdbcf80e1cd"
     )
     /// Takes free locks, and gives back locks that no other claim waits for.
     static let free = Script("free", dlock_free_lua, sha1: "11461b2c6fc018cdf9a6bb4a22784917e8a5c5a6")

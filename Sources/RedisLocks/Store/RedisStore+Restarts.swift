@@ -1,7 +1,7 @@
 package import DistributedLocks
 
 extension RedisStore: RestartAware {
-    package var hasRestartGrace: Bool { calls.restartGuard != nil }
+    package var restartGrace: Duration? { configuration.restartGrace }
 
     package func remainingGrace(of name: LockName) async throws -> Duration {
         guard let restartGuard = calls.restartGuard else { return .zero }

@@ -21,7 +21,7 @@ local function follows_missing(owner)
     return not mode or is_late(other, ttl)
 end
 
--- Whether the queue went on without this waiter, and lacks no other. Then only its own client was cut off.
+-- Whether the queue went on without this waiter. It was alive when the waiters before it left, so it shares no outage with them.
 local function was_passed_alone(owner)
     return call('HGET', clients, 'passed') == owner and call('HDEL', clients, 'passed') == 1
 end

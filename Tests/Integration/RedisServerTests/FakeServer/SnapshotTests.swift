@@ -54,6 +54,26 @@ import Testing
         #expect(try #require(scenario.grant(of: 2)) >= .seconds(crashCount) + Self.grace)
     }
 
+    @Test func `A step fails if the grace does not end, and its lease stays held`() {
+        let scenario = Scenario(processes: 1, lasting: .seconds(30)) { $0.restartGrace = Self.grace }
+        for second in 1...25 { scenario.send(["DEL", "{dlock-restart}:dlock:note"], at: .seconds(second)) }
+        let failure = Shared<String>("")
+        scenario.act(0, at: .zero) { process in
+            _ = Task(executorPreference: process.threads) { [service = process.service] in
+                let lease = try await service.lock("b").acquire().detach()
+                try await service.clock.sleep(for: .seconds(2))
+                do {
+                    try await service.withLease(lease) { _ in }
+                } catch {
+                    try await service.release(lease)
+                    failure.withLock { $0 = "\(error)" }
+                }
+            }
+        }
+        scenario.run()
+        #expect(failure.withLock { $0 }.contains("restart grace does not end"))
+    }
+
     /// Without renewals, both leases would expire during the grace.
     @Test func `A step under leases that had ended starts after the grace`() throws {
         let scenario = scenario(.group, crashes: [.seconds(1)])

@@ -9,7 +9,7 @@ import Testing
     private func expectOnlyGrace(_ contention: Contention?, at place: SourceLocation = #_sourceLocation) {
         let isGrace = contention?.holders.map { $0.description.hasPrefix("the restart grace") }
         #expect(isGrace == [true], sourceLocation: place)
-        #expect(contention?.ahead == 0, sourceLocation: place)
+        #expect((contention?.ahead ?? 0) == 0, sourceLocation: place)
     }
 
     @Test func `A pool names the restart grace, and no waiter`() async throws {
@@ -29,6 +29,13 @@ import Testing
                 guard case .timedOut(_, _, let last)? = timeout else { throw TestFailure("\(timeout as Any)") }
                 expectOnlyGrace(progress.withLock { $0 })
                 expectOnlyGrace(last)
+
+                // Behind this waiter a request tries no resource.
+                let waiter = Task { try await pool.acquire(count: 2, .unlimited) }
+                defer { waiter.cancel() }
+                try await waitUntil("the waiter") { try await server.waiterCount("gpu:pool") == 1 }
+                let behind = await #expect(throws: LockError.self) { try await pool.acquire(.none) }
+                #expect(behind?.restartGrace != nil)
             }
         }
     }

@@ -2,7 +2,7 @@ import DistributedLocks
 
 /// The ways to hold a name, for scenarios that all of them have to pass.
 enum LockKind: String, CaseIterable, Sendable {
-    case exclusive, readers, permits, pool, group, election, detached
+    case exclusive, readers, permits, pool, nextInPool, group, election, detached
 
     typealias Body = @Sendable (Lease) async throws -> Void
 
@@ -31,6 +31,9 @@ enum LockKind: String, CaseIterable, Sendable {
             try await service.semaphore(name, permits: capacity, options: options).withPermit { try await body($0) }
         case .pool:
             try await service.pool(name, of: 0..<capacity, options: options).withResource { try await body($1) }
+        case .nextInPool:
+            let urgent = LockOptions(ttl: ttl, goesNext: true)
+            try await service.pool(name, of: 0..<1, options: urgent).withResource { try await body($1) }
         case .group:
             try await service.lock(all: [name, "\(name)-2"], options: options).withLock { try await body($0.leases[0]) }
         case .election:
