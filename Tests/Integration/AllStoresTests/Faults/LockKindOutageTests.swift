@@ -14,10 +14,15 @@ import Testing
         return kinds.map { KindLine($0, capacity: capacity) }
     }
 
-    private func hold(_ lines: [KindLine], by service: LockService, ttl: Duration = KindLine.defaultLease) async throws
+    private func hold(
+        _ lines: [KindLine],
+        by service: LockService,
+        ttl: Duration = KindLine.defaultLease,
+        isWriter: Bool = false
+    ) async throws
         -> [KindLine.Occupant]
     {
-        let holders = lines.map { $0.addHolder(service, ttl: ttl) }
+        let holders = lines.map { $0.addHolder(service, ttl: ttl, isWriter: isWriter) }
         for (line, holder) in zip(lines, holders) {
             try await waitUntil("a holder of \(line.kind)") { holder.lease != nil }
         }
@@ -112,7 +117,8 @@ import Testing
     func `A first waiter that has expired returns to its place`(_ store: TestedStore) async throws {
         try await store.withScene(client: Self.usual) { scene in
             let lines = makeLines(on: store)
-            let holders = try await hold(lines, by: scene.other)
+            // A reader would let the second waiter in as soon as the first has expired.
+            let holders = try await hold(lines, by: scene.other, isWriter: true)
             try await queue([scene.service, scene.other, scene.other], in: lines, scene)
 
             scene.network.beginOutage()

@@ -18,7 +18,7 @@ import Testing
             ]
             let job = ["x", "--", "echo", "ran"]
             var commands = kinds.map { kind -> [String] in ["run"] + options + kind + job }
-            commands.append(["acquire"] + options + ["x"])
+            commands.append(["acquire", "--ttl", "1m"] + options + ["x"])
             for command in commands {
                 let finished = try await server.tool.start(command).finished()
                 #expect(finished.exitCode == 0, "\(command)")

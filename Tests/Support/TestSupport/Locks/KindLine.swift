@@ -8,10 +8,13 @@ final class KindLine: Sendable {
         fileprivate let granted = Latch<Lease>()
         fileprivate let end = Latch<Void>()
         fileprivate let cancelled = Latch<Void>()
+        fileprivate let thrownLoss = Latch<Void>()
 
         var lease: Lease? { granted.current }
-        /// Whether its lease is lost, and its body was cancelled.
-        var knowsOfLoss: Bool { cancelled.current != nil && lease?.state.lossReason != nil }
+        /// Whether its body was cancelled because of a loss. In a pool or group that may be the loss of another lease.
+        var knowsOfLoss: Bool {
+            cancelled.current != nil && (lease?.state.lossReason != nil || thrownLoss.current != nil)
+        }
 
         func release() { end.open(()) }
     }
@@ -41,22 +44,31 @@ final class KindLine: Sendable {
     var errors: [String] { state.withLock { $0.errors } }
     var isDone: Bool { state.withLock { $0.ended == $0.waiters } }
 
-    func addHolder(_ service: LockService, ttl: Duration = defaultLease, on executor: (any TaskExecutor)? = nil)
+    func addHolder(
+        _ service: LockService,
+        ttl: Duration = defaultLease,
+        isWriter: Bool = false,
+        on executor: (any TaskExecutor)? = nil
+    )
         -> Occupant
     {
         let occupant = Occupant()
         let request = Latch<Task<Void, any Error>>()
         let task = Task(executorPreference: executor) { [kind, capacity] in
-            try await kind.hold(on: service, number: 0, capacity: capacity, ttl: ttl) { lease in
-                occupant.granted.open(lease)
-                do {
-                    try await occupant.end.value()
-                } catch {
-                    occupant.cancelled.open(())
-                    // A leader would campaign again.
-                    request.current?.cancel()
-                    throw error
+            do {
+                try await kind.hold(on: service, number: isWriter ? 1 : 0, capacity: capacity, ttl: ttl) { lease in
+                    occupant.granted.open(lease)
+                    do {
+                        try await occupant.end.value()
+                    } catch {
+                        occupant.cancelled.open(())
+                        // A leader would campaign again.
+                        request.current?.cancel()
+                        throw error
+                    }
                 }
+            } catch LockError.lost {
+                occupant.thrownLoss.open(())
             }
         }
         request.open(task)
