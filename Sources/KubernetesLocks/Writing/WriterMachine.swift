@@ -232,10 +232,9 @@ struct WriterMachine: Sendable {
         return turns.waitEnd(for: draft, on: view, client: client, moment)
     }
 
-    /// A renewal without an effect has a loss to report.
     private static func canAwaitTurn(_ change: PendingChange) -> Bool {
         switch change.purpose {
-        case .renewal(let time): time > .zero && change.hasEffect
+        case .renewal(let time): time > .zero
         case .waiting: true
         default: false
         }
