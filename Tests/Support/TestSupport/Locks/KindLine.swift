@@ -5,10 +5,13 @@ import Synchronization
 final class KindLine: Sendable {
     /// A client that holds until it is told to release.
     final class Occupant: Sendable {
+        let kind: LockKind
         fileprivate let granted = Latch<Lease>()
         fileprivate let end = Latch<Void>()
         fileprivate let cancelled = Latch<Void>()
         fileprivate let thrownLoss = Latch<Void>()
+
+        fileprivate init(_ kind: LockKind) { self.kind = kind }
 
         var lease: Lease? { granted.current }
         /// Whether its body was cancelled because of a loss. In a pool or group that may be the loss of another lease.
@@ -52,7 +55,7 @@ final class KindLine: Sendable {
     )
         -> Occupant
     {
-        let occupant = Occupant()
+        let occupant = Occupant(kind)
         let request = Latch<Task<Void, any Error>>()
         let task = Task(executorPreference: executor) { [kind, capacity] in
             do {
@@ -63,7 +66,7 @@ final class KindLine: Sendable {
                     } catch {
                         occupant.cancelled.open(())
                         // A leader would campaign again.
-                        request.current?.cancel()
+                        if kind == .election { request.current?.cancel() }
                         throw error
                     }
                 }

@@ -6,8 +6,10 @@ enum LockKind: String, CaseIterable, Sendable {
 
     typealias Body = @Sendable (Lease) async throws -> Void
 
-    /// The name that its clients queue for.
     var name: String { rawValue }
+
+    /// The name whose queue decides the order.
+    var queueName: String { self == .nextInPool ? "\(name):pool:0" : name }
 
     /// Runs a body under a lock of this kind.
     ///

@@ -5,9 +5,10 @@ import Testing
 @testable import TestSupport
 
 /// All kinds of locks go through one outage together. `OutageOrderTests` has the cases that depend on a pause.
-@Suite(.timeLimit(.minutes(10))) struct LockKindOutageTests {
-    private static let usual = ClientOptions(lease: KindLine.defaultLease)
-    private static let shortLease = Duration.seconds(12)
+@Suite(.timeLimit(.minutes(30))) struct LockKindOutageTests {
+    private static let usual = ClientOptions(lease: KindLine.defaultLease, requestTimeout: .seconds(20))
+    private static let shortLease = Duration.seconds(15)
+    private static let short = ClientOptions(lease: shortLease, requestTimeout: .seconds(20))
 
     private func makeLines(on store: TestedStore, capacity: Int = 1) -> [KindLine] {
         let kinds = LockKind.allCases.filter { $0 != .detached || TestedStore.withDetachedLeases.contains(store) }
@@ -39,13 +40,15 @@ import Testing
     private func waitForWaiters(in lines: [KindLine], _ scene: any Scene) async throws {
         for line in lines {
             try await retryUntil("all waiters of \(line.kind)", details: { "\(line.served) \(line.errors)" }) {
-                try await scene.other.status(of: line.kind.name).waiters.count == line.waiterCount
+                try await scene.other.status(of: line.kind.queueName).waiters.count == line.waiterCount
             }
         }
     }
 
-    /// Waits until all waiters are served, and returns their order.
-    private func finish(_ line: KindLine) async throws -> [Int] {
+    /// Releases the holders of one line, and returns the order in which its waiters are served. All lines at once could
+    /// overload a slow API server, so that offers expire.
+    private func finish(_ line: KindLine, after holders: [KindLine.Occupant] = []) async throws -> [Int] {
+        for holder in holders where holder.kind == line.kind { holder.release() }
         try await waitUntil("the turns of \(line.kind)", details: { "\(line.served)" }) { line.isDone }
         #expect(line.errors == [], "\(line.kind)")
         return line.served
@@ -82,15 +85,14 @@ import Testing
 
             try await waitForWaiters(in: lines, scene)
             #expect((holders + companions).compactMap { $0.lease?.loss } == [])
-            for holder in holders { holder.release() }
-            for line in lines { #expect(try await finish(line) == [1, 2, 3], "\(line.kind)") }
+            for line in lines { #expect(try await finish(line, after: holders) == [1, 2, 3], "\(line.kind)") }
             for companion in companions { companion.release() }
         }
     }
 
     @Test(arguments: Scenario.allKinds.stores)
     func `Holders that are cut off are told, and waiters follow in order`(_ store: TestedStore) async throws {
-        try await store.withScene(client: ClientOptions(lease: Self.shortLease)) { scene in
+        try await store.withScene(client: Self.short) { scene in
             let lines = makeLines(on: store)
             let holders = try await hold(lines, by: scene.service, ttl: Self.shortLease)
             try await queue([scene.other, scene.other], in: lines, scene)
@@ -103,7 +105,7 @@ import Testing
 
     @Test(arguments: Scenario.allKinds.stores)
     func `After a loss of data holders are told, and all waiters are served`(_ store: TestedStore) async throws {
-        try await store.withScene(.own, client: ClientOptions(lease: Self.shortLease)) { scene in
+        try await store.withScene(.own, client: Self.short) { scene in
             let lines = makeLines(on: store)
             let holders = try await hold(lines, by: scene.service, ttl: Self.shortLease)
             try await queue([scene.service, scene.service], in: lines, scene)
@@ -129,11 +131,10 @@ import Testing
             try await scene.service.lock("b").waitForTurn()
             try await waitForWaiters(in: lines, scene)
 
-            for holder in holders { holder.release() }
             for line in lines {
                 // The queue of a pool may have passed to the second waiter, which has seen no outage.
                 let orders = line.kind == .pool ? [[1, 2, 3], [2, 1, 3]] : [[1, 2, 3]]
-                let order = try await finish(line)
+                let order = try await finish(line, after: holders)
                 #expect(orders.contains(order), "\(line.kind)")
             }
         }
@@ -147,8 +148,7 @@ import Testing
             try await queue([scene.service, scene.other, scene.other], in: [line], scene)
             #expect(try await scene.other.forceRelease("\(line.kind.name):pool").count == 1)
             try await waitForWaiters(in: [line], scene)
-            for holder in holders { holder.release() }
-            #expect(try await finish(line) == [2, 3, 1])
+            #expect(try await finish(line, after: holders) == [2, 3, 1])
         }
     }
 }
