@@ -58,7 +58,10 @@ struct SchemaRules {
 
     private func finding(for version: Int) -> Finding {
         let found = "\(schema.name), version \(version), owned by \(excerpt(values["owner"] ?? ""))"
-        guard version < PostgresSchema.oldestSafeVersion else { return Self.check.ok(found) }
+        guard version < PostgresSchema.version else { return Self.check.ok(found) }
+        guard version < PostgresSchema.oldestSafeVersion else {
+            return Self.check.ok("\(found); dlock schema --apply upgrades it to version \(PostgresSchema.version)")
+        }
         let check = Finding.Check(
             Self.check.name,
             why: "Before version \(PostgresSchema.oldestSafeVersion), a role that may lock can run its own code "

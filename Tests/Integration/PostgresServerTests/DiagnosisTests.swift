@@ -23,6 +23,12 @@ import Testing
         #expect(try await schema.sql("TABLE dlock.locks").isEmpty)
     }
 
+    @Test func `The doctor names the upgrade of an older schema`() async throws {
+        let schema = try await TestSchema.new()
+        try await schema.connect().run(TestSchema.releasedSQL(version: 5))
+        try await StoreKind.postgres.diagnose(schema.url()).expect(.ok, "schema", saying: "dlock schema --apply")
+    }
+
     @Test func `The doctor names the owner of the routines, whose rights requests have`() async throws {
         let schema = try await TestSchema.new()
         try await schema.install()
