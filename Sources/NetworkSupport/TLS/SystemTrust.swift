@@ -1,12 +1,6 @@
 import DistributedLocks
 import NIOSSL
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 /// The CAs of the system, with those that `SSL_CERT_FILE` and `SSL_CERT_DIR` add.
 struct SystemTrust: Sendable {
     #if canImport(Darwin)
@@ -48,8 +42,7 @@ struct SystemTrust: Sendable {
 
     /// The files with names from `openssl rehash`, such as `5ed36f99.0`. NIOSSL takes no additional folders.
     private static func hashedFiles(in folder: String) -> [String] {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
-        return names.filter(isHashed).sorted().map { "\(folder)/\($0)" }
+        entryNames(inFolder: folder).filter(isHashed).sorted().map { "\(folder)/\($0)" }
     }
 
     private static func isHashed(_ name: String) -> Bool {

@@ -37,3 +37,8 @@ final class DirectoryEntries {
         return nil
     }
 }
+
+/// The names in a folder; none if it cannot be read.
+package func entryNames(inFolder path: String) -> [String] {
+    (try? Descriptor.open(path, O_RDONLY | O_DIRECTORY).entries()) ?? []
+}
