@@ -78,12 +78,13 @@ struct RedisSnapshotChaosTests {
         }
         // A short run may never draw this fault.
         try await fault.happen(.zero)
+        let unguarded = String(url.prefix { $0 != "?" })
         let report = try await ChaosRun.run(
             at: [ChaosPlace(url)],
             options,
             faults: [fault],
             peers: [try ChaosPeers(commandsAt: url, "z", for: options.duration)],
-            remains: { try await options.remains(at: url, remains) }
+            remains: { try await options.remains(at: unguarded, remains) }
         )
         report.check()
     }

@@ -36,6 +36,11 @@ import Testing
         await RedisSimulation.expectPromises(in: 32_055..<32_056)
     }
 
+    @Test(arguments: [1_174, 1_589, 2_949, 3_929, 4_489])
+    func `A snapshot brings released locks back`(_ seed: UInt64) async {
+        await RedisSimulation.expectPromises(in: seed..<seed + 1)
+    }
+
     @Test func `The requests of bursts travel in batches`() {
         let runs = (0..<24 as Range<UInt64>).map { RedisSimulation(seed: $0) }.filter(\.conditions.hasBursts)
         for simulation in runs { simulation.run() }

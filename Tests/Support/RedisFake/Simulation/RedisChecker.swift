@@ -40,7 +40,7 @@ final class RedisChecker: SimulationChecker {
     /// The owners whose locks the server has had, and has no more.
     private var gone: Set<String> = []
     /// The owners whose locks may come back: readers and permits that had expired, and were still written down, when a
-    /// clock was set back; and those of ``noteLateRequest(_:_:)``.
+    /// clock was set back; those in a snapshot; and those of ``noteLateRequest(_:_:)``.
     private var revived: Set<String> = []
     /// The owners whose locks an emptied server has had. They still exclude the clients with a restart grace.
     private var forgotten: Set<String> = []
@@ -201,6 +201,11 @@ final class RedisChecker: SimulationChecker {
         lastRollback = simulation.now
         take(.rolledBack(snapshotTime...simulation.now))
         serverIsEmptied()
+    }
+
+    /// The holders in a snapshot are back without a grant.
+    func snapshotIsLoaded(on server: FakeInstance) {
+        for name in conditions.names { revived.formUnion(holders(of: name, on: server).map(\.owner)) }
     }
 
     /// What was granted of some locks until now promises nothing.

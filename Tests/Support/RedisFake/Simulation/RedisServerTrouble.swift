@@ -64,6 +64,7 @@ struct RedisServerTrouble {
                 guard !server.isRunning else { return }
                 simulation.note("s\(server.index) runs again")
                 redis.start(server.index, keepingData: false, snapshot: snapshot)
+                simulation.checker.snapshotIsLoaded(on: server)
                 guard simulation.chance(50) else { return }
                 simulation.after(simulation.time(.zero...halfLease)) {
                     if !simulation.isCalm, isLeader(server) { failOver(server, after: duration) }
