@@ -42,8 +42,8 @@ struct RedisSnapshotChaosTests {
             let url = cluster.url + "?replicas=1&restart-grace=\(grace.writtenText)"
             let fault = "a primary started from a snapshot, and then replaced"
             try await run(at: url, fault, remains: cluster.remainsOfLocks) { client in
-                // The slots of `b` and `f` are on one node.
-                _ = try await client.acquire("b", ttl: grace).release()
+                // The slots of `b` and `f` are on one node. A release of `b` would be repeated, and replace its mark.
+                _ = try await client.acquire("f", ttl: grace).release()
                 let primary = try await cluster.primary(of: "b")
                 try await primary.must("SAVE")
                 let victim = try await client.acquire("b", ttl: grace).detach()
