@@ -39,6 +39,7 @@ import Testing
 
     private func waitForWaiters(in lines: [KindLine], _ scene: any Scene) async throws {
         for line in lines {
+            try await waitUntil("the end of the tries", details: { "\(line.errors)" }) { !line.isTrying }
             try await retryUntil("all waiters of \(line.kind)", details: { "\(line.served) \(line.errors)" }) {
                 try await scene.other.status(of: line.kind.queueName).waiters.count == line.waiterCount
             }

@@ -24,6 +24,7 @@ final class KindLine: Sendable {
 
     private struct State {
         var waiters = 0
+        var queuedGroups: Set<Int> = []
         var served: [Int] = []
         var ended = 0
         var errors: [String] = []
@@ -45,6 +46,8 @@ final class KindLine: Sendable {
     var served: [Int] { state.withLock { $0.served } }
     /// Those of the waiters.
     var errors: [String] { state.withLock { $0.errors } }
+    /// A group tries its locks before it queues. On ZooKeeper a status shows that try as a waiter, for a moment.
+    var isTrying: Bool { kind == .group && state.withLock { $0.queuedGroups.count < $0.waiters } }
     var isDone: Bool { state.withLock { $0.ended == $0.waiters } }
 
     func addHolder(
@@ -85,13 +88,25 @@ final class KindLine: Sendable {
         }
         Task(executorPreference: executor) { [self] in
             do {
-                try await kind.hold(on: service, number: number, capacity: capacity, ttl: Self.defaultLease) { _ in
-                    self.state.withLock { $0.served.append(number) }
-                }
+                try await takeTurn(number, on: service)
             } catch {
                 state.withLock { $0.errors.append("waiter \(number): \(error)") }
             }
             state.withLock { $0.ended += 1 }
         }
+    }
+
+    private func takeTurn(_ number: Int, on service: LockService) async throws {
+        guard kind == .group else {
+            return try await kind.hold(on: service, number: number, capacity: capacity, ttl: Self.defaultLease) { _ in
+                self.state.withLock { $0.served.append(number) }
+            }
+        }
+        let group = try service.lock(all: kind.names, options: LockOptions(ttl: Self.defaultLease))
+        let leases = try await group.acquire { _, _ in
+            self.state.withLock { _ = $0.queuedGroups.insert(number) }
+        }
+        state.withLock { $0.served.append(number) }
+        await leases.release()
     }
 }

@@ -11,6 +11,9 @@ enum LockKind: String, CaseIterable, Sendable {
     /// The name whose queue decides the order.
     var queueName: String { self == .nextInPool ? "\(name):pool:0" : name }
 
+    /// The names of a group.
+    var names: [String] { [name, "\(name)-2"] }
+
     /// Runs a body under a lock of this kind.
     ///
     /// - Parameters:
@@ -37,7 +40,7 @@ enum LockKind: String, CaseIterable, Sendable {
             let urgent = LockOptions(ttl: ttl, goesNext: true)
             try await service.pool(name, of: 0..<1, options: urgent).withResource { try await body($1) }
         case .group:
-            try await service.lock(all: [name, "\(name)-2"], options: options).withLock { try await body($0.leases[0]) }
+            try await service.lock(all: names, options: options).withLock { try await body($0.leases[0]) }
         case .election:
             try await service.election(name, ttl: ttl).lead { try await body($0.lease) }
         case .detached:
