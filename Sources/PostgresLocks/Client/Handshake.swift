@@ -1,4 +1,5 @@
 import DistributedLocks
+import NIOCore
 import NetworkSupport
 
 /// Makes a connection ready for locks.
@@ -24,17 +25,38 @@ struct Handshake: Sendable {
                 )
             }
             let presence = server.polls(configuration.pooler) ? nil : Int64(platform.random.next() >> 1)
-            if let presence { try await listen(on: server, presence: presence) }
             let caller = Caller(schema, client: client, epoch: epoch, presence: presence)
             let procedure = Procedure(caller, on: server, configuration, platform)
-            if server.isInstalled { try await procedure.prepare(server) }
+            let installed = try await listen(on: server, presence: presence) {
+                server.isInstalled ? try await server.checkSchema(sendingAlso: caller.preparation) : nil
+            }
+            if let installed { try await procedure.use(installed, on: server) }
             return procedure
         } catch {
             throw ConnectionFailure(inHandshake: error)
         }
     }
 
-    private func listen(on server: ServerState, presence: Int64) async throws {
+    /// Listens for messages, in the same round trip as `step`. A connection without a presence polls instead.
+    private func listen<Value>(on server: ServerState, presence: Int64?, during step: () async throws -> Value)
+        async throws -> Value
+    {
+        guard let presence else { return try await step() }
+        let setup = sessionSetup(on: server, presence: presence)
+        // A plain LISTEN would add an entry to pg_stat_statements for each client.
+        let listen = "DO $$ BEGIN EXECUTE 'LISTEN dlock_' || current_setting('dlock.client'); END $$"
+        let reply = server.connection.start(.simple(setup + listen))
+        let value = try await step()
+        do {
+            _ = try await reply.get()
+        } catch let error as PostgresError where error.code == "42501" {
+            // The role may not use PL/pgSQL.
+            try await server.connection.rows(.simple(setup + "LISTEN dlock_\(client)"))
+        }
+        return value
+    }
+
+    private func sessionSetup(on server: ServerState, presence: Int64) -> String {
         // Keepalives free the connection of a machine that has vanished.
         var setup = Statement.safePath
         setup += """
@@ -50,13 +72,6 @@ struct Handshake: Sendable {
                  WHERE current_setting('statement_timeout')::interval NOT BETWEEN '1 ms' AND '\(limit) ms';
                 """
         }
-        do {
-            // A plain LISTEN would add an entry to pg_stat_statements for each client.
-            let listen = "DO $$ BEGIN EXECUTE 'LISTEN dlock_' || current_setting('dlock.client'); END $$"
-            try await server.connection.rows(.simple(setup + listen))
-        } catch let error as PostgresError where error.code == "42501" {
-            // The role may not use PL/pgSQL.
-            try await server.connection.rows(.simple(setup + "LISTEN dlock_\(client)"))
-        }
+        return setup
     }
 }

@@ -32,8 +32,8 @@ final class Procedure: Sendable {
         }
     }
 
-    func prepare(_ server: ServerState) async throws {
-        let installed = try await server.checkSchema(sendingAlso: caller.preparation)
+    /// Ends the handshake, once the schema is checked and the caller's statement is prepared.
+    func use(_ installed: Installed, on server: ServerState) async throws {
         // The older `dlock.run` uses the path of the session. A pooler could pass the setting to the application.
         if installed.version < PostgresSchema.oldestSafeVersion, !caller.polls, !server.isPooled {
             try await server.connection.rows(.simple("SET search_path = pg_catalog, pg_temp"))
@@ -77,7 +77,8 @@ final class Procedure: Sendable {
             server = try await currentState()
         }
         return try await endingOnError {
-            try await prepare(server)
+            let installed = try await server.checkSchema(sendingAlso: caller.preparation)
+            try await use(installed, on: server)
             return nil
         }
     }

@@ -29,6 +29,13 @@ struct ConnectionHandle: Sendable {
         return rows
     }
 
+    /// Sends a statement. The next ones share its round trip.
+    func start(_ statement: Statement) -> EventLoopFuture<ReplyAssembler.Rows> {
+        let reply = bound.eventLoop.makePromise(of: ReplyAssembler.Rows.self)
+        bound.eventLoop.execute { bound.value.send(statement) { reply.completeWith($0) } }
+        return reply.futureResult
+    }
+
     /// The rows of a statement whose columns are a name and a value.
     func values(_ statement: Statement) async throws -> [String: String] {
         try await rows(statement).reduce(into: [:]) { values, row in
