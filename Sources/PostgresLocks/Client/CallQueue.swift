@@ -28,16 +28,17 @@ struct CallQueue: Sendable {
     mutating func retrySingly(_ batch: [Call]) { singles += batch }
 
     /// Empty if no call waits. Calls that have ended are never sent.
-    mutating func nextBatch() -> [Call] {
+    mutating func nextBatch(serverPostpones: Bool = true) -> [Call] {
         while let call = singles.popFirst() { if !call.isDone { return [call] } }
         var batch: [Call] = []
         // Without a backlog, half a batch: the server then works on one half while the tasks of the other one run.
         let limit = renewals.count + others.count > Self.batchSize ? Self.batchSize : Self.batchSize / 2
         while batch.count < limit, let call = renewals.first ?? others.first {
-            if call.request.isBulky, !call.isDone, !batch.isEmpty { break }
+            let isBulky = call.request.isBulky(serverPostpones: serverPostpones)
+            if isBulky, !call.isDone, !batch.isEmpty { break }
             if renewals.popFirst() == nil { others.removeFirst() }
             guard !call.isDone else { continue }
-            if call.request.isBulky { return [call] }
+            if isBulky { return [call] }
             batch.append(call)
         }
         return batch

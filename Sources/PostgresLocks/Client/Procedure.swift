@@ -25,6 +25,9 @@ final class Procedure: Sendable {
     /// The schema as this connection has last seen it; `nil` while there is none.
     var installed: Installed? { state.withLock { $0 } }
 
+    /// Whether the answer to many statuses is bounded. Without a schema they are empty.
+    var postpones: Bool { installed.map { $0.version >= PostgresSchema.oldestPostponingVersion } ?? true }
+
     /// Only version 3 and later report the mark. So an older schema has been upgraded since the handshake.
     func note(tables: Int64) {
         state.withLock { installed in

@@ -76,7 +76,7 @@ final class Session: Sendable {
 
     private func flush() {
         let batch = state.withLock { state in
-            state.batch = state.queue.nextBatch()
+            state.batch = state.queue.nextBatch(serverPostpones: procedure.postpones)
             state.isBusy = !state.batch.isEmpty
             state.silenceEnd = state.batch.lazy.map { $0.silenceLimit }.min().map(clock.now.advanced(by:))
             if let end = state.silenceEnd { scheduleCheck(at: end, &state) }

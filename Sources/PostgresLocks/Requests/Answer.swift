@@ -16,7 +16,7 @@ enum Answer: Sendable {
     case list([LockStatus])
     case note(LockNote)
     case connections(used: Int32, limit: Int32)
-    case released, unknown, held, awaited, lost, replaced, refused, written, ok
+    case released, unknown, held, awaited, lost, replaced, refused, written, postponed, ok
 
     init(_ line: Substring) throws(MalformedAnswer) {
         var words = Words(line)
@@ -55,6 +55,7 @@ enum Answer: Sendable {
         case "lost": self = .lost
         case "refused": self = .refused
         case "written": self = .written
+        case "postponed": self = .postponed
         case "ok": self = .ok
         default: throw MalformedAnswer()
         }

@@ -15,6 +15,7 @@ struct Request: Sendable {
     let operation: Operation
     let name: LockName?
     private var fields: [UInt8] = []
+    private var isPostponable = false
 
     init(_ operation: Operation, _ name: LockName? = nil) {
         (self.operation, self.name) = (operation, name)
@@ -83,6 +84,14 @@ struct Request: Sendable {
         return request
     }
 
+    /// Lets a status share a batch: the server may answer `postponed` if the others have filled its answer.
+    func postponable() -> Request {
+        var request = self
+        request.isPostponable = true
+        request.add("wait", true)
+        return request
+    }
+
     /// The answer of a database without the schema; `nil` if the request needs the schema.
     func answerWithoutSchema(at time: UnixTime) -> String? {
         switch operation {
@@ -100,7 +109,13 @@ struct Request: Sendable {
     }
 
     /// Whether it is sent alone, since it or its answer can be large.
-    var isBulky: Bool { [.status, .watch, .list, .force].contains(operation) || fields.count > 8_192 }
+    func isBulky(serverPostpones: Bool) -> Bool {
+        switch operation {
+        case .status, .watch: !(isPostponable && serverPostpones)
+        case .list, .force: true
+        default: fields.count > 8_192
+        }
+    }
 
     /// Whether a retry after a lost reply gets the answer that was lost.
     var isRepeatable: Bool { ![.acquire, .release, .force].contains(operation) }

@@ -6,6 +6,8 @@ public struct PostgresSchema: Hashable, Sendable {
     public static let version = 6
     /// Older versions resolve names through search paths that other roles control: see SECURITY.md.
     static let oldestSafeVersion = 4
+    /// Older versions do not limit the answer to a batch of statuses.
+    static let oldestPostponingVersion = 6
 
     /// The name of the schema.
     public let name: String

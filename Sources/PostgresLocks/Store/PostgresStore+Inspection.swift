@@ -58,9 +58,13 @@ extension PostgresStore {
     private func status(of name: LockName, _ request: Request, inspect: Call.Inspector? = nil) async throws
         -> LockStatus
     {
-        try await client.ask(request, inspect: inspect) { answer -> LockStatus? in
-            guard case .status(let claims, _) = answer else { return nil }
+        do {
+            var answer = try await client.send(request.postponable(), inspect: inspect)
+            if case .postponed = answer { answer = try await client.send(request, inspect: inspect) }
+            guard case .status(let claims, _) = answer else { throw MalformedAnswer() }
             return LockStatus(name, claims)
+        } catch {
+            throw client.translate(error)
         }
     }
 }

@@ -95,6 +95,7 @@ DECLARE
     o dlock.outcome;
     total dlock.outcome;
     litter int := size;
+    status_bytes bigint := 0;
     lines pg_catalog.text[];
     message pg_catalog.text;
     ignored pg_catalog.text;  -- an assignment is several times faster than PERFORM
@@ -114,7 +115,7 @@ BEGIN
     IF size > 1 THEN
         -- In one order for all, so that batches never deadlock.
         PERFORM pg_advisory_xact_lock(1684827953, key)
-           FROM (SELECT dlock.hash(name) FROM unnest(batch) ORDER BY 1) k (key);
+           FROM (SELECT dlock.hash(name) FROM unnest(batch) WHERE op NOT IN ('status', 'list') ORDER BY 1) k (key);
     ELSIF batch[1].op NOT IN ('status', 'list') THEN
         ignored := pg_advisory_xact_lock(1684827953, dlock.hash(batch[1].name));
     END IF;
@@ -129,6 +130,11 @@ BEGIN
     FOR i IN 1 .. size LOOP
         CONTINUE WHEN lines[i] IS NOT NULL;
         r := batch[i];
+        -- One status can have 55 MB. This keeps a second one out of the same answer.
+        IF status_bytes > 250000 AND r.wait AND r.op IN ('status', 'watch') THEN
+            lines[i] := 'postponed';
+            CONTINUE;
+        END IF;
         r.now := dlock.now();
         IF r.lease > 0 AND r.op IN ('acquire', 'watch') THEN
             IF dlock.replace_watched_holder(r) THEN total.durable := true; END IF;
@@ -145,6 +151,7 @@ BEGIN
             ELSE o := dlock.other(r, caller_epoch);
         END CASE;
         lines[i] := o.answer;
+        IF r.op IN ('status', 'watch') THEN status_bytes := status_bytes + octet_length(o.answer); END IF;
         IF o.durable THEN total.durable := true; END IF;
         IF o.created THEN litter := litter + 8; END IF;
         CONTINUE WHEN o.mail IS NULL;
