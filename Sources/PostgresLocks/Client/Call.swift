@@ -8,13 +8,13 @@ final class Call: Sendable {
     typealias Inspector = @Sendable (Answer) throws -> Void
 
     let request: Request
-    let deadline: LeaseClock.Instant
+    let deadline: CallDeadline
     /// How long the server may be silent before the connection is replaced.
     let silenceLimit: Duration
     private let inspect: Inspector?
     private let slot = ReplySlot<Result<Answer, any Error>>()
 
-    init(_ request: Request, until deadline: LeaseClock.Instant, silenceLimit: Duration, inspect: Inspector? = nil) {
+    init(_ request: Request, until deadline: CallDeadline, silenceLimit: Duration, inspect: Inspector? = nil) {
         (self.request, self.deadline, self.silenceLimit, self.inspect) = (request, deadline, silenceLimit, inspect)
     }
 

@@ -72,14 +72,20 @@ final class PostgresClient: Sendable {
     }
 
     /// The request timeout from now.
-    var defaultDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.requestTimeout) }
+    var fixedDeadline: CallDeadline { .fixed(clock.now.advanced(by: configuration.requestTimeout)) }
+
+    /// The request timeout from now, or from the last progress of the server.
+    private var movingDeadline: CallDeadline {
+        let timeout = configuration.requestTimeout
+        return .moving(clock.now.advanced(by: timeout), timeout: timeout, latest: nil)
+    }
 
     /// Sends a request, and retries on the next connection where that is harmless.
     ///
     /// - Parameters:
     ///   - request: The request.
     ///   - lease: The lease that depends on a timely answer.
-    ///   - limit: The deadline; by default the request timeout.
+    ///   - limit: The deadline; by default the request timeout, without the time in a queue that moves.
     ///   - inspect: See ``Call/Inspector``.
     /// - Returns: The answer.
     /// - Throws: `RequestFailure`, `LockError`, ``PostgresError`` or ``MalformedAnswer``.
@@ -87,20 +93,21 @@ final class PostgresClient: Sendable {
     func send(
         _ request: Request,
         lease: Duration? = nil,
-        until limit: LeaseClock.Instant? = nil,
+        until limit: CallDeadline? = nil,
         inspect: Call.Inspector? = nil
     ) async throws -> Answer {
-        let deadline = limit ?? defaultDeadline
+        let deadline = limit ?? movingDeadline
         let silenceLimit = lease.map { configuration.silenceLimit(for: [$0]) } ?? configuration.requestTimeout * 2
         use.withLock { $0.note(request.operation, at: clock.now) }
         while true {
-            let session = if let session { session } else { try await connector.connection(.usual(until: deadline)) }
+            let session =
+                if let session { session } else { try await connector.connection(.usual(until: deadline.earliest)) }
             guard !Task.isCancelled else { throw RequestFailure.cancelled }
             let call = Call(request, until: deadline, silenceLimit: silenceLimit, inspect: inspect)
             session.send(call)
             do {
                 return try await call.reply()
-            } catch let failure as RequestFailure where clock.now < deadline {
+            } catch let failure as RequestFailure where clock.now < deadline.earliest {
                 guard failure.wasNotCarriedOut || failure.wasCutOff && request.isRepeatable else { throw failure }
             }
         }
@@ -108,7 +115,7 @@ final class PostgresClient: Sendable {
 
     /// Sends a request that is worth no retry and no new connection.
     func call(_ request: Request, on session: Session) -> Call {
-        let call = Call(request, until: defaultDeadline, silenceLimit: configuration.requestTimeout * 2)
+        let call = Call(request, until: fixedDeadline, silenceLimit: configuration.requestTimeout * 2)
         session.send(call)
         return call
     }
@@ -143,7 +150,7 @@ extension PostgresClient: HeartbeatSending {
                 )
             }
             let request = Request(heartbeat: heartbeat.name, waiters).seen(in: session.procedure.installed?.tables ?? 0)
-            let call = Call(request, until: defaultDeadline, silenceLimit: limit) { [self] in
+            let call = Call(request, until: fixedDeadline, silenceLimit: limit) { [self] in
                 guard case .places(let answer, let seen) = $0, answer.places.count == claimants.count else {
                     throw MalformedAnswer()
                 }

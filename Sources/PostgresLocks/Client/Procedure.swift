@@ -17,6 +17,7 @@ final class Procedure: Sendable {
     private let configuration: PostgresConfiguration
     private let platform: ClientPlatform
     private let state = Mutex<Installed?>(nil)
+    private let installationStep = Mutex<LeaseClock.Instant?>(nil)
 
     init(_ caller: Caller, on server: ServerState, _ configuration: PostgresConfiguration, _ platform: ClientPlatform) {
         (self.caller, self.server, self.configuration, self.platform) = (caller, server, configuration, platform)
@@ -24,6 +25,9 @@ final class Procedure: Sendable {
 
     /// The schema as this connection has last seen it; `nil` while there is none.
     var installed: Installed? { state.withLock { $0 } }
+
+    /// When this connection has begun to install the schema, or has finished.
+    var lastInstallationStep: LeaseClock.Instant? { installationStep.withLock { $0 } }
 
     /// Whether the answer to many statuses is bounded. Without a schema they are empty.
     var postpones: Bool { installed.map { $0.version >= PostgresSchema.oldestPostponingVersion } ?? true }
@@ -71,12 +75,14 @@ final class Procedure: Sendable {
         if !server.isInstalled {
             let answers = requests.compactMap { $0.answerWithoutSchema(at: server.time) }
             if answers.count == requests.count { return answers.joined(separator: "\n") }
+            installationStep.withLock { $0 = platform.clock.now }
             do {
                 try await server.install(for: .client, within: configuration.requestTimeout * 2)
             } catch let error as PostgresError where error.code == "42501" {
                 let reason = error.reason(server.schema.installationAdvice)
                 throw ConnectionFailure(.denied, "cannot install the schema: \(reason)")
             }
+            installationStep.withLock { $0 = platform.clock.now }
             server = try await currentState()
         }
         return try await endingOnError {

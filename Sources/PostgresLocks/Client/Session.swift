@@ -56,7 +56,8 @@ final class Session: Sendable {
                 }
                 state.callCount += 1
                 state.silenceEnd = state.silenceEnd.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
-                scheduleCheck(at: min(call.deadline, state.silenceEnd ?? call.deadline), &state)
+                let deadline = call.deadline.earliest
+                scheduleCheck(at: min(deadline, state.silenceEnd ?? deadline), &state)
                 return exchange(&state.isBusy, with: true)
             }
             if !wasBusy { connection.bound.eventLoop.execute { self.flush() } }
@@ -105,15 +106,19 @@ final class Session: Sendable {
 
     private func check() {
         let now = clock.now
+        let progress = [lastAnswer, procedure.lastInstallationStep].compactMap(\.self).max()
         let (calls, isSilent) = state.withLock { state in
             timers.cancel(state.check.take()?.ticket)
             let calls = state.batch + state.queue.all
-            let times = (calls.map(\.deadline) + [state.silenceEnd ?? now]).filter { $0 > now }
+            let deadlines = calls.map { $0.deadline.instant(lastProgress: progress) }
+            let times = (deadlines + [state.silenceEnd ?? now]).filter { $0 > now }
             // Each check reads the whole queue.
             if let next = times.min() { scheduleCheck(at: max(next, now.advanced(by: .milliseconds(10))), &state) }
             return (calls, state.silenceEnd.map { $0 <= now } ?? false)
         }
-        for call in calls where call.deadline <= now { call.fail(RequestFailure.overdue) }
+        for call in calls where call.deadline.instant(lastProgress: progress) <= now {
+            call.fail(RequestFailure.overdue)
+        }
         if isSilent { connection.end("the server was silent for too long") }
     }
 

@@ -27,7 +27,7 @@ final class LossChecks: Sendable {
     @discardableResult
     func confirm(_ claim: LockClaim, extendingBy ttl: Duration? = nil) async throws -> LossReason? {
         let request = Request(.renew, claim, for: ttl).seen(in: tables.withLock { $0 })
-        let answer = try await client.send(request, lease: ttl)
+        let answer = try await client.send(request, lease: ttl, until: client.fixedDeadline)
         switch answer {
         case .held: return nil
         case .awaited:

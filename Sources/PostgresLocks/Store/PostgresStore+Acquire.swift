@@ -36,6 +36,7 @@ extension PostgresStore: QueueStore {
         let sighting = client.watched.withLock { $0.sighting(of: record.name, at: sent) }
         let request = Request(acquire: claimant, mayWait: mayWait, sent: sent)
             .seen(in: sighting?.tables, behind: sighting?.holders)
+        let deadline = moving(deadline, of: record, sent: sent)
         let answer = try await client.send(request, until: deadline) { [self] in
             if sighting != nil { forgetSighting(of: record.name, after: $0) }
             guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return }
@@ -56,6 +57,15 @@ extension PostgresStore: QueueStore {
         }
     }
 
+    /// A wait keeps its limit. A lease counts from `sent`, so a grant must not come when most of it has passed.
+    private func moving(_ deadline: LeaseClock.Instant, of record: ClaimRecord, sent: LeaseClock.Instant)
+        -> CallDeadline
+    {
+        let halfLease = sent.advanced(by: record.claimant.ttl / 2)
+        let latest = min(halfLease, record.effort.waitLimit.deadline ?? halfLease)
+        return .moving(deadline, timeout: client.configuration.requestTimeout, latest: latest)
+    }
+
     /// The server has checked the sighting. Sent again after a restore, it would renew the placeholder.
     private func forgetSighting(of name: LockName, after answer: Answer) {
         client.watched.withLock { $0.forget(name) }
@@ -64,14 +74,14 @@ extension PostgresStore: QueueStore {
         observers.raise(name)
     }
 
-    private func nextPlace(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Int64 {
+    private func nextPlace(_ record: ClaimRecord, until deadline: CallDeadline) async throws -> Int64 {
         let answer = try await client.send(Request(.note, record.name), until: deadline)
         guard case .note(let note) = answer else { throw MalformedAnswer() }
         return NextPlace.at(note.storeTime)
     }
 
     package func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention? {
-        let answer = try await client.send(Request(.release, record.claim), until: deadline)
+        let answer = try await client.send(Request(.release, record.claim), until: .fixed(deadline))
         repeater.released(record.claim)
         return if case .withdrawn(let contention) = answer { contention } else { nil }
     }

@@ -30,7 +30,7 @@ extension PostgresStore {
         -> Bool
     {
         guard client.connector.isParked || client.session != nil else { return false }
-        return (try? await client.send(Request(.release, claim, for: kept), until: deadline)) != nil
+        return (try? await client.send(Request(.release, claim, for: kept), until: .fixed(deadline))) != nil
     }
 
     /// Forces the release of a lock; see `LockStore.forceRelease`. It does not end their guarded transactions.

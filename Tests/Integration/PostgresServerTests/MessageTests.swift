@@ -97,7 +97,7 @@ import Testing
             let session = try #require(client.session)
             let claim = LockClaim(name: name, mode: .exclusive, owner: OwnerID(from: .system))
             let calls = [Request(.status, name), Request(.note, name), Request(change: claim, to: .permit(of: -5))]
-                .map { Call($0, until: client.defaultDeadline, silenceLimit: .seconds(60)) }
+                .map { Call($0, until: client.fixedDeadline, silenceLimit: .seconds(60)) }
             scene.proxy.stall()
             for call in calls { session.send(call) }
             scene.proxy.flow()

@@ -48,7 +48,7 @@ import Testing
         var queue = CallQueue()
         let operations: [Request.Operation] =
             [.acquire, .note, .status, .renew] + Array(repeating: .release, count: 65)
-        let calls = operations.map { Call(Request($0), until: .init(offset: .zero), silenceLimit: .zero) }
+        let calls = operations.map { Call(Request($0), until: .fixed(.init(offset: .zero)), silenceLimit: .zero) }
         for call in calls { _ = queue.add(call) }
         calls[1].fail(RequestFailure.cancelled)
         let batches = (0..<5).map { _ in queue.nextBatch().map { $0.request.operation } }
@@ -58,7 +58,7 @@ import Testing
     @Test func `Names take turns, and the calls of each keep their order`() throws {
         var queue = CallQueue()
         let calls = try (Array(repeating: "busy", count: 200) + ["other"]).map {
-            Call(Request(.acquire, try LockName($0)), until: .init(offset: .zero), silenceLimit: .zero)
+            Call(Request(.acquire, try LockName($0)), until: .fixed(.init(offset: .zero)), silenceLimit: .zero)
         }
         for call in calls { _ = queue.add(call) }
         #expect(queue.nextBatch().map { call in calls.firstIndex { $0 === call } } == [0, 200] + (1...62).map { $0 })
