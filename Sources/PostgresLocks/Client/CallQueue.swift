@@ -15,6 +15,7 @@ struct CallQueue: Sendable {
     private var others = CallsByName()
 
     var all: [Call] { Array(singles) + renewals + others.all }
+    var count: Int { singles.count + renewals.count + others.count }
 
     /// Returns `false` if the queue is full.
     mutating func add(_ call: Call) -> Bool {
@@ -28,11 +29,11 @@ struct CallQueue: Sendable {
     mutating func retrySingly(_ batch: [Call]) { singles += batch }
 
     /// Empty if no call waits. Calls that have ended are never sent.
-    mutating func nextBatch(serverPostpones: Bool = true) -> [Call] {
+    mutating func nextBatch(serverPostpones: Bool = true, isDistant: Bool = false) -> [Call] {
         while let call = singles.popFirst() { if !call.isDone { return [call] } }
         var batch: [Call] = []
-        // Without a backlog, half a batch: the server then works on one half while the tasks of the other one run.
-        let limit = renewals.count + others.count > Self.batchSize ? Self.batchSize : Self.batchSize / 2
+        // Without a backlog, a near server gets half a batch, and works on it while the tasks of the other half run.
+        let limit = isDistant || count > Self.batchSize ? Self.batchSize : Self.batchSize / 2
         while batch.count < limit, let call = renewals.first ?? others.first {
             let isBulky = call.request.isBulky(serverPostpones: serverPostpones)
             if isBulky, !call.isDone, !batch.isEmpty { break }

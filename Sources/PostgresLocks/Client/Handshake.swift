@@ -4,6 +4,9 @@ import NetworkSupport
 
 /// Makes a connection ready for locks.
 struct Handshake: Sendable {
+    /// The round trips of a first connection after its login.
+    static let usualTrips = 2
+
     let configuration: PostgresConfiguration
     let schema: PostgresSchema
     let platform: ClientPlatform

@@ -13,6 +13,11 @@ final class PostgresClient: Sendable {
         case confirmed(QueuePosition)
     }
 
+    /// The tasks that wait for a connection.
+    private final class Connecting: Sendable {
+        let count = Mutex(0)
+    }
+
     let configuration: PostgresConfiguration
     let clock: LeaseClock
     let timers: Timers
@@ -20,6 +25,7 @@ final class PostgresClient: Sendable {
     let positions = Mutex<[OwnerID: QueuePosition]>([:])
     let watched = Mutex(WatchedHolders())
     let use = Mutex(RecentUse())
+    private let connecting = Connecting()
     private let onEvent: @Sendable (Event) -> Void
 
     init(
@@ -38,15 +44,19 @@ final class PostgresClient: Sendable {
             if let message = try? Message($0) { onEvent(.message(message)) }
         }
         let handlers = Connector<Session>.Handlers(
-            prepare: { (connection, epoch) throws(ConnectionFailure) in
+            prepare: { [connecting] (connection, epoch) throws(ConnectionFailure) in
+                let start = clock.now
                 let procedure = try await handshake.run(on: connection, epoch: epoch)
-                return Session(
+                let session = Session(
                     procedure,
                     hasOtherHosts: hasOtherHosts,
                     clock: clock,
                     timers: timers,
                     onMessage: onMessage
                 )
+                let trip = start.duration(to: clock.now) / Handshake.usualTrips
+                session.expect(connecting.count.withLock { $0 }, afterTrip: trip)
+                return session
             },
             onReconnect: { onEvent(.reconnected) },
             onNotification: { onMessage($0[...]) },
@@ -58,6 +68,13 @@ final class PostgresClient: Sendable {
 
     var session: Session? { connector.gate.current }
     var installed: Procedure.Installed? { session?.procedure.installed }
+
+    /// Waits for a connection, in order to send a call.
+    func connect(_ wait: ConnectionWait) async throws -> Session {
+        connecting.count.withLock { $0 += 1 }
+        defer { connecting.count.withLock { $0 -= 1 } }
+        return try await connector.connection(wait)
+    }
 
     /// Notes where a waiter stands, unless its wait has ended.
     @discardableResult
@@ -101,7 +118,7 @@ final class PostgresClient: Sendable {
         use.withLock { $0.note(request.operation, at: clock.now) }
         while true {
             let session =
-                if let session { session } else { try await connector.connection(.usual(until: deadline.earliest)) }
+                if let session { session } else { try await connect(.usual(until: deadline.earliest)) }
             guard !Task.isCancelled else { throw RequestFailure.cancelled }
             let call = Call(request, until: deadline, silenceLimit: silenceLimit, inspect: inspect)
             session.send(call)

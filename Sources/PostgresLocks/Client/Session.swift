@@ -9,6 +9,9 @@ final class Session: Sendable {
         var queue = CallQueue()
         /// Whether a batch is under way, or about to be sent.
         var isBusy = false
+        var gathering = Gathering()
+        /// Sends the next batch, unless the calls that it waits for come first.
+        var pause: Timers.Ticket?
         var isClosed = false
         var batch: [Call] = []
         var callCount = 0
@@ -46,10 +49,15 @@ final class Session: Sendable {
     /// How many calls were made; `nil` while any is unanswered.
     var completedCalls: Int? { state.withLock { $0.isBusy ? nil : $0.callCount } }
 
+    /// Lets the first batch wait a moment for the tasks that have waited for the connection.
+    func expect(_ count: Int, afterTrip trip: Duration) {
+        state.withLock { $0.gathering.expect(count, afterTrip: trip, at: clock.now) }
+    }
+
     /// Queues a call. It reads no answer in this step, so the caller may hold a mutex.
     func send(_ call: Call) {
         do {
-            let wasBusy = try state.withLock { state throws(RequestFailure) in
+            let mustFlush = try state.withLock { state throws(RequestFailure) in
                 guard !state.isClosed else { throw .closed }
                 guard state.queue.add(call) else {
                     throw .refused("\(CallQueue.capacity) requests are waiting already")
@@ -58,9 +66,12 @@ final class Session: Sendable {
                 state.silenceEnd = state.silenceEnd.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
                 let deadline = call.deadline.earliest
                 scheduleCheck(at: min(deadline, state.silenceEnd ?? deadline), &state)
-                return exchange(&state.isBusy, with: true)
+                guard state.pause != nil else { return !exchange(&state.isBusy, with: true) }
+                guard state.gathering.pauseEnd(queued: state.queue.count, at: clock.now) == nil else { return false }
+                timers.cancel(state.pause.take())
+                return true
             }
-            if !wasBusy { connection.bound.eventLoop.execute { self.flush() } }
+            if mustFlush { connection.bound.eventLoop.execute { self.flush() } }
         } catch {
             call.fail(error)
         }
@@ -70,16 +81,27 @@ final class Session: Sendable {
     func close() {
         let calls = state.withLock { state in
             state.isClosed = true
+            timers.cancel(state.pause.take())
             return state.batch + exchange(&state.queue, with: CallQueue()).all
         }
         for call in calls { call.fail(RequestFailure.closed) }
     }
 
     private func flush() {
-        let batch = state.withLock { state in
-            state.batch = state.queue.nextBatch(serverPostpones: procedure.postpones)
+        let now = clock.now
+        let batch = state.withLock { state -> [Call] in
+            if let end = state.gathering.pauseEnd(queued: state.queue.count, at: now) {
+                state.batch = []
+                state.silenceEnd = nil
+                state.pause = timers.schedule(at: end) { self.endPause() }
+                return []
+            }
+            state.batch = state.queue.nextBatch(
+                serverPostpones: procedure.postpones,
+                isDistant: state.gathering.isDistant
+            )
             state.isBusy = !state.batch.isEmpty
-            state.silenceEnd = state.batch.lazy.map { $0.silenceLimit }.min().map(clock.now.advanced(by:))
+            state.silenceEnd = state.batch.lazy.map { $0.silenceLimit }.min().map(now.advanced(by:))
             if let end = state.silenceEnd { scheduleCheck(at: end, &state) }
             return state.batch
         }
@@ -87,7 +109,7 @@ final class Session: Sendable {
         procedure.call(batch.map { $0.request }) { reply in
             switch reply {
             case .success(let text):
-                self.state.withLock { $0.lastAnswer = self.clock.now }
+                self.noteAnswer(sent: now)
                 self.flush()
                 self.answer(batch, text)
             case .failure(let error):
@@ -95,6 +117,20 @@ final class Session: Sendable {
                 guard !self.state.withLock({ $0.isClosed }) else { return }
                 self.connection.bound.eventLoop.execute { self.flush() }
             }
+        }
+    }
+
+    private func endPause() {
+        guard state.withLock({ $0.pause.take() }) != nil else { return }
+        connection.bound.eventLoop.execute { self.flush() }
+    }
+
+    private func noteAnswer(sent: LeaseClock.Instant) {
+        let now = clock.now
+        state.withLock { state in
+            state.lastAnswer = now
+            let count = state.batch.count + state.queue.count
+            state.gathering.expect(count, afterTrip: sent.duration(to: now), at: now)
         }
     }
 

@@ -22,7 +22,7 @@ extension PostgresStore: QueueStore {
     }
 
     package func connect(for record: ClaimRecord, _ wait: ConnectionWait) async throws {
-        _ = try await client.connector.connection(wait)
+        _ = try await client.connect(wait)
     }
 
     package func ask(_ record: ClaimRecord, _ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws
