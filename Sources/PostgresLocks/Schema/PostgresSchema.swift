@@ -3,11 +3,11 @@ public import DistributedLocks
 /// The tables and functions that a ``PostgresStore`` needs in its database.
 public struct PostgresSchema: Hashable, Sendable {
     /// The version that this library installs.
-    public static let version = 6
+    public static let version = 7
     /// Older versions resolve names through search paths that other roles control: see SECURITY.md.
     static let oldestSafeVersion = 4
     /// Older versions do not limit the answer to a batch of statuses.
-    static let oldestPostponingVersion = 6
+    static let oldestPostponingVersion = 7
 
     /// The name of the schema.
     public let name: String

@@ -65,12 +65,12 @@ import Testing
     @Test func `A newer schema is used only if it admits this client, and is never replaced`() async throws {
         let schema = try await TestSchema.new()
         try await schema.install()
-        try await schema.sql("UPDATE dlock.meta SET version = 7")
+        try await schema.sql("UPDATE dlock.meta SET version = 99")
         try await schema.lockOnce()
-        try await schema.sql("UPDATE dlock.meta SET oldest_client = 7")
+        try await schema.sql("UPDATE dlock.meta SET oldest_client = 99")
         try await schema.install()
-        await expectError("storeFailed", saying: "version 7", "upgrade dlock") { try await schema.lockOnce() }
-        try await StoreKind.postgres.diagnose(schema.url()).expect(.unfit, "schema", saying: "version 7")
+        await expectError("storeFailed", saying: "version 99", "upgrade dlock") { try await schema.lockOnce() }
+        try await StoreKind.postgres.diagnose(schema.url()).expect(.unfit, "schema", saying: "version 99")
     }
 
     @Test func `Nothing is installed with install=never, or into the schema of an application`() async throws {

@@ -44,7 +44,7 @@ import Testing
         #expect(throws: MalformedAnswer.self) { try Answer(line[...]) }
     }
 
-    @Test func `Renewals go first, a status goes alone, and an ended call is not sent`() {
+    @Test func `Renewals go first, a bulky request goes alone, and an ended call is not sent`() {
         var queue = CallQueue()
         let operations: [Request.Operation] =
             [.acquire, .note, .status, .renew] + Array(repeating: .release, count: 65)

@@ -14,7 +14,8 @@ import Testing
             3: "f0be08d1d1eea03cb369c9604b8c30f303cc927130d1ce7afc48066d0e518c35",
             4: "d78038813492373d6d4b26273681cbfbb0b883895d13778f438a734665900403",
             5: "b5183c4504d3c5fbc4ddd704e10e718bab5922322eb98b0749df97b84c65f593",
-            6: "2730f410f321cbf10826c4c93cec5eb2b3866eec8918dc9838e112e829a9ff55",
+            6: "76aa89ad11efa996ad1ef4984a65deb13028ee309b87613dde178f505df6a30c",
+            7: "ccba24141c51f1e501674e62ed3e137b59298f6eef84620a6687366356a89b44",
         ]
         #expect(try digest(PostgresSchema().sql) == digests[PostgresSchema.version])
     }
