@@ -1,0 +1,147 @@
+import DistributedLocks
+import DistributedLocksTesting
+import NIOCore
+import NetworkSupport
+import TestSupport
+import Testing
+
+@testable import PostgresLocks
+@testable import ServerSupport
+
+/// The client's clock moves only while the proxy holds a reply back.
+@Suite struct RoundTripTests {
+    private typealias Proxy = FaultProxy<ProxiedPostgres>
+
+    private let clock = ManualClock()
+    private let schema: TestSchema
+
+    init() async throws { schema = try await TestSchema.new() }
+
+    private func withStore(_ body: (PostgresStore, Proxy) async throws -> Void) async throws {
+        try await Proxy.with(schema.server) { proxy in
+            let url = schema.url(at: proxy.address, "timeout=60s", "connect-timeout=60s")
+            let store = try PostgresStore(PostgresConfiguration(url: url), clock: clock.leaseClock)
+            try await closing(LockService(store)) { _ in try await body(store, proxy) }
+        }
+    }
+
+    /// Queues requests before the event loop can send any.
+    private func send(_ requests: [Request], with client: PostgresClient) async throws -> [Call] {
+        let session = try await client.connect(.unlimited)
+        let loop = session.procedure.server.connection.bound.eventLoop
+        return try await loop.submit { requests.map { client.call($0, on: session) } }.get()
+    }
+
+    @Test func `The schema is checked without waiting for the answer to LISTEN`() async throws {
+        try await schema.install()
+        try await withStore { store, proxy in
+            let listen = proxy.when(.holdReply) { $0.text.contains("LISTEN") }
+            async let list = store.list()
+            try await listen.happened()
+            try await waitUntil("the check") { proxy.requests.contains { $0.text.contains("oldest_client") } }
+            listen.letGo()
+            #expect(try await list.isEmpty)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `Statuses share a batch if the schema bounds its answer`(isOld: Bool) async throws {
+        if isOld { try await schema.installVersion3() } else { try await schema.install() }
+        try await withStore { store, proxy in
+            let requests = try (0..<20).map { Request(.status, try LockName("a\($0)")).postponable() }
+            for call in try await send(requests, with: store.client) { try await call.reply() }
+            #expect(proxy.requests.count { $0.has("status") } == (isOld ? 20 : 1))
+        }
+    }
+
+    @Test func `A status that does not fit into its batch is repeated alone`() async throws {
+        try await schema.install()
+        try await schema.sql(
+            """
+            SELECT dlock.step(jsonb_build_array(jsonb_build_object('op', 'acquire', 'name', 'a', 'mode', -1,
+                       'owner', gen_random_uuid(), 'ms', 3600000, 'label', repeat('x', 1000))), 1, 0, NULL)
+              FROM generate_series(1, 130)
+            """
+        )
+        try await withStore { store, proxy in
+            try await connectSlowly(store, proxy)
+            let name = try LockName("a")
+            store.client.session?.expect(2, afterTrip: .seconds(1))
+            async let first = store.status(of: name)
+            async let second = store.status(of: name)
+            #expect(try await [first, second].map(\.holders.count) == [130, 130])
+            #expect(proxy.replies.count { $0.text.contains("postponed") } == 1)
+            #expect(proxy.requests.count { $0.has("status") } == 2)
+        }
+    }
+
+    @Test func `Tasks that one answer wakes share the next batch to a distant server`() async throws {
+        try await schema.install()
+        try await withStore { store, proxy in
+            try await connectSlowly(store, proxy)
+            let note = Request(.note, try LockName("a"))
+            let slow = proxy.when(.holdReply) { $0.has("note") }
+            let calls = try await send([note, note], with: store.client)
+            try await pass(.seconds(1), during: slow)
+            for call in calls { try await call.reply() }
+            let first = try await send([note], with: store.client)
+            let second = try await send([note], with: store.client)
+            for call in first + second { try await call.reply() }
+            #expect(proxy.requests.count { $0.has("note") } == 2)
+        }
+    }
+
+    @Test func `A timeout counts from the last answer to a request ahead`() async throws {
+        try await schema.install()
+        try await withStore { store, proxy in
+            let session = try await store.client.connect(.unlimited)
+            let ahead = proxy.when(.holdReply) { $0.has("list") }
+            let own = proxy.when(.holdReply) { $0.has("note") }
+            let note = Request(.note, try LockName("a"))
+            let deadline = CallDeadline.moving(store.client.fixedDeadline.earliest, timeout: .seconds(60), latest: nil)
+            let moving = Call(note, until: deadline, silenceLimit: .seconds(600))
+            _ = store.client.call(Request(.list), on: session)
+            session.send(moving)
+            let fixed = store.client.call(note, on: session)
+            try await pass(.seconds(40), during: ahead)
+            try await own.happened()
+            clock.jump(by: .seconds(40))
+            await #expect(throws: RequestFailure.overdue) { try await fixed.reply() }
+            #expect(!moving.isDone)
+            clock.jump(by: .seconds(20))
+            await #expect(throws: RequestFailure.overdue) { try await moving.reply() }
+        }
+    }
+
+    @Test func `The installation has its own time`() async throws {
+        try await withStore { store, proxy in
+            let session = try await store.client.connect(.unlimited)
+            let search = proxy.when(.holdReply) { $0.text.contains("has-subscriptions") }
+            let installation = proxy.when(.holdReply) { $0.text.contains("CREATE TABLE") }
+            let lock = try LockService(store).lock("a", options: LockOptions(ttl: .seconds(3_600)))
+            async let lease = lock.tryAcquire()
+            try await search.happened()
+            let fixed = store.client.call(Request(.list), on: session)
+            try await pass(.seconds(40), during: search)
+            try await installation.happened()
+            clock.jump(by: .seconds(40))
+            await #expect(throws: RequestFailure.overdue) { try await fixed.reply() }
+            installation.letGo()
+            let granted = try await lease
+            await (try #require(granted)).release()
+        }
+    }
+
+    private func connectSlowly(_ store: PostgresStore, _ proxy: Proxy) async throws {
+        let listen = proxy.when(.holdReply) { $0.text.contains("LISTEN") }
+        async let session = store.client.connect(.unlimited)
+        try await pass(.seconds(1), during: listen)
+        _ = try await session
+    }
+
+    private func pass(_ time: Duration, during rule: ProxyRule<ProxiedPostgres>) async throws {
+        try await rule.happened()
+        clock.jump(by: time)
+        rule.letGo()
+    }
+}
