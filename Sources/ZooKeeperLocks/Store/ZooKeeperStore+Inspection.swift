@@ -81,15 +81,17 @@ extension ZooKeeperStore {
 
     /// The directories that are locks in use.
     private func statuses(of directories: [String], unreadable: inout [String]) async throws -> [LockStatus] {
-        var found: [LockStatus] = []
+        var names: [LockName] = []
+        var locks: [ListedLock] = []
         let places = directories.map { LockNodes($0, recipe: configuration.recipe) }
         for (path, nodes) in try await children(of: places.map(\.queue), unreadable: &unreadable) {
             let place = LockNodes(queue: path, recipe: configuration.recipe)
             guard let name = paths.name(of: place.name) else { continue }
-            let status = try await queue(place, nodes).status(of: name)
-            if !status.isIdle { found.append(status) }
+            names.append(name)
+            locks.append((place, nodes))
         }
-        return found
+        let queues = try await queues(of: locks)
+        return zip(queues, names).map { $0.status(of: $1) }.filter { !$0.isIdle }
     }
 
     /// Whether a node may be that of a lock. Where no lock is below another, all nodes are, whatever they are called.

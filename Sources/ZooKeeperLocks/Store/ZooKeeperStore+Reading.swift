@@ -24,10 +24,21 @@ extension ZooKeeperStore {
     }
 
     func children(of directory: String) async throws -> [String] {
-        var unreadable: [String] = []
-        let nodes = try await children(of: [directory], unreadable: &unreadable).first?.nodes ?? []
-        guard unreadable.isEmpty else { throw unreadableNode(directory) }
-        return nodes
+        try await children(ofEach: [directory])[0]
+    }
+
+    /// One list for each directory. It is empty for `nil`, and for a missing node.
+    func children(ofEach directories: [String?]) async throws -> [[String]] {
+        var results = try await listings(of: directories.compactMap(\.self))[...]
+        return try directories.map { directory in
+            guard let directory else { return [] }
+            switch results.popFirst() {
+            case .success(let nodes)?: return nodes
+            case .failure(.noNode)?, nil: return []
+            case .failure(.noAuth)?: throw unreadableNode(directory)
+            case .failure(let error)?: throw error
+            }
+        }
     }
 
     func unreadableNode(_ path: String) -> LockError {
@@ -39,16 +50,13 @@ extension ZooKeeperStore {
         of directories: [String],
         unreadable: inout [String]
     ) async throws -> [(path: String, nodes: [String])] {
-        try claims.checkOpen()
         var found: [(path: String, nodes: [String])] = []
-        for directories in directories.batches(of: Self.portion) {
-            for (directory, nodes) in zip(directories, try await listings(of: directories)) {
-                switch nodes {
-                case .success(let nodes): found.append((directory, nodes))
-                case .failure(.noAuth): unreadable.append(Chroot(configuration.chroot).full(directory))
-                case .failure(.noNode): continue
-                case .failure(let error): throw error
-                }
+        for (directory, nodes) in zip(directories, try await listings(of: directories)) {
+            switch nodes {
+            case .success(let nodes): found.append((directory, nodes))
+            case .failure(.noAuth): unreadable.append(Chroot(configuration.chroot).full(directory))
+            case .failure(.noNode): continue
+            case .failure(let error): throw error
             }
         }
         return found
@@ -82,6 +90,15 @@ extension ZooKeeperStore {
 
     /// What a server says of the children of each node.
     private func listings(of directories: [String]) async throws -> [Result<[String], ServerError>] {
+        try claims.checkOpen()
+        var results: [Result<[String], ServerError>] = []
+        for portion in directories.batches(of: Self.portion) {
+            results += try await listings(ofPortion: portion)
+        }
+        return results
+    }
+
+    private func listings(ofPortion directories: [String]) async throws -> [Result<[String], ServerError>] {
         if directories.count > 1,
             case .childrenOfAll(let listings) = try await read(together: .getChildrenOfAll(paths: directories))
         {
@@ -96,58 +113,22 @@ extension ZooKeeperStore {
         }
     }
 
-    /// The holders and waiters of a name.
-    ///
-    /// - Parameters:
-    ///   - place: Where its nodes are.
-    ///   - nodes: What is below ``LockNodes/queue``.
-    /// - Returns: All of them, with what is in their nodes.
-    /// - Throws: What keeps a server from telling.
-    func queue(_ place: LockNodes, _ nodes: [String]) async throws -> LockQueue {
-        let contenders = nodes.compactMap { ContenderNode($0)?.node }
-        let order = ContenderOrder.order(of: contenders)
-        let described = try await describe((order ?? contenders).map { "\(place.queue)/\($0)" })
-        var (permits, next): ([LockQueue.Claim], LockQueue.Claim?) = ([], nil)
-        if place.mayHavePermits(nodes) {
-            permits = try await describe(place.permits(among: children(of: place.permits))).sorted(by: Self.isOlder)
-            if permits.count > 1, let last = permits.last, try await isWaiting(last, in: place) {
-                next = permits.removeLast()
-            }
-        }
-        return LockQueue(
-            contenders: order == nil ? described.sorted(by: Self.isOlder) : described,
-            permits: permits.sorted { $0.token < $1.token },
-            next: next
-        )
-    }
-
-    /// Whether the claim with the latest permit still waits for it. A client of Curator makes the node of its permit
-    /// first, and keeps the mutex until others have given theirs back.
-    private func isWaiting(_ latest: LockQueue.Claim, in place: LockNodes) async throws -> Bool {
-        guard let mutex = place.mutex, let first = try await ContenderOrder.order(of: children(of: mutex))?.first,
-            let guardian = try await describe(["\(mutex)/\(first)"]).first
-        else { return false }
-        return guardian.stat.ephemeralOwner == latest.stat.ephemeralOwner && guardian.stat.czxid < latest.stat.czxid
-    }
-
-    private static func isOlder(_ first: LockQueue.Claim, _ second: LockQueue.Claim) -> Bool {
-        (first.stat.czxid, first.node) < (second.stat.czxid, second.node)
-    }
-
-    /// The claims that nodes belong to, with what is in them.
-    private func describe(_ paths: [String]) async throws -> [LockQueue.Claim] {
-        var claims: [LockQueue.Claim] = []
+    /// For each group of paths, the claims that its nodes belong to. The groups share their requests.
+    func describe(_ groups: [[String]]) async throws -> [[LockQueue.Claim]] {
+        var claims = [[LockQueue.Claim]](repeating: [], count: groups.count)
         // The nodes of one claim were made in one transaction.
-        var places: [Int64: Int] = [:]
-        for paths in paths.batches(of: Self.claimsPerRequest) {
-            for (path, result) in zip(paths, try await data(of: paths)) {
+        var places = [[Int64: Int]](repeating: [:], count: groups.count)
+        let nodes = groups.enumerated().flatMap { group, paths in paths.map { (group: group, path: $0) } }
+        for batch in nodes.batches(of: Self.claimsPerRequest) {
+            let results = try await data(of: batch.map(\.path))
+            for ((group, path), result) in zip(batch, results) {
                 guard let (data, stat) = try await content(of: path, result) else { continue }
-                if let place = places[stat.czxid] {
-                    claims[place].paths.append(path)
+                if let place = places[group][stat.czxid] {
+                    claims[group][place].paths.append(path)
                 } else {
-                    places[stat.czxid] = claims.count
+                    places[group][stat.czxid] = claims[group].count
                     let text = NodeText(data, stat)
-                    claims.append(LockQueue.Claim(paths: [path], data: data, text: text, stat: stat))
+                    claims[group].append(LockQueue.Claim(paths: [path], data: data, text: text, stat: stat))
                 }
             }
         }
