@@ -33,19 +33,27 @@ extension KubernetesStore: QueueStore {
         let claimant = record.claimant.queued(at: attempt.queuedAt)
         let mayWait = record.mayWait
         let purpose: ChangePurpose = mayWait ? .waiting(record.owner, until: record.effort.end) : .trying(record.owner)
+        let start = clock.now
+        let blocked = Latch<Void>()
         let change = writer.submit(record.name, purpose) { [label] annotation, write, _ in
             // Each write promotes one waiter. Only after the last one is it known whether the name is busy.
             let isEarly = !mayWait && annotation.record.canPromote
             let answer = isEarly ? nil : try annotation.ask(claimant, mayWait: mayWait, write, store: label)
+            if case .queued? = answer { blocked.open(()) }
             return (answer, annotation.blocker)
         }
         let outcome = await change.outcome(interruptedBy: record.interruption)
         if outcome.end.mayBeWritten { record.markStored() }
-        // The time was up before it could join the queue, for example in a quiet period.
-        if case .failure(RequestFailure.overdue) = outcome.end.sent, !record.mayBeStored,
-            isAnswering, case .success((.queued(_, let ahead)?, let blocker)) = outcome.lastResult
-        {
-            return .busy(Contention(holders: blocker.holders, ahead: ahead))
+        if case .failure(RequestFailure.overdue) = outcome.end.sent {
+            // The time was up before it could join the queue, for example in a quiet period.
+            if !record.mayBeStored, isAnswering,
+                case .success((.queued(_, let ahead)?, let blocker)) = outcome.lastResult
+            {
+                return .busy(Contention(holders: blocker.holders, ahead: ahead))
+            }
+            // Untranslated, the failure would become `timedOut`, and report a lock as held that may be free.
+            let hasMetOthers = record.wasQueued || blocked.current != nil || showsOthers(than: record, since: start)
+            guard hasMetOthers else { throw translate(RequestFailure.overdue, record.name) }
         }
         let ((answer, blocker), sent) = try outcome.get()
         switch answer {
@@ -57,6 +65,14 @@ extension KubernetesStore: QueueStore {
             monitor.beginWait(record.claim)
             return .queued
         }
+    }
+
+    /// Whether a current view has other claims. A request behind a slow write to the same Lease sees no view itself.
+    private func showsOthers(than record: ClaimRecord, since start: LeaseClock.Instant) -> Bool {
+        let now = clock.now
+        guard let view = cache[record.name] else { return false }
+        guard view.received >= start || view.object?.wakes(cache.client) == true else { return false }
+        return view.live(at: now).record.entries.contains { $0.owner != record.owner }
     }
 
     package func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention? {

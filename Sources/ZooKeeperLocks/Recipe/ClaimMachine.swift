@@ -12,6 +12,8 @@ protocol ClaimMachine: Sendable {
     var isTurnedDown: Bool { get }
     /// Whether ``ClaimStep/holding(_:)`` is the outcome of ``confirm()``.
     var isConfirmed: Bool { get }
+    /// Whether a server has ever shown a holder or an earlier waiter in the claim's way.
+    var wasBlocked: Bool { get }
 
     /// The most bytes that the claim's nodes take in its session at any time, apart from an upgrade.
     func sessionBytes(below chroot: String) -> Int

@@ -31,6 +31,7 @@ extension Contender {
             return .send(nodes.map { .exists(path: plan.path($0)) })
         case .present(let order):
             guard let blocker = order.blocker else { return free(order) }
+            wasBlocked = true
             if isImpatient, !isStaying { return leave(order, describing: order.holders.map(plan.path)) }
             return watch(plan.path(blocker), describing: order.holders.map(plan.path), order)
         }
@@ -58,6 +59,7 @@ extension Contender {
         for outcome in outcomes.dropFirst() { _ = try verified(outcome) }
         let permits = nodes.permits(among: try reply(outcomes[0])?.children() ?? [])
         guard let last = permits.last else { return hold() }
+        wasBlocked = true
         return isImpatient ? leave(order, describing: permits) : watch(last, describing: permits, order)
     }
 

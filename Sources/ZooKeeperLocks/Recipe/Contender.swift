@@ -83,6 +83,7 @@ struct Contender: ClaimMachine {
     var isTurnedDown = false
     var contention = Contention()
     var hasQueued = false
+    var wasBlocked = false
     var directoryMode: CreateMode
     /// How often in a row a node of the claim vanished; after too many times the claim fails.
     var vanished = 0

@@ -62,6 +62,7 @@ extension PermitContender {
             writesLimit = semaphore.isLimitFree && semaphore.limit != plan.limit
             return take()
         }
+        wasFull = true
         if isImpatient { return leave() }
         return isWatching ? rest(.permit) : look(isWatching: true)
     }

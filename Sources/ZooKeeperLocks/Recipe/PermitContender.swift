@@ -66,6 +66,8 @@ struct PermitContender: ClaimMachine {
     var lease: ClaimNodes?
     var contention = Contention()
     var hasQueued = false
+    /// Whether the claim has ever found all permits held.
+    var wasFull = false
     /// The last connection on which the claim has looked at the permits after a while.
     private var lastConnection: Int?
     /// What has to be written into the node of the name.
@@ -96,6 +98,8 @@ struct PermitContender: ClaimMachine {
         guard let place = turn.nodes, hasGuarded, let mutex else { return turn.nodes }
         return mutex.nodes.map { place + $0 }
     }
+
+    var wasBlocked: Bool { hasQueued || wasFull || turn.wasBlocked || mutex?.wasBlocked == true }
 
     var isConfirmed: Bool { if case .confirming = phase { true } else { false } }
 

@@ -75,6 +75,8 @@ private struct AcquireAttempt {
     /// queues for half the request timeout, since others may pass through the queue of a free lock; the other half is
     /// for its withdrawal.
     let waitEnd: LeaseClock.Instant?
+    /// See ``ClaimMachine/wasBlocked``.
+    var wasBlocked = false
 
     /// Begins now.
     init(_ request: LockRequest, now: LeaseClock.Instant, _ requestTimeout: Duration) {
@@ -127,6 +129,7 @@ extension ZooKeeperStore {
                 }
                 lookedOn = nil
                 step = contender.answered(try await send(operations, for: attempt, watches?.watch))
+                attempt.wasBlocked = contender.wasBlocked
                 if let nodes = contender.nodes { claims.note(.known(nodes), of: attempt.request.claim) }
             case .makeRoot:
                 let deadline = attempt.effort.replyDeadline(at: clock.now)
@@ -269,12 +272,15 @@ extension ZooKeeperStore {
 
     /// The error of an acquire whose request was not answered in time.
     private func overdue(_ attempt: AcquireAttempt) -> any Error {
-        attempt.effort.timeout(
+        let requests = claims.unsettledCount
+        // `timedOut` would report a lock as held that may be free. But a burst of the client's own is no outage.
+        guard attempt.wasBlocked || requests >= AcquireEffort.burst else { return translate(RequestFailure.overdue) }
+        return attempt.effort.timeout(
             of: attempt.request.claim.name,
             Contention(),
             at: clock.now,
             lastAnswer: client.lastAnswer,
-            requests: claims.unsettledCount
+            requests: requests
         ) ?? translate(RequestFailure.overdue)
     }
 

@@ -19,7 +19,7 @@ final class ScriptedHolds: Sendable {
     }
 
     /// The checker knows only the holders of its own names.
-    private static let name = "scripted"
+    static let name = "scripted"
 
     /// The number of permits or resources.
     private let capacity: Int
