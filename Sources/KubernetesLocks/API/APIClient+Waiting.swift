@@ -56,7 +56,7 @@ extension APIClient {
                 guard retries, error.kind != .final else { throw error.thrown }
                 if let end, end <= clock.now { throw (refusal ?? error).thrown }
                 refusal = error
-                warnOfWait(error.error)
+                warnOfWait(error)
                 let next = clock.now.advanced(by: backoff.next())
                 try await pause(until: min(next, end ?? next))
                 if let end, end <= next { throw error.thrown }

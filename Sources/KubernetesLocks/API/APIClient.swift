@@ -44,9 +44,13 @@ final class APIClient: Sendable {
     }
 
     /// Logs why a caller keeps waiting.
-    func warnOfWait(_ error: LockError) {
+    func warnOfWait(_ failure: APIFailure) {
         guard state.withLock({ $0.mayWarn(at: clock.now) }) else { return }
-        platform.logger.warning("waiting for the store: \(error)")
+        if failure.kind == .backlog {
+            platform.logger.warning("requests queue up in this client; use fewer locks at a time, or longer leases")
+        } else {
+            platform.logger.warning("waiting for the store: \(failure.error)")
+        }
     }
 
     /// Sends a request once. Connecting and the reply each have the request timeout, unless there is a `limit`.
@@ -101,6 +105,7 @@ final class APIClient: Sendable {
         until limit: LeaseClock.Instant?,
         _ body: (HTTPConnection) async throws -> Value
     ) async throws(APIFailure) -> Value {
+        let start = clock.now
         let end = min(deadline, limit ?? deadline)
         var wasOpen = false
         do {
@@ -109,6 +114,8 @@ final class APIClient: Sendable {
                 wasOpen = true
                 return try await body(connection)
             }
+        } catch is ConnectionPool.NoTurn where !pool.isClosed {
+            throw health.missedTurn(since: start, store: label)
         } catch {
             throw failure(of: error, wasOpen: wasOpen)
         }

@@ -5,6 +5,8 @@ struct APIFailure: Error, Sendable {
     enum Kind: Hashable, Sendable {
         /// The server is away, overloaded or starting.
         case outage
+        /// The server answers, but the request has not left the client's own queue in time.
+        case backlog
         /// There has never been a connection, so the address may be wrong.
         case neverConnected
         /// 401, or a proxy's denial, for a client that has been accepted before. An authenticator may be failing.

@@ -28,6 +28,9 @@ struct RetryPolicy: Sendable {
         switch failure.kind {
         case .outage:
             return max(now, failure.notBefore ?? now).advanced(by: backoff.next())
+        case .backlog:
+            // It has waited already, and has cost the server nothing.
+            return now
         case .unauthorized:
             // Each attempt may run a plugin.
             return isPatient ? soon.advanced(by: min(duration / 4, .seconds(4))) : nil

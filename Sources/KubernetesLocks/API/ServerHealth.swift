@@ -96,6 +96,16 @@ struct ServerHealth: Sendable {
         return failure
     }
 
+    /// The failure of a request that has waited in the client's queue since `start`.
+    func missedTurn(since start: LeaseClock.Instant, store: String) -> APIFailure {
+        let reason = "too many requests wait for an answer"
+        guard let lastAnswer, lastAnswer > start, !awaitsRecovery else {
+            return APIFailure(.outage, .unreachable(store: store, reason: reason))
+        }
+        let advice = "the server answers, so use fewer locks at a time, longer leases, or a longer timeout="
+        return APIFailure(.backlog, .unreachable(store: store, reason: "\(reason); \(advice)"))
+    }
+
     /// The failure of a request that must not be sent yet.
     func throttling(_ priority: ConnectionPool.Priority, at now: LeaseClock.Instant) -> APIFailure? {
         guard let throttle else { return nil }

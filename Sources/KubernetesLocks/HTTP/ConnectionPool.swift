@@ -2,15 +2,20 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// The connections of a store: a few for requests, and one for the watch.
+/// The connections of a store: a limited number for requests, and one for the watch.
 final class ConnectionPool: Sendable {
     enum Priority {
         case normal
+        /// It follows a read, which would go stale during a second wait at the end of the queue.
+        case continued
         /// A lease or a hand-over depends on it.
         case urgent
         /// Does not count against the limit.
         case watch
     }
+
+    /// A request has not got its turn in time, and was not sent.
+    struct NoTurn: Error {}
 
     private struct State {
         var idle: [(connection: HTTPConnection, since: LeaseClock.Instant)] = []
@@ -22,7 +27,7 @@ final class ConnectionPool: Sendable {
         var isClosed = false
     }
 
-    private static let mostRequests = 4
+    private static let mostRequests = 16
     /// Load balancers drop idle connections, some without notice.
     private static let idleTimeout = Duration.seconds(50)
 
@@ -48,7 +53,7 @@ final class ConnectionPool: Sendable {
         defer { if priority != .watch { passTurn() } }
         let now = platform.clock.now
         closeIdle { !$0.isOpen || $0.tls != tls || $1.duration(to: now) > Self.idleTimeout }
-        let (connection, dialer) = try checkOut(tls)
+        let (connection, dialer) = try checkOut(tls, priority)
         defer {
             state.withLock { state in
                 state.busy.removeAll { $0 === connection }
@@ -75,13 +80,15 @@ final class ConnectionPool: Sendable {
     }
 
     /// A new connection comes with its dialer.
-    private func checkOut(_ tls: ServerTLS?) throws -> (HTTPConnection, (any Dialer)?) {
+    private func checkOut(_ tls: ServerTLS?, _ priority: Priority) throws -> (HTTPConnection, (any Dialer)?) {
         try state.withLock { state in
             guard !state.isClosed else { throw LockError.closed(store: cluster.configuration.label) }
             if state.dialer == nil || state.dialer?.tls != tls {
                 state.dialer = (tls, try cluster.makeDialer(tls: tls, on: platform))
             }
-            let idle = state.idle.popLast()?.connection
+            // A watch keeps its connection. If it took the last one, a hand-over would wait for TCP and TLS.
+            let reserved = priority == .watch ? 1 : 0
+            let idle = state.idle.count > reserved ? state.idle.removeLast().connection : nil
             let connection = idle ?? HTTPConnection(tls: tls, on: platform, timers: timers)
             state.busy.append(connection)
             return (connection, idle == nil ? state.dialer?.value : nil)
@@ -104,9 +111,11 @@ final class ConnectionPool: Sendable {
             if state.requests < Self.mostRequests {
                 state.requests += 1
                 turn.open(true)
-            } else if priority == .urgent {
+            } else if priority == .urgent || priority == .continued {
                 state.urgent.append(turn)
             } else {
+                // While renewals take all turns, nothing else removes the requests that have given up.
+                while state.normal.first?.current == false { state.normal.removeFirst() }
                 state.normal.append(turn)
             }
         }
@@ -114,7 +123,7 @@ final class ConnectionPool: Sendable {
         turn.open(false)
         guard turn.current != true else { return }
         try Task.checkCancellation()
-        throw LockError.unreachable(store: cluster.configuration.label, reason: "too many requests wait for an answer")
+        throw NoTurn()
     }
 
     private func passTurn() {

@@ -8,7 +8,15 @@ final class LeaseWriter: Sendable {
         var machine: WriterMachine
         /// Ends the pause after the present attempt.
         var hurry = Latch<Void>()
+        /// Whether the present attempt has made a request.
+        var hasSent = false
         var timer: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
+
+        mutating func nextPriority() -> ConnectionPool.Priority {
+            defer { hasSent = true }
+            if machine.isUrgent { return .urgent }
+            return hasSent ? .continued : .normal
+        }
     }
 
     private struct State {
@@ -100,7 +108,7 @@ final class LeaseWriter: Sendable {
             } catch {
                 if error.kind == .quotaExceeded { sweeper.quotaExceeded() }
                 next = handle(name) { $0.failed(error, at: now) }
-                if handle(name, { $0.isWorthWarning(at: now) }) == true { api.warnOfWait(error.error) }
+                if handle(name, { $0.isWorthWarning(at: now) }) == true { api.warnOfWait(error) }
             }
         }
     }
@@ -137,6 +145,7 @@ final class LeaseWriter: Sendable {
                 return false
             }
             state.lanes[name]?.hurry = Latch()
+            state.lanes[name]?.hasSent = false
             return true
         }
         guard hasWork else { return nil }
@@ -148,9 +157,9 @@ final class LeaseWriter: Sendable {
     private func send(_ verb: APIRequest.Verb, _ name: LockName, _ body: JSON? = nil) async throws(APIFailure)
         -> APIClient.Reply
     {
-        let isUrgent = state.withLock { $0.lanes[name]?.machine.isUrgent == true }
+        let priority = state.withLock { $0.lanes[name]?.nextPriority() } ?? .normal
         let path = verb == .create ? api.cluster.leases : cache.path(of: name)
-        let request = APIRequest(verb: verb, path: path, body: body, priority: isUrgent ? .urgent : .normal)
+        let request = APIRequest(verb: verb, path: path, body: body, priority: priority)
         guard body != nil else { return try await api.send(request) }
         let start = now
         do {

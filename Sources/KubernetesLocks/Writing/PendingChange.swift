@@ -22,7 +22,7 @@ struct PendingChange: Sendable {
     private let timeout: Duration
     private var timeoutEnd: LeaseClock.Instant
     private var retries: RetryPolicy
-    /// Why the last attempt has failed, unless that was a conflict.
+    /// Why the last attempt has failed, unless that was a conflict, or the backlog before a waiter.
     private var lastError: LockError?
 
     init(
@@ -74,6 +74,7 @@ struct PendingChange: Sendable {
         }
         stage = .queued
         lastError = failure.error
+        if case .waiting = purpose, failure.kind == .backlog { lastError = nil }
         // The service retries a release through an outage, but not after a denial.
         if case .release = purpose, failure.kind == .unauthorized {
             lastError = failure.error.asOutage

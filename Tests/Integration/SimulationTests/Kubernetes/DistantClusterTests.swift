@@ -1,0 +1,52 @@
+import DistributedLocks
+import DistributedLocksTesting
+import TestSupport
+import Testing
+
+@testable import KubernetesFake
+
+/// A round trip takes 150 ms.
+@Suite(.ownThread) struct DistantClusterTests {
+    private func makeSimulation(for time: Duration) -> KubernetesSimulation {
+        let simulation = KubernetesSimulation(script: KubernetesConditions(storm: time))
+        simulation.latency = .milliseconds(75) ... .milliseconds(75)
+        return simulation
+    }
+
+    @Test func `A hand-over opens no connection`() {
+        let simulation = makeSimulation(for: .seconds(10))
+        let holds = ScriptedHolds(capacity: 1)
+        var writers: Set<Int> = []
+        simulation.after(.zero) {
+            simulation.cluster.onResponse = { connection, request, _ in
+                if request.isWrite { writers.insert(connection) }
+            }
+        }
+        simulation.at(.zero, 0) { holds.start(.exclusive, in: $0, for: .seconds(3)) }
+        simulation.at(.seconds(1), 1) { holds.start(.exclusive, in: $0, for: .seconds(1)) }
+        simulation.run()
+        #expect(simulation.violation == nil)
+        #expect(holds.completed == [0, 1])
+        #expect(writers.count == 2)
+    }
+
+    @Test func `One client takes 300 new locks in 12 s, and keeps them`() {
+        let simulation = makeSimulation(for: .seconds(45))
+        let kept = Recorder<Void>()
+        simulation.at(.zero, 0) { process in
+            let service = process.service
+            for number in 0..<300 {
+                Task(executorPreference: process.threads) {
+                    let start = service.clock.now
+                    try await service.withLock("many-\(number)", timeout: .seconds(12)) {
+                        try await service.clock.sleep(until: start.advanced(by: .seconds(40)))
+                    }
+                    kept.add(())
+                }
+            }
+        }
+        simulation.run()
+        #expect(simulation.violation == nil)
+        #expect(kept.count == 300)
+    }
+}

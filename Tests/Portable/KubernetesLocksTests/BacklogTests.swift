@@ -1,0 +1,20 @@
+import DistributedLocks
+import Testing
+
+@testable import KubernetesLocks
+
+@Suite struct BacklogTests {
+    @Test func `A missed turn is an outage only if the server was silent meanwhile`() {
+        let start = LeaseClock.Instant(offset: .zero)
+        let now = start.advanced(by: .seconds(5))
+        var health = ServerHealth()
+        health.answered(.update, sent: start, at: start)
+        #expect(health.missedTurn(since: start, store: "s").kind == .outage)
+
+        health.answered(.update, sent: now, at: now)
+        let failure = health.missedTurn(since: start, store: "s")
+        #expect(failure.kind == .backlog)
+        var retries = RetryPolicy(isPatient: true, random: .system)
+        #expect(retries.retryTime(after: failure, at: now) == now)
+    }
+}
