@@ -1,13 +1,26 @@
+import Synchronization
+
 /// A script that runs in the server, atomically.
 final class Script: Equatable, Sendable {
     let name: String
-    /// The Lua text.
-    let source: String
     /// The SHA-1 of the text in hexadecimal, by which a server knows it.
     let sha1: String
+    private let makeSource: @Sendable () -> String
+    private let cachedSource = Mutex<String?>(nil)
 
-    init(name: String, source: String, sha1: String) {
-        (self.name, self.source, self.sha1) = (name, source, sha1)
+    init(name: String, sha1: String, makeSource: @escaping @Sendable () -> String) {
+        self.name = name
+        self.sha1 = sha1
+        self.makeSource = makeSource
+    }
+
+    /// The Lua text. It is made on demand, since most processes meet a server that knows it.
+    var source: String {
+        cachedSource.withLock { cached in
+            let source = cached ?? makeSource()
+            cached = source
+            return source
+        }
     }
 
     static func == (lhs: Script, rhs: Script) -> Bool { lhs === rhs }

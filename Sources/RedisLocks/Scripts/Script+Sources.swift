@@ -53,7 +53,15 @@ extension Script {
     /// Those whose requests get a ``ScriptTrailer``. `free` and `share` get that of an acquire in their batch.
     static let withTrailer = [acquire, heartbeat, release, setMode, force, mark]
 
-    private convenience init(_ name: String, _ file: UnsafePointer<UInt8>, sha1: String) {
+    private convenience init(
+        _ name: String,
+        _ file: @autoclosure @escaping @Sendable () -> UnsafePointer<UInt8>,
+        sha1: String
+    ) {
+        self.init(name: name, sha1: sha1) { Script.expandingIncludes(of: file()) }
+    }
+
+    private static func expandingIncludes(of file: UnsafePointer<UInt8>) -> String {
         var source = String(cString: file)
         let parts = [
             ("holders", dlock_holders_lua), ("waiters", dlock_waiters_lua),
@@ -62,6 +70,6 @@ extension Script {
         for (name, file) in parts {
             source.replace("-- @include \(name).lua\n", with: String(cString: file))
         }
-        self.init(name: name, source: source, sha1: sha1)
+        return source
     }
 }

@@ -127,4 +127,17 @@ import Testing
     private func isUnanswered(_ result: Result<RESPValue, RequestFailure>?) -> Bool {
         if case .failure(.unanswered) = result { true } else { false }
     }
+
+    @Test func `The text of a script is made once, and only for a server that does not know it`() {
+        let made = Shared(0)
+        let script = Script(name: "one", sha1: "0") {
+            made.withLock { $0 += 1 }
+            return "return 1"
+        }
+        var buffer = ByteBuffer()
+        for (isKnown, expected) in [(true, 0), (false, 1), (false, 1)] {
+            ScriptCall(requests: 1, salt: 0).write(into: &buffer, script, isKnown: isKnown)
+            #expect(made.withLock { $0 } == expected)
+        }
+    }
 }
