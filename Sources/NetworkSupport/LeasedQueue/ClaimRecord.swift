@@ -29,7 +29,7 @@ package final class ClaimRecord: Sendable {
     /// What is known of a holder.
     struct Hold {
         var isExclusive = false
-        /// Whether no other claim wanted the lock at the grant, and the mode has not changed.
+        /// Whether no other claim is known to have wanted the lock, and the mode has not changed.
         var isUncontended = false
         /// Whether the holder knows that another claim waits.
         var isAwaited = false
@@ -156,7 +156,10 @@ extension ClaimRecord {
 
     /// Tells the holder that another claim waits.
     package func reportWaiter() {
-        state.withLock { $0.hold.isAwaited = true }
+        state.withLock { state in
+            state.hold.isAwaited = true
+            state.hold.isUncontended = false
+        }
         contentionSignal.raise()
     }
 }

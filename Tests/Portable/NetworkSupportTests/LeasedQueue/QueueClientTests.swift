@@ -164,6 +164,15 @@ import Testing
         #expect(store.recordCount == 0 && !queue.hasWaiters)
     }
 
+    @Test func `A holder that knows of a waiter does not try the uncontended release`() async throws {
+        try await store.acquire(claim, store.grant)
+        try #require(queue.holder(claim.owner)).reportWaiter()
+        let record = queue.beginPromptRelease(of: claim.owner, on: store) { _ in }
+        #expect(record == nil)
+        #expect(queue.hasHolders)
+        _ = await queue.close(on: store)
+    }
+
     @Test func `Closing repeats an uncontended release that has no answer yet`() async throws {
         try await store.acquire(claim, store.grant)
         let record = queue.beginPromptRelease(of: claim.owner, on: store) { _ in }
