@@ -181,7 +181,7 @@ final class ConnectionLoop: ConnectionOwner {
         links[number]?.isGreeted = true
         var profile = profile
         profile.server = link.endpoint?.name
-        link.connection.accepted(by: profile.server, announcements: profile.announcements)
+        link.connection.accepted(by: profile.server, announcements: profile.announcements, roundTrip: profile.roundTrip)
         link.connection.lacksSubscription.store(profile.lacksSubscription, ordering: .relaxed)
         reconnector.greeted(number)
         former = profile.connection

@@ -33,9 +33,12 @@ struct Greeter: Sendable {
         var isReplica = false
         do throws(LockError) {
             let handshake = try Handshake(configuration: configuration, purpose: purpose, former: former)
+            let start = platform.clock.now
             let replies = try await replies(to: handshake, on: connection)
             isReplica = replies.first.map { handshake.refusesAsReplica(ServerProfile(hello: $0)) } ?? false
-            return .success(try handshake.evaluate(replies))
+            var profile = try handshake.evaluate(replies)
+            profile.roundTrip = start.duration(to: platform.clock.now)
+            return .success(profile)
         } catch {
             var failure = ConnectionFailure(error)
             failure.mayLeadElsewhere = isReplica && failure.kind == .passing && configuration.topology == .server

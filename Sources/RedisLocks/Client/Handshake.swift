@@ -48,6 +48,8 @@ struct Handshake: Sendable {
         case probe
         /// Listens to a channel of a sentinel that the client can do without.
         case listen(String)
+        /// Asks for a part of a sentinel's report. It follows the subscriptions, so that no change falls in between.
+        case askSentinel(SentinelReport.Part, primaryName: String)
         /// Asks for the replication group of the server, where the URL names several hosts.
         case identifyGroup
         /// Asks a node of a cluster for its slot map.
@@ -61,12 +63,17 @@ struct Handshake: Sendable {
         if former != nil { steps.append(.endFormer) }
         switch purpose {
         case .scripts: steps += [.identifyConnection, .track, .subscribe, .probe]
-        case .sentinel: steps += [.subscribe] + ConnectionPurpose.optionalChannels.map(Step.listen)
+        case .sentinel: steps += [.subscribe] + ConnectionPurpose.optionalChannels.map(Step.listen) + questions
         case .slotMap: steps.append(.readSlots)
         case .commands, .inspection: break
         }
         if configuration.namesGroup { steps.append(.identifyGroup) }
         return steps
+    }
+
+    private var questions: [Step] {
+        guard let name = configuration.topology.sentinels?.primaryName else { return [] }
+        return SentinelReport.Part.allCases.map { .askSentinel($0, primaryName: name) }
     }
 
     /// The command of a step.
@@ -81,6 +88,7 @@ struct Handshake: Sendable {
         case .subscribe: RedisCommand("SUBSCRIBE", channel)
         case .probe: RedisCommand("PUBLISH", channel, "hello")
         case .listen(let channel): RedisCommand("SUBSCRIBE", channel)
+        case .askSentinel(let part, let name): part.command(primaryName: name)
         case .identifyGroup: RedisCommand("INFO", "replication")
         case .readSlots: RedisCommand("CLUSTER", "SLOTS")
         }
@@ -111,6 +119,7 @@ struct Handshake: Sendable {
             // It is no reason to refuse a server that its user lacks the right to do that.
             case (.endFormer, _): break
             case (.identifyConnection, _): profile.connection = reply.text.flatMap { ServerConnection(info: $0) }
+            case (.askSentinel, _): profile.sentinelReplies.append(reply)
             case (.track, .error), (.listen, _): break
             // A full Redis 8.8 refuses subscriptions, and still has to take releases and renewals.
             case (.subscribe, .error(let error)) where error.code == "OOM": profile.lacksSubscription = true

@@ -23,6 +23,10 @@ struct ServerProfile: Hashable, Sendable {
     var identity: ReplicationIdentity?
     /// The reply to `CLUSTER SLOTS`, if that was asked.
     var slots = RESPValue.null
+    /// The replies that make a ``SentinelReport``, if that was asked.
+    var sentinelReplies: [RESPValue] = []
+    /// How long the greeting took.
+    var roundTrip = Duration.zero
     /// The name that was connected to.
     var server: ServerName?
     /// Which of the addresses that it announces can be used.

@@ -25,6 +25,7 @@ final class RedisConnection: Sendable {
         var nextCheck: LeaseClock.Instant?
         var server: ServerName?
         var announcements = AnnouncementRule()
+        var roundTrip = Duration.zero
     }
 
     /// Whether the server has refused the subscription, and no other attempt is under way.
@@ -46,6 +47,9 @@ final class RedisConnection: Sendable {
 
     /// Which of the addresses that the server announces can be used.
     var announcements: AnnouncementRule { outbox.withLock { $0.announcements } }
+
+    /// How long the greeting took.
+    var roundTrip: Duration { outbox.withLock { $0.roundTrip } }
 
     /// Makes a connection around its reader; to be called on the event loop of the reader.
     init(reader: ReplyReader, eventLoop: any EventLoop, timers: Timers) {
@@ -97,11 +101,16 @@ final class RedisConnection: Sendable {
     private static let burst = ScriptBatch.mostRequests
 
     /// The server has accepted the client. To be called on the event loop.
-    func accepted(by server: ServerName?, announcements: AnnouncementRule = AnnouncementRule()) {
+    func accepted(
+        by server: ServerName?,
+        announcements: AnnouncementRule = AnnouncementRule(),
+        roundTrip: Duration = .zero
+    ) {
         reader.value.isGreeted = true
         let socket = reader.value.transport?.makeDirectSocket()
         outbox.withLock { outbox in
             (outbox.socket, outbox.server, outbox.announcements) = (socket, server, announcements)
+            outbox.roundTrip = roundTrip
             outbox.isQuiet = outbox.requests.isEmpty && reader.value.isQuiet
         }
     }

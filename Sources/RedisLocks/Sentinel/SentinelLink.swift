@@ -33,6 +33,8 @@ final class SentinelLink: Sendable {
     private let clock: LeaseClock
     private let client: RedisClient
     private let state = Mutex<(last: Answer?, isAsking: Bool)>((nil, false))
+    private let wasAsked = Atomic(false)
+    private let firstGreeting = Latch<ServerProfile>()
 
     /// Makes a link that connects when it is first asked. `onNews` is called on the event loop.
     init(
@@ -46,7 +48,6 @@ final class SentinelLink: Sendable {
         self.primaryName = primaryName
         self.configuration = configuration
         clock = platform.clock
-        let wasConnected = Atomic(false)
         let handlers = RedisClient.Handlers(
             onPush: { message in
                 switch SentinelEvent(message, primaryName: primaryName) {
@@ -55,7 +56,10 @@ final class SentinelLink: Sendable {
                 case nil: break
                 }
             },
-            onConnect: { _ in if wasConnected.exchange(true, ordering: .relaxed) { onNews(.doubt) } }
+            onConnect: { [firstGreeting] profile in
+                guard firstGreeting.current == nil else { return onNews(.doubt) }
+                firstGreeting.open(profile)
+            }
         )
         client = RedisClient(configuration, to: [name], for: .sentinel, on: platform, handlers: handlers)
     }
@@ -90,12 +94,9 @@ final class SentinelLink: Sendable {
 
     /// Asks for all that the sentinel knows.
     func report(until deadline: LeaseClock.Instant) async -> Result<SentinelReport, ConnectionFailure> {
-        let commands = SentinelReport.commands(primaryName: primaryName)
         var failure: ConnectionFailure
         do {
-            let connection = try await client.connection(.oneRound(until: deadline))
-            let replies = try await replies(to: commands, on: connection, until: deadline)
-            let report = try SentinelReport(replies, connection.announcements)
+            let report = try await readReport(until: deadline)
             state.withLock { $0.last = $0.last ?? .names(report.primary ?? report.refusedPrimary) }
             return .success(report)
         } catch {
@@ -111,6 +112,18 @@ final class SentinelLink: Sendable {
         if failure.kind == .denied { failure.reason += " (see sentinel-user and sentinel-password-file)" }
         if !failure.reason.hasPrefix("\(name)") { failure.reason = "\(name): \(failure.reason)" }
         return .failure(failure)
+    }
+
+    private func readReport(until deadline: LeaseClock.Instant) async throws -> SentinelReport {
+        // An answer must not be older than its poll. Only the first poll is certain to precede the greeting.
+        let isFirst = !wasAsked.exchange(true, ordering: .relaxed)
+        let connection = try await client.connection(.oneRound(until: deadline))
+        if isFirst, let greeting = firstGreeting.current {
+            return try SentinelReport(greeting.sentinelReplies, greeting.announcements)
+        }
+        let commands = SentinelReport.commands(primaryName: primaryName)
+        let replies = try await replies(to: commands, on: connection, until: deadline)
+        return try SentinelReport(replies, connection.announcements)
     }
 
     private func replies(

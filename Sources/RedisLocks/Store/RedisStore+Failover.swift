@@ -7,7 +7,7 @@ extension RedisStore {
     /// Waits for the new primary if sentinels are replacing the present one, so that releases are repeated there.
     ///
     /// Sentinels announce a new primary about a second after its promotion. A short-lived process is gone by then. The
-    /// failover may take the request timeout, and the connection a fifth of that.
+    /// failover may take the request timeout; ``FailoverTimes`` has the other limits.
     ///
     /// - Returns: The deadline for the repetitions; `nil` without sentinels, or without a recent release.
     func awaitFailover(_ sentinels: () -> [RedisConnection]) async -> LeaseClock.Instant? {
@@ -20,18 +20,22 @@ extension RedisStore {
         {
             guard (try? await clock.sleep(for: Self.pollInterval)) != nil else { return nil }
         }
-        let deadline = clock.now.advanced(by: configuration.requestTimeout / 5)
+        let roundTrip = sentinels().map(\.roundTrip).max() ?? .zero
+        let deadline = clock.now.advanced(by: failoverTimes(at: roundTrip).repetition)
         _ = try? await client.connection(.usual(until: deadline))
         return deadline
+    }
+
+    private func failoverTimes(at roundTrip: Duration) -> FailoverTimes {
+        FailoverTimes(requestTimeout: configuration.requestTimeout, roundTrip: roundTrip)
     }
 
     /// Only the sentinel that leads a failover knows of it, so all are asked.
     private func isReplacing(_ server: ServerName, named name: String, _ sentinels: [RedisConnection]) async -> Bool {
         let (now, question) = (clock.now, RedisCommand("SENTINEL", "MASTER", name))
-        // A silent sentinel delays every exit by this much.
-        let deadline = now.advanced(by: configuration.requestTimeout / 20)
         return await withTaskGroup(of: Bool.self) { group in
             for sentinel in sentinels {
+                let deadline = now.advanced(by: failoverTimes(at: sentinel.roundTrip).answer)
                 group.addTask {
                     guard let reply = try? await sentinel.replies(to: [question], at: now, until: deadline).first,
                         reply["flags"]?.text?.contains("failover_in_progress") == true

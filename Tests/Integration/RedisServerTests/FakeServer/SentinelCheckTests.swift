@@ -29,4 +29,16 @@ import Testing
         scenario.run()
         #expect(commands.value == 10 + 4)
     }
+
+    @Test func `The first poll needs nothing but the greeting`() {
+        let scenario = Scenario(processes: 1, lasting: .seconds(2), topology: .sentinel)
+        scenario.want(by: 0, at: .zero)
+        let commands = scenario.count(from: .zero, to: .milliseconds(900)) {
+            scenario.redis.sentinels.flatMap(\.connections.values).reduce(0) { $0 + $1.commands }
+        }
+        scenario.run()
+        // For each sentinel: HELLO, three subscriptions and four questions.
+        #expect(commands.value == 3 * 8)
+        #expect(scenario.grants.count == 1)
+    }
 }

@@ -1,4 +1,6 @@
 import DistributedLocks
+import DistributedLocksTesting
+import Logging
 import Testing
 
 @testable import RedisLocks
@@ -22,5 +24,33 @@ import Testing
                 #expect(try await successor.command(["EXISTS", "job"]).number == 0)
             }
         }
+    }
+
+    @Test func `The waits for a failover follow the time that the greeting took`() async throws {
+        try await TestRedisServer.with { server in
+            try await RedisProxy.with(server) { proxy in
+                let clock = ManualClock()
+                let configuration = try RedisConfiguration(
+                    url: "redis://\(proxy.address)\(TestRedisServer.longTimeouts)"
+                )
+                let store = try RedisStore(configuration, clock: clock.leaseClock, logger: .quiet)
+                let greeting = proxy.when(.holdReply) { $0.name == "HELLO" }
+                async let status = store.status(of: LockName("job"))
+                try await greeting.happened()
+                clock.jump(by: .milliseconds(300))
+                greeting.letGo()
+                _ = try await status
+                let connection = try #require(store.calls.router.target(for: 0)?.client.current)
+                await store.close()
+                let times = FailoverTimes(requestTimeout: .seconds(5), roundTrip: connection.roundTrip)
+                #expect(times.answer == .milliseconds(850))
+                #expect(times.repetition == .milliseconds(3_400))
+            }
+        }
+    }
+
+    @Test func `A stalled greeting makes no wait longer than the request timeout`() {
+        let times = FailoverTimes(requestTimeout: .seconds(5), roundTrip: .seconds(4))
+        #expect(times.answer == .seconds(5) && times.repetition == .seconds(5))
     }
 }

@@ -148,4 +148,15 @@ import Testing
             #expect(reason.contains(step) && reason.contains("no such channel") && reason.contains("&dlock:*"))
         }
     }
+
+    @Test func `A sentinel is asked in the greeting, after the subscriptions`() throws {
+        let configuration = try #require(try RedisConfiguration(url: "redis+sentinel://s1/main").forSentinels)
+        let handshake = try Handshake(configuration: configuration, purpose: .sentinel)
+        let names = handshake.steps.map { "\(handshake.command($0).name)" }
+        #expect(names.suffix(5) == ["SUBSCRIBE", "SENTINEL", "SENTINEL", "SENTINEL", "INFO"])
+        let refusal = RESPValue.error(RESPError(code: "NOPERM", message: "no"))
+        let answers: [RESPValue] = [.null, .text("id"), .array([]), refusal]
+        let profile = try handshake.evaluate([Self.hello(mode: "sentinel"), .null, .null, .null] + answers)
+        #expect(profile.sentinelReplies == answers)
+    }
 }

@@ -35,12 +35,23 @@ extension SentinelReport {
         return primary
     }
 
+    /// The parts of a report, in the order of their replies.
+    enum Part: CaseIterable {
+        case primary, id, peers, tilt
+
+        func command(primaryName name: String) -> RedisCommand {
+            switch self {
+            case .primary: question(primaryName: name)
+            case .id: RedisCommand("SENTINEL", "MYID")
+            case .peers: RedisCommand("SENTINEL", "SENTINELS", name)
+            case .tilt: RedisCommand("INFO", "sentinel")
+            }
+        }
+    }
+
     /// The questions that make a report.
     static func commands(primaryName name: String) -> [RedisCommand] {
-        [
-            question(primaryName: name), RedisCommand("SENTINEL", "MYID"), RedisCommand("SENTINEL", "SENTINELS", name),
-            RedisCommand("INFO", "sentinel"),
-        ]
+        Part.allCases.map { $0.command(primaryName: name) }
     }
 
     /// Reads the replies to ``commands(primaryName:)``. A user may lack the rights to `MYID` and `INFO`.
