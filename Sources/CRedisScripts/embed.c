@@ -54,6 +54,10 @@ const unsigned char *const dlock_share_lua = (const unsigned char[]){
 #embed "../RedisLocks/Scripts/Lua/share.lua" suffix(, 0)
 };
 
+const unsigned char *const dlock_sift_lua = (const unsigned char[]){
+#embed "../RedisLocks/Scripts/Lua/sift.lua" suffix(, 0)
+};
+
 const unsigned char *const dlock_status_lua = (const unsigned char[]){
 #embed "../RedisLocks/Scripts/Lua/status.lua" suffix(, 0)
 };

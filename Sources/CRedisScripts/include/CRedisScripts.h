@@ -15,6 +15,7 @@ extern const unsigned char *const _Nonnull dlock_release_lua;
 extern const unsigned char *const _Nonnull dlock_renew_lua;
 extern const unsigned char *const _Nonnull dlock_set_mode_lua;
 extern const unsigned char *const _Nonnull dlock_share_lua;
+extern const unsigned char *const _Nonnull dlock_sift_lua;
 extern const unsigned char *const _Nonnull dlock_status_lua;
 extern const unsigned char *const _Nonnull dlock_times_lua;
 extern const unsigned char *const _Nonnull dlock_waiters_lua;

@@ -1,8 +1,8 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Looks through the names of a primary's keys for locks that never end, and for locks of other libraries. It reads no
-/// value, and changes no key's time of last use.
+/// Looks through the names of a primary's keys for locks that never end, for locks of other libraries, and for other
+/// data. It reads no value, and changes no key's time of last use.
 struct KeySurvey {
     /// How libraries that do not use the bare name of a lock begin its key.
     private static let libraries = [
@@ -11,10 +11,17 @@ struct KeySurvey {
     ]
     /// So that a large server is not kept busy: about 50,000 keys.
     private static let steps = 50
+    private static let manyKeys = 10_000
+    private static let prefixCheck = Finding.Check(
+        "prefix",
+        why: "Without a prefix, a name can collide with other data, and list may have to examine every key."
+    )
 
     private let prefix: String
     private var others: Set<String> = []
     private var endless: [KeyBytes] = []
+    /// An estimate: each fence stands for one key that is our lock.
+    private var foreignKeys = 0
 
     static func run(_ server: Interview, prefix: String) async throws -> [Finding] {
         var (survey, cursor) = (KeySurvey(prefix: prefix), "0")
@@ -38,7 +45,10 @@ struct KeySurvey {
             let library = Self.libraries.first { key.bytes.starts(with: $0.prefix.utf8) }
             let isOwn = !prefix.isEmpty && key.bytes.starts(with: prefix.utf8)
             if let library, !isOwn { others.insert("\(library.prefix)… (\(library.name))") }
-            if isOwn || library != nil || LockKeys.lock(besides: key) != nil { locks.append(key) }
+            let companion = LockKeys.companion(key)?.kind
+            if isOwn || library != nil || companion != nil { locks.append(key) }
+            if companion == nil { foreignKeys += 1 }
+            if companion == .fence { foreignKeys -= 1 }
         }
         let commands = locks.map { key in
             var command = RedisCommand("PTTL")
@@ -62,6 +72,15 @@ struct KeySurvey {
                 "keys begin with \(others.sorted().joined(separator: ", "))",
                 remedy: "To share those locks, write that prefix= into the URL. Redisson needs names of its own."
             )
-        return [leftovers ?? Finding.Check.leftovers.ok("all keys of locks expire\(scope)"), otherLocks]
+        return [leftovers ?? Finding.Check.leftovers.ok("all keys of locks expire\(scope)"), otherLocks] + prefixAdvice
+    }
+
+    /// No warning: the locks work, and a deployment must not stop because a cache has grown.
+    private var prefixAdvice: [Finding] {
+        guard prefix.isEmpty, foreignKeys >= Self.manyKeys else { return [] }
+        let found = "the URL has no prefix, and the database has at least \(Self.manyKeys) other keys"
+        let advice =
+            "for a faster list, stop all clients and give them prefix=locks: (it starts without locks or marks)"
+        return [Self.prefixCheck.ok("\(found); \(advice)")]
     }
 }

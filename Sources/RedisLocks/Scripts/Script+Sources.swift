@@ -27,6 +27,8 @@ extension Script {
     static let renew = Script("renew", dlock_renew_lua, sha1: "35738e272e220c27b358b49cc55e3733804b6c44")
     /// Reads the holders and the waiters.
     static let status = Script("status", dlock_status_lua, sha1: "f7a0f5324b5286c6d78d6357f1fa481d1e40958b")
+    /// Picks the locks among any keys.
+    static let sift = Script("sift", dlock_sift_lua, sha1: "64470de0bc4abe65a9a7799cc6b826be242d13c6")
     /// Takes the lock away from its holders.
     static let force = Script("force", dlock_force_lua, sha1: "c9d55655b15fdbeaf68d5775e4f6e76909565ed3")
     /// Reads the note beside the lock, and the time.
@@ -48,7 +50,9 @@ extension Script {
     static let mark = Script("mark", dlock_mark_lua, sha1: "d1f6846446f3d10e6d8d6985952391cfd3a8e0cf")
 
     /// All of them.
-    static let all = [acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote, mark]
+    static let all = [
+        acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote, mark, sift,
+    ]
 
     /// Those whose requests get a ``ScriptTrailer``. `free` and `share` get that of an acquire in their batch.
     static let withTrailer = [acquire, heartbeat, release, setMode, force, mark]

@@ -48,12 +48,15 @@ extension RedisStore {
             var found: [LockStatus] = []
             let prefixLength = configuration.keyPrefix.utf8.count
             let names = try await scan().sorted().compactMap { try? LockName(bytes: $0.bytes.dropFirst(prefixLength)) }
-            for batch in names.batches(of: Self.namesAtATime) { found += try await status(of: batch) }
+            for batch in names.batches(of: namesAtATime) { found += try await status(of: batch) }
             return found
         }
     }
 
-    private static let namesAtATime = 100
+    /// Renewals wait behind these requests, and each carries the script to a server that does not know it.
+    private var namesAtATime: Int { min(250, max(1, configuration.limits.outstandingRequests / 2)) }
+
+    private static let primariesAtATime = 8
     /// Holders are ordered by expiry, so a renewal between two requests can hide one. Every pool fits into one.
     private static let holdersPerRequest = 5_000
     private static let waitersPerRequest = 500
@@ -105,11 +108,25 @@ extension RedisStore {
     /// The keys that are locks which may be in use.
     private func scan() async throws -> Set<KeyBytes> {
         let isThorough = thoroughScan.isDue(at: clock.now)
+        let slots = try await calls.router.slotsOfAllServers(until: calls.standardDeadline)
         var locks: Set<KeyBytes> = []
-        for slot in try await calls.router.slotsOfAllServers(until: calls.standardDeadline) {
-            let search = LockSearch(calls: calls, slot: slot)
-            locks.formUnion(try await translatingErrors(in: slot) { try await search.locks(isThorough: isThorough) })
+        for batch in slots.batches(of: Self.primariesAtATime) {
+            locks.formUnion(try await scan(primariesOf: batch, isThorough: isThorough))
         }
         return isThorough ? thoroughScan.finished(with: locks, at: clock.now) : locks.union(thoroughScan.found)
+    }
+
+    private func scan(primariesOf slots: [Int], isThorough: Bool) async throws -> Set<KeyBytes> {
+        try await withThrowingTaskGroup(of: Set<KeyBytes>.self) { group in
+            for slot in slots {
+                let search = LockSearch(calls: calls, slot: slot)
+                group.addTask {
+                    try await self.translatingErrors(in: slot) { try await search.locks(isThorough: isThorough) }
+                }
+            }
+            var locks: Set<KeyBytes> = []
+            for try await found in group { locks.formUnion(found) }
+            return locks
+        }
     }
 }

@@ -242,4 +242,13 @@ import Testing
             }
         }
     }
+
+    @Test func `A prefix is advised among many other keys`() async throws {
+        try await TestRedisServer.with { server in
+            try await server.fillCache(keys: 10_100)
+            try await diagnose(server.url).expect(.ok, "prefix", saying: "prefix=locks:")
+            let withPrefix = try await diagnose(server.url, "&prefix=locks:")
+            #expect(!withPrefix.map(\.check.name).contains("prefix"))
+        }
+    }
 }

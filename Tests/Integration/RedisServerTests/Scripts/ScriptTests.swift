@@ -21,7 +21,7 @@ import Testing
             #expect(!script.source.contains("@include"), "\(script.name)")
             let parts = script.source.split(separator: "local function hand_over(", omittingEmptySubsequences: false)
             let expected =
-                ["renew", "status", "free", "share", "note", "write-note", "mark"].contains(script.name) ? 0 : 1
+                ["renew", "status", "free", "share", "note", "write-note", "mark", "sift"].contains(script.name) ? 0 : 1
             #expect(parts.count - 1 == expected, "\(script.name)")
         }
         #expect(Set(Script.all.map(\.name)).count == Script.all.count)

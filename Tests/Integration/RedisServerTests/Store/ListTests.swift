@@ -65,4 +65,54 @@ import Testing
             try await scene.server.command(["DEL", "{x}:dlock:queue"])
         }
     }
+
+    @Test(arguments: ServerKind.allCases)
+    func `Other keys share a script, and no value is fetched`(_ kind: ServerKind) async throws {
+        try await withOldLock(kind) { proxy, store in
+            let listed = try await names(store)
+            #expect(listed == [RedisScene.name])
+            let counts = proxy.counts
+            #expect(counts["PTTL"] == nil && counts["TYPE"] == nil && counts["GETRANGE"] == nil)
+            #expect(proxy.commands.count { $0.text(1) == Script.sift.sha1 } == counts["SCAN"])
+        }
+    }
+
+    @Test(arguments: ["CROSSSLOT Keys in request don't hash to the same slot", "NOPERM No permissions to access a key"])
+    func `Where that script is refused, one byte of another value is fetched`(_ refusal: String) async throws {
+        try await withOldLock(.system) { proxy, store in
+            proxy.refuse(refusal) { $0.runs(.sift) }
+            let listed = try await names(store)
+            #expect(listed == [RedisScene.name])
+            let longReads = proxy.commands.filter { $0.name == "GETRANGE" && $0.text(2) != $0.text(3) }
+            #expect(Set(longReads.map { $0.text(1) }) == [RedisScene.name])
+        }
+    }
+
+    @Test func `Locks are found on all pages of a long scan`() async throws {
+        try await StoreScene.with { scene in
+            try await scene.server.fillCache(keys: 7_000)
+            let requests = try (10..<40).map { try BatchedRequests.request("job\($0)") }
+            for request in requests { _ = try await scene.take(request, on: 0) }
+            #expect(try await names(scene.stores[1]) == requests.map(\.claim.name.text))
+            for request in requests { _ = try await scene.stores[0].release(request.claim) }
+            try await scene.server.must("FLUSHALL")
+        }
+    }
+
+    /// A lock without a fence among other programs' keys, and a store behind a proxy.
+    private func withOldLock(_ kind: ServerKind, _ body: (RedisProxy, RedisStore) async throws -> Void) async throws {
+        try await TestRedisServer.with(kind) { server in
+            let owner = String(repeating: "a", count: 32)
+            let value = "\(owner) dlock 1700000000000000 1700000000000000 0 \(owner) 1 host -"
+            try await server.must("SET", RedisScene.name, value, "EX", "3600")
+            try await server.must("SET", "foreign", owner, "EX", "3600")
+            try await server.must("SADD", "online", "ann")
+            try await server.must("EXPIRE", "online", "3600")
+            try await server.fillCache(keys: 20)
+            try await RedisProxy.with(server) { proxy in
+                let store = try RedisStore("redis://\(proxy.address)\(TestRedisServer.longTimeouts)")
+                try await closing(LockService.quiet(store)) { _ in try await body(proxy, store) }
+            }
+        }
+    }
 }

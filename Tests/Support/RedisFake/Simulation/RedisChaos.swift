@@ -28,7 +28,7 @@ struct RedisChaos {
             .fail("NOSCRIPT No matching script. Please use EVAL."),
         ]
         // No user of the simulation leaves notes, and most runs make no marks.
-        let scripts = Script.all.filter { $0 != .note && $0 != .writeNote && $0 != .mark }
+        let scripts = Script.all.filter { ![.note, .writeNote, .mark, .sift].contains($0) }
         let texts =
             scripts.map(\.sha1) + [Script.acquire.sha1, Script.release.sha1, "hello", "subscribe", "client", "wait"]
         guard let action = simulation.choice(actions), let text = simulation.choice(texts) else { return }

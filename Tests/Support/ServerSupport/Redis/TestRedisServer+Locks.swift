@@ -31,6 +31,12 @@ extension TestRedisServer {
         try await waitUntil("an empty server") { try await remainsOfLocks().isEmpty }
     }
 
+    /// Adds expiring strings of another program.
+    func fillCache(keys count: Int) async throws {
+        let script = "for n = 1, \(count) do redis.call('SET', 'cache:' .. n, string.rep('x', 50), 'EX', '3600') end"
+        try await must("EVAL", script, "0")
+    }
+
     /// How often a command was called, be it by clients or by scripts.
     func calls(_ command: String) async throws -> Int {
         let fields = try await info("cmdstat_\(command)") ?? ""
