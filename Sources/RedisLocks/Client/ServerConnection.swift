@@ -8,12 +8,14 @@ struct ServerConnection: Hashable, Sendable {
 
     /// Reads the reply to `CLIENT INFO`; `nil` without both, and for a socket of the same machine, which has no port.
     init?(info: String) {
-        var fields: [Substring: Substring] = [:]
-        for field in info.split(whereSeparator: \.isWhitespace) {
-            guard let sign = field.firstIndex(of: "=") else { continue }
-            fields[field[..<sign]] = field[field.index(after: sign)...]
+        // By bytes, and only two of the many fields: each process pays for this at its start.
+        let fields = info.utf8.split { $0 <= UInt8(ascii: " ") }
+        func value(after name: String) -> Substring? {
+            let field = fields.first { $0.starts(with: name.utf8) }
+            return field.map { Substring($0.dropFirst(name.utf8.count)) }
         }
-        guard let id = fields["id"].flatMap({ Int64($0) }), let address = fields["addr"], !address.hasSuffix(":0"),
+        guard let id = value(after: "id=").flatMap({ Int64($0) }), let address = value(after: "addr="),
+            !address.hasSuffix(":0"),
             !address.hasPrefix("/")
         else { return nil }
         self.id = id
