@@ -61,11 +61,18 @@ struct StatusCommand: AsyncParsableCommand {
             return Console.output(text)
         }
         let name = try lock.lockName
-        let status = try await heldHere ? service.claims(on: name) : service.status(of: name)
-        let run = heldHere ? nil : await lastRun(service.lock(name))
-        let sequence = heldHere ? nil : await highestSequence(service.lock(name))
+        if heldHere {
+            let claims = try await service.claims(on: name)
+            await service.close()
+            throw claims.isHeldHere ? ExitCode.success : ExitCode(DLockExit.notHeld)
+        }
+        // The notes are read beside the status. Their errors are shown only if that succeeds.
+        let runRead = Task { try await service.lock(name).lastRun() }
+        let sequenceRead = Task { try await service.lock(name).highestSequence() }
+        let status = try await service.status(of: name)
+        let run = lastRun(from: await runRead.result)
+        let sequence = highestSequence(from: await sequenceRead.result)
         await service.close()
-        if heldHere { throw status.isHeldHere ? ExitCode.success : ExitCode(DLockExit.notHeld) }
         let now = WallClock.system.now
         if output.format == .json {
             Console.line(JSONValue(status, now: now, lastRun: run, sequence: sequence).document)
@@ -77,9 +84,9 @@ struct StatusCommand: AsyncParsableCommand {
     }
 
     /// The last run of work that runs once in a slot; `nil` if there is none, or if it cannot be read.
-    private func lastRun(_ lock: DistributedLock) async -> OnceRun? {
+    private func lastRun(from read: Result<OnceRun?, any Error>) -> OnceRun? {
         do {
-            return try await lock.lastRun()
+            return try read.get()
         } catch LockError.unsupported {
             return nil
         } catch {
@@ -88,9 +95,9 @@ struct StatusCommand: AsyncParsableCommand {
         }
     }
 
-    private func highestSequence(_ lock: DistributedLock) async -> UInt64? {
+    private func highestSequence(from read: Result<UInt64?, any Error>) -> UInt64? {
         do {
-            return try await lock.highestSequence()
+            return try read.get()
         } catch LockError.unsupported, LockError.invalid, LockError.denied {
             // It has a longer name, which the user of a plain lock need not be able to use.
             return nil
