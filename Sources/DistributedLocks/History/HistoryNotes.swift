@@ -35,7 +35,8 @@ struct HistoryNotes: Sendable {
 
     /// Applies changes of different records.
     func apply(_ changes: [HistoryChange]) async throws {
-        var rest = changes.count > 1 ? try await reduced(changes) : changes
+        let mayBeStored = changes.count > 1 || changes.contains(where: \.addsEndedWork)
+        var rest = mayBeStored ? try await reduced(changes) : changes
         while !rest.isEmpty { rest = try await updateHead(rest) }
     }
 
@@ -97,7 +98,7 @@ struct HistoryNotes: Sendable {
             let count = changes.count { $0.apply(to: &page) }
             return count > 0 ? page.bytes : nil
         }
-        for archive in archives where try await changed(archive.read()) != nil {
+        for (archive, bytes) in zip(archives, try await readArchives()) where try changed(bytes) != nil {
             try await archive.update { try changed($0.bytes) }
         }
     }
@@ -111,9 +112,11 @@ struct HistoryNotes: Sendable {
     }
 
     private func archived() async throws -> [HistoryPage] {
-        var pages: [HistoryPage] = []
-        for archive in archives { pages.append(try await page(archive.read())) }
-        return pages.filter { !$0.records.isEmpty }
+        try await readArchives().map(page).filter { !$0.records.isEmpty }
+    }
+
+    private func readArchives() async throws -> [[UInt8]] {
+        try await service.together(archives) { try await $0.read() }.map { try $0.get() }
     }
 
     private func page(_ bytes: [UInt8]) throws(LockError) -> HistoryPage {

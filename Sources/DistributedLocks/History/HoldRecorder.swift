@@ -10,9 +10,16 @@ package final class HoldRecorder: Sendable {
         var duration: Duration?
         /// The histories that are known to have the record.
         var written: Set<LockName> = []
+        var lastWrite: Task<Void, any Error>?
     }
 
-    /// For each call.
+    /// A change of all histories, under way.
+    private struct Write {
+        let task: Task<Void, any Error>
+        let failure: Latch<(any Error)?>
+    }
+
+    /// How long a call waits, unless it follows a queue that moves.
     private static let timeout = Duration.seconds(5)
     /// How many histories are written at a time.
     private static let width = 16
@@ -58,29 +65,31 @@ package final class HoldRecorder: Sendable {
         return max(.zero, age - granted.duration(to: service.clock.now))
     }
 
-    /// Call it before the work.
+    /// Call it before the work. A write that takes too long continues beside the work.
     package func begin() async -> (any Error)? {
         defer { state.withLock { $0.start = service.clock.now } }
-        return await write(.running)
+        let write = startWriting(.running)
+        await wait(for: write, atMost: Self.timeout)
+        return write.failure.current ?? nil
     }
 
     /// Ends the duration of the work. Only the first call counts.
     package func stop() { state.withLock { $0.duration = $0.duration ?? $0.start.duration(to: service.clock.now) } }
 
-    /// Call it after the work.
+    /// Call it after the work. It waits while the queue of writers moves, unless the task is cancelled.
     package func end(_ outcome: HoldRecord.Outcome) async -> (any Error)? {
         stop()
-        return await write(outcome)
+        return await finish(startWriting(outcome), within: SideNote.longestWait)
     }
 
     /// Removes the records of work that has not started.
     package func discard() async -> (any Error)? {
-        await apply { .remove(id: $0.record.id) }
+        await finish(start { .remove(id: $0.record.id) }, within: Self.timeout)
     }
 
-    private func write(_ outcome: HoldRecord.Outcome) async -> (any Error)? {
+    private func startWriting(_ outcome: HoldRecord.Outcome) -> Write {
         let before = state.withLock { $0 }
-        return await apply { entry in
+        return start { entry in
             var record = entry.record
             record.outcome = outcome
             record.duration = before.duration
@@ -94,11 +103,14 @@ package final class HoldRecorder: Sendable {
         state.withLock { _ = $0.written.insert(name) }
     }
 
-    /// Changes each history. Works also in a cancelled task, and ends well before the leases do.
-    private func apply(_ change: @escaping @Sendable (Entry) -> HistoryChange) async -> (any Error)? {
-        guard !entries.isEmpty else { return nil }
-        let (service, now, failure) = (service, service.clock.now, Latch<(any Error)?>())
+    /// Begins to change each history, also in a cancelled task. This replaces a write that is still under way.
+    private func start(_ change: @escaping @Sendable (Entry) -> HistoryChange) -> Write {
+        let failure = Latch<(any Error)?>()
+        let earlier = state.withLock { $0.lastWrite }
+        earlier?.cancel()
         let task = Task.begun(on: service.configuration.taskExecutor) { [self] in
+            // A batch must not have two changes of one record.
+            _ = await earlier?.result
             var first: (any Error)?
             for batch in entries.batches(of: Self.width) where !Task.isCancelled {
                 await withThrowingTaskGroup(of: Void.self) { group in
@@ -112,13 +124,31 @@ package final class HoldRecorder: Sendable {
             }
             failure.open(first)
         }
-        defer { task.cancel() }
-        let half = leases.state.isValid ? leases.validUntil.map { now.duration(to: $0) / 2 } : nil
-        let timeout = min(Self.timeout, half ?? Self.timeout)
-        guard let result = await service.keeper.value(of: failure, until: now.advanced(by: timeout)) else {
-            return WriteTimeout(store: service.store.label, timeout: timeout)
+        state.withLock { $0.lastWrite = task }
+        return Write(task: task, failure: failure)
+    }
+
+    private func finish(_ write: Write, within longest: Duration) async -> (any Error)? {
+        defer { write.task.cancel() }
+        let start = service.clock.now
+        await wait(for: write, atMost: longest)
+        if let result = write.failure.current { return result }
+        return WriteTimeout(store: service.store.label, timeout: start.duration(to: service.clock.now))
+    }
+
+    /// Waits until the queue has stood still for the ``timeout``. Ends well before the leases do.
+    private func wait(for write: Write, atMost longest: Duration) async {
+        let start = service.clock.now
+        let half = leases.state.isValid ? leases.validUntil.map { start.duration(to: $0) / 2 } : nil
+        let limit = start.advanced(by: min(longest, half ?? longest))
+        var lastMove = start
+        while write.failure.current == nil {
+            let end = min(limit, lastMove.advanced(by: Self.timeout))
+            _ = await service.keeper.value(of: write.failure, until: end)
+            guard end < limit, !Task.isCancelled else { return }
+            guard let move = service.lastNoteQueueMove.withLock({ $0 }), move > lastMove else { return }
+            lastMove = move
         }
-        return result
     }
 }
 

@@ -4,8 +4,10 @@ extension LockService {
     /// Runs `body`, and records it in the history of the lease's lock; see docs/guides/sequences.md.
     ///
     /// A record that cannot be written is logged as a warning. The start and the end each wait for the store for at
-    /// most 5 s, also in a cancelled task. Inside `withLock` that time is part of its body, so a loss then is still
-    /// thrown. Work that keeps its lock while the service closes is recorded with its own end.
+    /// most 5 s, also in a cancelled task; the start is then written beside the body. While a queue of other writers
+    /// moves, the end waits for up to half of the remaining lease, and at most 2 minutes. Inside `withLock` that time
+    /// is part of its body, so a loss then is still thrown. Work that keeps its lock while the service closes is
+    /// recorded with its own end.
     ///
     /// - Parameters:
     ///   - lease: A lease of this service: of a lock, a leader, or a pool's resource.

@@ -17,6 +17,11 @@ enum HistoryChange: Sendable {
         if case .add = self { true } else { false }
     }
 
+    /// Whether it follows a write of the work's start that was not confirmed.
+    var addsEndedWork: Bool {
+        if case .add(let record, _) = self { record.outcome != .running } else { false }
+    }
+
     /// The same change for a record that is stored already.
     var asUpdate: HistoryChange {
         if case .add(let record, _) = self { .update(record) } else { self }

@@ -1,3 +1,5 @@
+import Synchronization
+
 /// Makes the locks of one store, and keeps their leases alive.
 ///
 /// Make one for each store and keep it for the life of the program; it needs no setup and no background task of yours.
@@ -19,6 +21,8 @@ public final class LockService: Sendable {
     let isStoreInterruptible: Bool
     let turns = TaskTurns()
     let historyWrites = WriteBatcher<HistoryChange>()
+    /// When a writer of this service has last seen the queue for a note move.
+    let lastNoteQueueMove = Mutex<LeaseClock.Instant?>(nil)
 
     /// Makes a service on `store`.
     public init(_ store: any LockStore, configuration: LockConfiguration = LockConfiguration()) {

@@ -6,13 +6,14 @@ struct SideNote: Sendable {
     /// The lock of one update.
     private struct Hold {
         let claim: LockClaim
+        var lease: Lease?
         let release: @Sendable () async -> Void
     }
 
     /// From the last update.
     private static let lifetime = Duration.seconds(2 * 366 * 86_400)
-    /// A writer that holds the name for longer is dead or paused, and is removed.
-    private static let writerTimeout = Duration.seconds(2)
+    /// How long a writer stays in a queue that moves.
+    static let longestWait = Duration.seconds(120)
 
     private let service: LockService
     private let name: LockName
@@ -50,9 +51,14 @@ struct SideNote: Sendable {
             if let bytes = try await change(store.note(of: name)) {
                 isDone = try await store.writeNote(bytes, under: hold.claim, keptFor: Self.lifetime)
             }
-            await hold.release()
+            if let lease = hold.lease {
+                await service.sendRelease(of: [lease])
+            } else {
+                await hold.release()
+            }
             return isDone
         } catch {
+            // Awaited, or a retry would take its own release for a queue that moves.
             await hold.release()
             throw error
         }
@@ -60,15 +66,22 @@ struct SideNote: Sendable {
 
     private func lock() async throws -> Hold? {
         if let hold = try await lock(timeout: .zero) { return hold }
-        let writer = try await store.status(of: name).holders.first { $0.holder.label == LockStatus.noteLabel }
-        if let hold = try await lock(timeout: Self.writerTimeout) { return hold }
-        guard let owner = writer?.owner, store.capabilities.forcesRelease else { return nil }
-        do {
-            _ = try await store.forceRelease(name, from: .owner(owner))
-        } catch LockError.busy {
-            // Another writer has followed.
+        let executor = service.configuration.taskExecutor
+        let request = Task.begun(on: executor) { try await lock(timeout: Self.longestWait) }
+        let watch = Task.begun(on: executor) {
+            defer { request.cancel() }
+            try await WriterWatch(service: service, name: name).run()
         }
-        return try await lock(timeout: .zero)
+        let result = await request.resultPassingCancellation
+        watch.cancel()
+        do {
+            guard let hold = try result.get() else { return nil }
+            service.noteQueueMoved()
+            return hold
+        } catch is CancellationError where !Task.isCancelled {
+            try await watch.value
+            return nil
+        }
     }
 
     private func lock(timeout: Duration) async throws -> Hold? {
@@ -77,7 +90,7 @@ struct SideNote: Sendable {
         let limit = service.waitLimit(timeout: timeout)
         do {
             let lease = try await service.acquirePart(lock, as: owner, limit)
-            return Hold(claim: lease.record.claim) { await lease.release() }
+            return Hold(claim: lease.record.claim, lease: lease) { await lease.release() }
         } catch let error as LockError where error.isConflict {
             return nil
         } catch LockError.closed where outlastsClosing && service.keeper.usage.bodies.count > 0 {
