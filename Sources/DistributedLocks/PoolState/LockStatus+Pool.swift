@@ -10,11 +10,25 @@ extension LockStatus {
     /// Whether a status for users shows a pool.
     package var isPool: Bool { participants.contains { $0.resource != nil || $0.wantedCount != nil } }
 
+    /// The participants of a pool's queue that lack entries in this status. The others may have begun their work.
+    func unserved(of queued: [Participant]) -> [Participant] {
+        guard !queued.isEmpty else { return [] }
+        var entryCounts: [UInt64: Int] = [:]
+        for holder in holders where holder.poolEntry != nil {
+            if let owner = holder.owner { entryCounts[owner.high, default: 0] += 1 }
+        }
+        return queued.filter { waiter in
+            guard let owner = waiter.owner, let entries = entryCounts[owner.low] else { return true }
+            return entries < waiter.poolTicket.count
+        }
+    }
+
     /// A store's status of a pool as users see it: holders with their resources, and the waiters of the queue.
     ///
-    /// A client is a waiter until it has left the queue, whatever it holds already.
+    /// A client is a waiter until it has all its entries.
     func asPool(queue: LockStatus?) -> LockStatus {
-        let (latest, queued) = (PoolEntry.latest(in: self), queue?.participants ?? [])
+        let latest = PoolEntry.latest(in: self)
+        let queued = unserved(of: queue?.participants ?? [])
         let tickets = Set(queued.compactMap(\.owner?.low))
         var pool = self
         pool.holders = holders.compactMap { participant in

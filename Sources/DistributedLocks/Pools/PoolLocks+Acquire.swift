@@ -1,6 +1,7 @@
 extension PoolLocks {
     /// Waits for resources. Until ``LeaseGroup/handOut()`` a release frees them at once, without regard to
-    /// ``LockOptions/holdAtLeast``. A call that fails leaves no claim in the store.
+    /// ``LockOptions/holdAtLeast``. A call that fails leaves no claim in the store; an overdue one removes them in
+    /// the background.
     ///
     /// - Parameters:
     ///   - count: How many; all or none.
@@ -16,13 +17,38 @@ extension PoolLocks {
         beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
     ) async throws -> LeaseGroup {
         try Self.check(count: count, of: list.count)
-        let lock = service.lock(name, options: options)
-        try service.check(lock)
+        try service.check(service.lock(name, options: options))
         guard service.keeper.capabilities.modes.contains(.shared) else {
             throw LockError.unsupported(store: service.store.label, feature: "resource pools, which need shared locks")
         }
         let start = service.clock.now
         let span = service.spans?.startAcquire(name, .shared)
+        let evidence = PoolEvidence()
+        do {
+            let leases = try await service.keepingDeadline(of: limit) {
+                try await obtain(count, limit, since: start, evidence, onQueued: onQueued, beforeWaiting: beforeWaiting)
+            }
+            guard let leases else {
+                throw evidence.error(of: name, after: start.duration(to: service.clock.now)) ?? service.unansweredWait
+            }
+            service.acquireEnded(.acquired, since: start, span)
+            return leases
+        } catch {
+            service.acquireEnded(AcquireOutcome(error), since: start, span, error: error)
+            throw error
+        }
+    }
+
+    /// Queues with one ticket after the other, until one is served.
+    private func obtain(
+        _ count: Int,
+        _ limit: WaitLimit,
+        since start: LeaseClock.Instant,
+        _ evidence: PoolEvidence,
+        onQueued: (@Sendable (Contention) -> Void)?,
+        beforeWaiting: (@Sendable (LeaseGroup) async -> Void)?
+    ) async throws -> LeaseGroup {
+        let lock = service.lock(name, options: options)
         let place = KeptPlace()
         let resourcePlace = KeptPlace()
         var standIn: PendingLease?
@@ -38,22 +64,21 @@ extension PoolLocks {
                 place: place,
                 resourcePlace: resourcePlace,
                 standIn: standIn.take(),
+                evidence: evidence,
                 beforeWaiting: beforeWaiting
             ) {
                 watch?.begin()
-                onQueued?($0.observed(at: service.configuration.wallClock.now))
+                let contention = $0.observed(at: service.configuration.wallClock.now)
+                evidence.wasQueued(contention)
+                onQueued?(contention)
             }
             do {
-                guard let leases = try await run(request, watch) else { continue }
-                service.acquireEnded(.acquired, since: start, span)
-                return leases
+                if let leases = try await run(request, watch) { return leases }
             } catch let step as PoolRequest.StepBack {
                 standIn = step.standIn
             } catch {
                 if let unused = request.standIn { await PendingLease.withdraw([unused]) }
-                let error = await aboutPool(error, limit, since: start, watch)
-                service.acquireEnded(AcquireOutcome(error), since: start, span, error: error)
-                throw error
+                throw await aboutPool(error, limit, since: start, watch, evidence)
             }
         }
     }
@@ -71,7 +96,8 @@ extension PoolLocks {
         _ error: any Error,
         _ limit: WaitLimit,
         since start: LeaseClock.Instant,
-        _ watch: DeadlockWatch?
+        _ watch: DeadlockWatch?,
+        _ evidence: PoolEvidence
     ) async -> any Error {
         let wallClock = service.configuration.wallClock
         if error is CancellationError, !Task.isCancelled, let reason = watch?.reason {
@@ -89,6 +115,7 @@ extension PoolLocks {
         default: break
         }
         if let grace = await restartGrace(in: error) { contention.holders.append(grace) }
+        if contention.holders.isEmpty, evidence.isUnanswered(error) { return service.unansweredWait }
         return limit == .none ? LockError.busy(name, contention) : .timedOut(name, after: waited, contention)
     }
 

@@ -13,6 +13,9 @@ package struct PoolLocks: Sendable {
     let goesNext: Bool
     let queueName: LockName
     var pick: ResourcePick
+    /// Whether a served request waits until the store has removed its ticket. Otherwise the ticket can outlast the
+    /// resources and make a try fail, so the caller has to close or drain the service after its work.
+    var awaitsLeaving = false
 
     var name: LockName { layout.name }
     var label: String? { options.label ?? service.configuration.holder.label }

@@ -49,13 +49,17 @@ struct PoolReader {
     /// - Parameters:
     ///   - search: The search of the waiter.
     ///   - isFirst: Whether the waiter holds the queue.
-    ///   - isLast: Whether it is about to give up. Then all is read again.
+    ///   - isLast: Whether it is about to give up. Then only the queue and the entries are read, anew.
     /// - Throws: The errors of the store.
     mutating func update(_ search: inout PoolSearch, isFirst: Bool, isLast: Bool) async throws {
-        if isLast { follower.forget() }
+        if isLast {
+            stopFollowingLocks()
+            follower.forget()
+        }
         let needsQueue = isFirst || isLast || !hasReadQueue || isQueueVacant
         if needsQueue { try await readQueue(isFirst: isFirst) }
         try await readEntries(&search)
+        if isLast { return }
         offers = try await readOffers()
         if !needsQueue, isQueueDue(search) {
             try await readQueue(isFirst: false)

@@ -28,9 +28,10 @@ extension PoolRequest {
             let others = [turn.lease].compactMap(\.self)
             leases = try await enter([resource: lease], holding: others, waitsForDrain: true)
             try await confirm(lease)
-            await PendingLease.withdraw([turn])
+            await leaveQueue([turn])
             return leases
         } catch {
+            evidence.failed(with: error)
             await PendingLease.withdraw(pending, and: leases.leases)
             throw error
         }

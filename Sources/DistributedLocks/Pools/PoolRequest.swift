@@ -23,6 +23,7 @@ struct PoolRequest: Sendable {
     let resourcePlace: KeptPlace
     /// See ``StepBack``.
     let standIn: PendingLease?
+    let evidence: PoolEvidence
     let beforeWaiting: (@Sendable (LeaseGroup) async -> Void)?
     let onQueued: @Sendable (Contention) -> Void
 
@@ -30,6 +31,9 @@ struct PoolRequest: Sendable {
 
     /// The limit for an acquire that begins now.
     var rest: WaitLimit { limit.deadline.map(service.waitLimit(until:)) ?? limit }
+
+    /// How many locks it tries at a time. Requests that do not wait go in turn, or each could take a part and all fail.
+    private var width: Int { limit != .none && service.isRemote ? 16 : 1 }
 
     func newOwner() -> OwnerID { OwnerID(from: service.configuration.random, inside: ticket) }
 
@@ -55,6 +59,16 @@ struct PoolRequest: Sendable {
     func joinQueue(as owner: OwnerID, onChange: @escaping @Sendable () -> Void = {}) -> PendingLease {
         let queue = service.lock(pool.queueName, options: ticketOptions)
         return PendingLease(queue, as: owner, at: place, limit, onChange: onChange)
+    }
+
+    /// Ends the claims that have stood for a waiter that is served.
+    func leaveQueue(_ claims: [PendingLease]) async {
+        let leases = claims.compactMap(\.lease)
+        if pool.awaitsLeaving || leases.count < claims.count {
+            await PendingLease.withdraw(claims)
+        } else {
+            await service.sendRelease(of: leases)
+        }
     }
 
     /// - Returns: The leases; `nil` if the request has lost a lease, and has to queue again.
@@ -83,9 +97,11 @@ struct PoolRequest: Sendable {
     /// A request that does not wait stays out of the queue: of several at a time, all but one would fail there.
     private func tryOnce() async throws -> LeaseGroup {
         try service.checkOpen()
-        let tickets = try await service.store.status(of: pool.queueName).participants.map(\.poolTicket)
+        let queue = try await service.store.status(of: pool.queueName)
+        let entries = try await service.store.status(of: pool.name)
+        let tickets = entries.unserved(of: queue.participants).map(\.poolTicket)
         let earlier = pool.goesNext ? tickets.filter(\.goesNext) : tickets
-        let taken = Set(PoolEntry.latest(in: try await service.store.status(of: pool.name)).keys)
+        let taken = Set(PoolEntry.latest(in: entries).keys)
         var held: Resources = [:]
         do {
             let candidates = PoolSchedule(earlier: earlier, taken: taken).spare(count, of: preferredOrder())
@@ -108,24 +124,36 @@ struct PoolRequest: Sendable {
     func take(from candidates: [ResourceName], into held: inout Resources) async throws -> [ResourceName] {
         var (untried, busy) = (candidates.filter { held[$0] == nil }[...], [ResourceName]())
         var obstacle: LockError?
-        while held.count < count, held.count + untried.count >= count, let resource = untried.popFirst() {
-            do {
-                held[resource] = try await service.acquirePart(lock(of: resource), as: newOwner(), .none)
-            } catch let error as LockError where limit == .none && error.restartGrace != nil {
+        while held.count < count, held.count + untried.count >= count {
+            let batch = untried.prefix(min(width, count - held.count))
+            untried.removeFirst(batch.count)
+            let results = await tryTogether(try batch.map(lock(of:)))
+            // Before any error is thrown, so that the caller releases them.
+            for case (let resource, .success(let lease)) in zip(batch, results) { held[resource] = lease }
+            for case (let resource, .failure(let error)) in zip(batch, results) {
                 busy.append(resource)
-                obstacle = error
-            } catch LockError.busy {
-                busy.append(resource)
-            } catch let error as LockError where error.isAboutDamagedFile {
-                service.configuration.logger.warning("Skipping a resource of a pool: \(error)")
-                busy.append(resource)
-                obstacle = error
-            } catch  where rest != .none && service.outages.isWorthWaiting(after: error) {
-                return busy + [resource]
+                switch error {
+                case let error as LockError where limit == .none && error.restartGrace != nil:
+                    obstacle = error
+                case LockError.busy:
+                    break
+                case let error as LockError where error.isAboutDamagedFile:
+                    service.configuration.logger.warning("Skipping a resource of a pool: \(error)")
+                    obstacle = error
+                default:
+                    guard rest != .none, service.outages.isWorthWaiting(after: error) else { throw error }
+                    return busy
+                }
             }
         }
         if let obstacle, held.count < count, rest == .none { throw obstacle }
         return busy
+    }
+
+    private func tryTogether(_ locks: [DistributedLock]) async -> [Result<Lease, any Error>] {
+        let claims = locks.map { (lock: $0, owner: newOwner()) }
+        return await service.together(claims) { [service] in try await service.acquirePart($0.lock, as: $0.owner, .none)
+        }
     }
 
     /// Checks a resource that it has queued for. A paused waiter can have been granted it and then removed, and reads
@@ -147,7 +175,11 @@ struct PoolRequest: Sendable {
         }
         var entries: [Lease] = []
         do {
-            for lock in locks { entries.append(try await service.acquirePart(lock, as: newOwner(), .none)) }
+            for batch in locks.batches(of: width) {
+                let results = await tryTogether(batch)
+                entries += results.compactMap { try? $0.get() }
+                for case .failure(let error) in results { throw error }
+            }
         } catch {
             await LeaseGroup(leases: exchange(&entries, with: [])).release()
             if !waitsForDrain, case LockError.busy = error { throw error }

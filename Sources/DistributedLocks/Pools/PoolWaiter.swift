@@ -49,9 +49,10 @@ struct PoolWaiter {
         var waiter = PoolWaiter(request)
         do {
             let leases = try await waiter.wait()
-            await waiter.leave()
+            await request.leaveQueue([waiter.turn, waiter.lane].compactMap(\.self))
             return leases
         } catch {
+            request.evidence.failed(with: error)
             await waiter.leave()
             throw error
         }
@@ -68,6 +69,7 @@ struct PoolWaiter {
         if let queued {
             contention = queued.asPoolQueue(on: service.capabilities)
             contention.ahead = contention.ahead ?? 1
+            request.evidence.wasQueued(contention)
             let lock = service.lock(
                 try pool.layout.lane(for: request.count, of: pool.list),
                 options: request.ticketOptions

@@ -121,7 +121,8 @@ extension LockService {
     ) throws(LockError) -> ResourcePool<Resource> {
         // One more than allowed, so that an endless sequence is an error, too.
         let resources = Array(resources.prefix(PoolLocks.mostResources + 1))
-        let locks = try PoolLocks(self, LockName(name), resources: resources.map(\.description), options: options)
+        var locks = try PoolLocks(self, LockName(name), resources: resources.map(\.description), options: options)
+        locks.awaitsLeaving = true
         return ResourcePool(resources, locks)
     }
 }

@@ -135,8 +135,8 @@ extension PoolTests {
         let (earliest, waiter) = (
             try await locks.lock("gpu").acquire(), try await request([0, 1], count: 2, on: other)
         )
-        // Two resources, an attempt at an entry, and the first entry.
-        if isBetween { try line.inject(nil, nil, nil, nil, .stalledRequest, into: .acquire) }
+        // Two resources, an attempt at each entry, and the first entry.
+        if isBetween { try line.inject(nil, nil, nil, nil, nil, .stalledRequest, into: .acquire) }
         let first = try await nextDrain(after: earliest)
         let second = Task { try await locks.lock("gpu").withLock { _ in grants.add(-1) } }
         await clock.advance(by: .zero)
