@@ -1,5 +1,5 @@
+import DistributedLocks
 package import NIOCore
-import NIOPosix
 import Synchronization
 import SystemCLibrary
 
@@ -11,13 +11,20 @@ package protocol Resolver: Sendable {
     func resolve(_ host: HostAddress, on eventLoop: any EventLoop) -> EventLoopFuture<[SocketAddress]>
 }
 
-/// The resolver of the system, which blocks and so is called on threads of its own.
+/// The resolver of the system, which blocks. Each look-up has its own thread, so one that hangs delays no other.
 package final class SystemResolver: Resolver {
     /// The look-ups under way: a resolver that hangs must not be asked again for the same host.
     private let pending = Mutex<[HostAddress: EventLoopFuture<[SocketAddress]>]>([:])
+    private let lookUp: @Sendable (HostAddress) throws -> [SocketAddress]
 
     /// Makes a resolver; for one event loop.
-    package init() {}
+    package convenience init() {
+        self.init { try Self.lookUp($0) }
+    }
+
+    init(lookUp: @escaping @Sendable (HostAddress) throws -> [SocketAddress]) {
+        self.lookUp = lookUp
+    }
 
     /// The addresses of a host, the preferred ones first.
     package func resolve(_ host: HostAddress, on eventLoop: any EventLoop) -> EventLoopFuture<[SocketAddress]> {
@@ -31,13 +38,13 @@ package final class SystemResolver: Resolver {
             return (promise, promise.futureResult)
         }
         guard let promise else { return pending }
-        NIOThreadPool.singleton.submit { state in
-            let result = Result { () throws -> [SocketAddress] in
-                guard case .active = state else { throw ConnectionFailure(.passing, "the resolver has been shut down") }
-                return try Self.lookUp(host)
-            }
+        let finish: @Sendable (Result<[SocketAddress], any Error>) -> Void = { result in
             self.pending.withLock { _ = $0.removeValue(forKey: host) }
             promise.completeWith(result)
+        }
+        let error = BlockingThread.start(name: "Resolver") { finish(Result { try self.lookUp(host) }) }
+        if error != 0 {
+            finish(.failure(ConnectionFailure(.passing, "cannot resolve the name: the system has no thread left")))
         }
         return pending
     }

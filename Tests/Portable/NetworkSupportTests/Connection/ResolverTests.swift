@@ -1,3 +1,4 @@
+import Dispatch
 import NIOCore
 import NIOPosix
 import SystemCLibrary
@@ -23,5 +24,21 @@ import Testing
             #expect(SystemResolver.failure(code).kind == .passing)
         }
         #expect(SystemResolver.failure(EAI_NONAME).reason.contains("unknown host"))
+    }
+
+    @Test(.timeLimit(.minutes(10))) func `Look-ups that hang delay no other`() async throws {
+        let eventLoop = MultiThreadedEventLoopGroup.singleton.any()
+        let gate = DispatchSemaphore(value: 0)
+        let resolver = SystemResolver { host in
+            // It outlasts the time limit of the test.
+            if host.host != "quick.test" { _ = gate.wait(timeout: .now() + .seconds(660)) }
+            return []
+        }
+        let hosts = (0..<System.coreCount).map { HostAddress(host: "slow\($0).test", port: 7) }
+        let hanging = hosts.map { resolver.resolve($0, on: eventLoop) }
+        defer { for _ in hanging { gate.signal() } }
+        #expect(resolver.resolve(hosts[0], on: eventLoop) === hanging[0])
+        let quick = resolver.resolve(HostAddress(host: "quick.test", port: 7), on: eventLoop)
+        #expect(try await quick.get().isEmpty)
     }
 }
