@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #endif
 
+#include <limits.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdbool.h>
@@ -44,6 +45,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct job **jobs;
 static size_t capacity, first, count;
 static long threads, most_threads;
+static long thread_limit = LONG_MAX;
 /// The idle threads; the one that has worked last is the first to be woken.
 static struct idle_thread *idle_threads;
 
@@ -118,7 +120,7 @@ static SWIFT_CALL void enqueue(struct job *job, enqueue_original original) {
     jobs[(first + count) % capacity] = job;
     count++;
     struct idle_thread *idle = idle_threads;
-    bool is_start = idle == NULL && threads < most_threads;
+    bool is_start = idle == NULL && threads < most_threads && threads < thread_limit;
     if (idle != NULL) {
         idle_threads = idle->next;
     }
@@ -132,6 +134,10 @@ static SWIFT_CALL void enqueue(struct job *job, enqueue_original original) {
         threads--;
         pthread_mutex_unlock(&mutex);
     }
+}
+
+void dlock_executor_limit_threads(long limit) {
+    thread_limit = limit;
 }
 
 void dlock_executor_install(void) {
@@ -148,6 +154,10 @@ void dlock_executor_run(void) {
 }
 
 #else
+
+void dlock_executor_limit_threads(long limit) {
+    (void)limit;
+}
 
 void dlock_executor_install(void) {}
 

@@ -1,3 +1,4 @@
 import DLockCommands
 
+DLock.limitThreads()
 DLock.runAndExit()

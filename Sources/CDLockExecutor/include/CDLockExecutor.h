@@ -9,6 +9,9 @@
 /// Call it before the first task.
 void dlock_executor_install(void);
 
+/// Limits the threads that run tasks; by default there can be one for each processor. Call it before the first task.
+void dlock_executor_limit_threads(long limit);
+
 /// Runs tasks on the calling thread until the process ends. Call it after `dlock_executor_install`.
 void dlock_executor_run(void) __attribute__((noreturn));
 
