@@ -19,7 +19,8 @@ extension ASN1Node {
     /// Also `nil` for an identifier with a UUID, which is too large for swift-asn1.
     var objectIdentifier: ASN1ObjectIdentifier? { try? ASN1ObjectIdentifier(berEncoded: self) }
 
-    var isTrue: Bool { (try? Bool(berEncoded: self)) ?? false }
+    /// The type is checked first, since swift-asn1 uses reflection for its error, which is slow.
+    var isTrue: Bool { identifier == .boolean && (try? Bool(berEncoded: self)) == true }
 
     /// An integer with any tag, as a limit; 0, the strictest, if it is negative or unreadable.
     var limit: Int {
