@@ -27,6 +27,8 @@ public struct ServerTLS: Hashable, Sendable {
     public var fingerprints: [String] = []
     /// Whether a verified certificate also has to be for this server. PostgreSQL's `verify-ca` does without.
     package var checksName = true
+    /// Whether P-256 is offered before X25519. By default PostgreSQL before 18 has no other curve.
+    package var prefersP256 = false
     /// Contents that are used in place of the files with these names.
     package var contents: [String: [UInt8]] = [:]
 

@@ -36,8 +36,8 @@ struct TLSFiles: Equatable, Sendable {
     {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
+        configuration.curves = curves
         // The library's defaults, and P-521 and Ed25519.
-        configuration.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
         configuration.verifySignatureAlgorithms = [
             .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
             .rsaPkcs1Sha384, .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
@@ -45,6 +45,7 @@ struct TLSFiles: Equatable, Sendable {
         // The name is checked by ServerVerifier, which is stricter.
         configuration.certificateVerification = options.verification == .full ? .noHostnameVerification : .none
         if let anchors { configuration.trustRoots = .certificates(anchors.issuers.compactMap(\.asAnchor)) }
+        if !options.fingerprints.isEmpty { configuration.trustRoots = .certificates([]) }
         if let certificateChain, let privateKey {
             let chain = try Self.certificates(certificateChain, options.certificateChain, Self.certificateName)
             configuration.certificateChain = chain.map { .certificate($0) }
@@ -55,7 +56,7 @@ struct TLSFiles: Equatable, Sendable {
             configuration.privateKey = .privateKey(key)
         }
         do {
-            if anchors == nil, options.verification == .full { return try system.makeContext(configuration, at: now) }
+            if trustsSystem { return try system.makeContext(configuration, at: now) }
             return try NIOSSLContext(configuration: configuration)
         } catch {
             guard let certificate = options.certificateChain, let key = options.privateKey else {
@@ -63,6 +64,16 @@ struct TLSFiles: Equatable, Sendable {
             }
             throw .invalid("the key in \(key) (key) does not match the first certificate in \(certificate) (cert)")
         }
+    }
+
+    private var trustsSystem: Bool {
+        options.verification == .full && trustRoots == nil && options.fingerprints.isEmpty
+    }
+
+    /// The first message has keys for the first two. A server that wants another curve asks for it, in a round trip.
+    private var curves: [NIOTLSCurve] {
+        let usual: [NIOTLSCurve] = options.prefersP256 ? [.secp256r1, .x25519] : [.x25519, .secp256r1]
+        return [.x25519_MLKEM768] + usual + [.secp384r1, .secp521r1]
     }
 
     private static let trustRootsName = "the file of trusted certificates (ca)"

@@ -1,4 +1,5 @@
 import DistributedLocks
+import NIOSSL
 import TestSupport
 import Testing
 
@@ -79,5 +80,22 @@ import Testing
         #expect(try client.prepare().context === first)
         _ = try folder.file("ca.pem", TestCertificate.certificate + "\n")
         #expect(try client.prepare().context !== first)
+    }
+
+    @Test func `A fingerprint loads no CAs`() throws {
+        var tls = ServerTLS()
+        tls.fingerprints = [ServerTLS.exampleFingerprint]
+        let configuration = try TLSClient(tls).prepare().context.configuration
+        #expect(configuration.trustRoots == .certificates([]))
+        #expect(configuration.additionalTrustRoots.isEmpty)
+        #expect(configuration.certificateVerification == .noHostnameVerification)
+    }
+
+    @Test(arguments: [(false, NIOTLSCurve.x25519), (true, .secp256r1)])
+    func `The preferred curve follows the post-quantum one`(prefersP256: Bool, curve: NIOTLSCurve) throws {
+        var tls = ServerTLS()
+        tls.prefersP256 = prefersP256
+        let curves = try #require(TLSClient(tls).prepare().context.configuration.curves)
+        #expect(curves.starts(with: [.x25519_MLKEM768, curve]))
     }
 }
