@@ -10,13 +10,15 @@ struct SystemTrust: Sendable {
     #else
         static let hasOwnVerifier = false
         /// NIOSSL loads these anyway, and many images set the variables to them.
-        private static let defaultPaths: Set = ["/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/certs"]
+        private static let defaultPaths: Set = [HashedFolder.system.bundlePath, HashedFolder.system.path]
     #endif
 
+    private let systemFolder: HashedFolder
     private let files: [String]
     private let folders: [String]
 
-    init(variable: (String) -> String?) {
+    init(folder: HashedFolder = .system, variable: (String) -> String?) {
+        systemFolder = folder
         let files = variable("SSL_CERT_FILE").map { [$0] } ?? []
         let folders = (variable("SSL_CERT_DIR") ?? "").split(separator: ":").map(String.init)
         self.files = files.filter { !Self.defaultPaths.contains($0) }
@@ -31,6 +33,10 @@ struct SystemTrust: Sendable {
         let added = found.filter { $0.flawOfDates(at: now) == nil }.compactMap(\.asAnchor)
         var configuration = configuration
         configuration.additionalTrustRoots = [.certificates(added)]
+        // An added CA would hide its namesakes in the folder, but not those in the bundle.
+        if added.isEmpty, !Self.hasOwnVerifier, systemFolder.canReplaceBundle(at: now) {
+            configuration.trustRoots = .file(systemFolder.path)
+        }
         do {
             return try NIOSSLContext(configuration: configuration)
         } catch _ where !added.isEmpty && !Self.hasOwnVerifier {

@@ -56,7 +56,8 @@ final class CertificateWorkshop {
     func refusal(
         of sent: [CertificateRecipe],
         trusting trusted: [CertificateRecipe]?,
-        variables: [String: String] = [:]
+        variables: [String: String] = [:],
+        systemFolder: HashedFolder = .system
     ) throws -> String? {
         var options = ServerTLS()
         if let trusted {
@@ -66,7 +67,8 @@ final class CertificateWorkshop {
         let server = EmbeddedChannel(handler: try serverHandler(sending: sent))
         let client = EmbeddedChannel()
         defer { [client, server].forEach(Self.end) }
-        try TLSClient(options, system: SystemTrust { variables[$0] }).encrypt(client, to: "db.test")
+        let system = SystemTrust(folder: systemFolder) { variables[$0] }
+        try TLSClient(options, system: system).encrypt(client, to: "db.test")
         let address = try SocketAddress(ipAddress: "127.0.0.1", port: 1)
         server.connect(to: address, promise: nil)
         client.connect(to: address, promise: nil)

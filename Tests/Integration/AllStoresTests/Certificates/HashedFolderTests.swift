@@ -1,0 +1,74 @@
+import DistributedLocks
+import Foundation
+import NIOSSL
+import TestSupport
+import Testing
+
+@testable import NetworkSupport
+@testable import ServerSupport
+
+@Suite(.timeLimit(.minutes(20))) struct HashedFolderTests {
+    private static let other = CertificateRecipe.authority(.init("Other CA"))
+    private static let renewed = CertificateRecipe.root.valid(in: 2021...2121)
+    private static let expired = CertificateRecipe.root.valid(in: 2020...2021)
+    private static let rekeyed = CertificateRecipe.root.changed { $0.subject.key = "second" }
+
+    @Test(arguments: [
+        ([.root, other], [.root, other]), ([.root], [.root, other]), ([.root, renewed], [renewed, .root]),
+    ])
+    func `The bundle is not loaded if the folder has its CAs`(bundle: [CertificateRecipe], hashed: [CertificateRecipe])
+        async throws
+    {
+        try await withSystem(bundle: bundle, hashed: hashed) { workshop, folder in
+            // Only the folder can make the client trust this server.
+            let sent = [CertificateRecipe.server.issued(by: .root)]
+            return try workshop.refusal(of: sent, trusting: nil, systemFolder: folder) == nil
+        }
+    }
+
+    @Test(arguments: [
+        ([.root, other], [.root]), ([.root], [.root, rekeyed]), ([.root], [renewed]), ([], [.root]),
+        ([.root, expired], [.root, expired]), ([.root, rekeyed], [.root, rekeyed]),
+    ])
+    func `The bundle is loaded if the folder could change a verdict`(
+        bundle: [CertificateRecipe],
+        hashed: [CertificateRecipe]
+    ) async throws {
+        try await withSystem(bundle: bundle, hashed: hashed) { _, folder in try Self.loadsBundle(folder) }
+    }
+
+    @Test func `The bundle is loaded if a link has the name of a former CA`() async throws {
+        try await withSystem(bundle: [.root], hashed: [Self.other]) { workshop, folder in
+            _ = try workshop.file("system/0.pem", of: [.root])
+            return try Self.loadsBundle(folder)
+        }
+    }
+
+    @Test func `An added CA does not hide its namesake in the bundle`() async throws {
+        try await withSystem(bundle: [.root], hashed: [.root]) { workshop, folder in
+            try Self.loadsBundle(folder, variables: ["SSL_CERT_FILE": workshop.file("added", of: [Self.rekeyed])])
+        }
+    }
+
+    private static func loadsBundle(_ folder: HashedFolder, variables: [String: String] = [:]) throws -> Bool {
+        let system = SystemTrust(folder: folder) { variables[$0] }
+        return try TLSClient(ServerTLS(), system: system).prepare().context.configuration.trustRoots == .default
+    }
+
+    private func withSystem(
+        bundle: [CertificateRecipe],
+        hashed: [CertificateRecipe],
+        expect condition: @escaping @Sendable (CertificateWorkshop, HashedFolder) throws -> Bool
+    ) async throws {
+        let holds = try await blocking {
+            let workshop = try CertificateWorkshop()
+            let folder = HashedFolder(path: workshop.folder.file("system"))
+            try FileManager.default.createDirectory(atPath: folder.path, withIntermediateDirectories: false)
+            for (number, recipe) in hashed.enumerated() { _ = try workshop.file("system/\(number).pem", of: [recipe]) }
+            try ChildProgram.run(["openssl", "rehash", folder.path])
+            _ = try workshop.file("system/ca-certificates.crt", of: bundle)
+            return try withExtendedLifetime(workshop) { try condition(workshop, folder) }
+        }
+        #expect(holds)
+    }
+}
