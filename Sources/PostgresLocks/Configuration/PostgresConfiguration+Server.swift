@@ -46,11 +46,13 @@ extension PostgresConfiguration: ServerConfiguration {
             let verifies = sslMode == .verifyFull || tls.trustRoots != nil || !tls.fingerprints.isEmpty
             tls.verification = verifies ? .full : .disabledForTestsOnly
             tls.checksName = sslMode == .verifyFull
+            tls.prefersP256 = true
             return tls
         }
         set {
             certificates = newValue ?? ServerTLS()
             (certificates.verification, certificates.checksName) = (.full, true)
+            certificates.prefersP256 = false
         }
     }
 

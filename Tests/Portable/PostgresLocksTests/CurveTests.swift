@@ -1,0 +1,10 @@
+import DistributedLocks
+import PostgresLocks
+import Testing
+
+@Suite struct CurveTests {
+    @Test func `PostgreSQL is offered a key for P-256`() throws {
+        let configuration = try PostgresConfiguration(url: "postgres://app@db1/shop?sslmode=require")
+        #expect(configuration.tls?.prefersP256 == true)
+    }
+}
