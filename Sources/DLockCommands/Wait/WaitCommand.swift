@@ -48,7 +48,12 @@ struct WaitCommand: AsyncParsableCommand {
                 let isLast = deadline.map { $0 <= line.clock.now } ?? false
                 // A timeout must not rest on a cached status.
                 if isLast { follower.forget() }
-                let status = try await service.outages.retrying(name, limit) { _ in try await currentStatus(name) }
+                let status: LockStatus
+                do {
+                    status = try await service.outages.retrying(name, limit) { _ in try await currentStatus(name) }
+                } catch {
+                    throw service.explainingShortWait(error, limit)
+                }
                 let contention = Contention(holders: status.holders.map(\.holder))
                 if status.holders.isEmpty, !status.isPool { return }
                 if waiting.noWait { throw LockError.busy(name, contention) }

@@ -74,7 +74,7 @@ extension LockGroup {
             // Callers that do not wait take one lock after the other. If each first took all it could get, all could
             // fail although the locks are free. In the common order, the caller that gets the last contended lock gets
             // the others, too.
-            if locks.count > 1, limits.contains(where: { $0 != .none }) { leases = try await takeFree(limits) }
+            if locks.count > 1, limits.contains(where: { $0 != .none }) { leases = try await takeFreeInTime(limits) }
             for (lock, limit) in zip(locks, limits).dropFirst(leases.count) {
                 if !leases.isEmpty, limit != .none { await beforeWaiting?(LeaseGroup(leases: leases)) }
                 leases.append(try await wait(for: lock, limit, holding: leases, onQueued: onQueued))
@@ -85,6 +85,17 @@ extension LockGroup {
             await LeaseGroup(leases: leases).release()
             throw error
         }
+    }
+
+    /// A try has the request timeout, which can be longer than the caller's wait.
+    private func takeFreeInTime(_ limits: [WaitLimit]) async throws -> [Lease] {
+        let first = locks.firstIndex { $0.service.isRemote } ?? 0
+        let service = locks[first].service
+        let free = try await service.keepingDeadline(of: limits[first]) {
+            LeaseGroup(leases: try await takeFree(limits))
+        }
+        guard let free else { throw service.explainingShortWait(service.unansweredWait, limits[first]) }
+        return free.leases
     }
 
     /// Tries all locks at the same time, which takes one exchange with a server, and keeps those before the first busy

@@ -47,7 +47,7 @@ extension LockService {
             return lease
         } catch {
             acquireEnded(AcquireOutcome(error), since: start, span, error: error)
-            throw error
+            throw explainingShortWait(error, waitLimit)
         }
     }
 

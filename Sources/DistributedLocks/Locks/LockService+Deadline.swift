@@ -1,6 +1,18 @@
 extension LockService {
+    /// How stores word a reply that is only late.
+    private static let lateAnswers = ["no answer in time", "no connection in time", "has succeeded in time"]
+
     /// The error of a wait that has ended before the store has shown whether the lock is free.
     var unansweredWait: LockError { .unreachable(store: store.label, reason: "no answer in time") }
+
+    /// Adds advice to the error of a caller's wait that has expired before the store has answered.
+    package func explainingShortWait(_ error: any Error, _ limit: WaitLimit) -> any Error {
+        guard let deadline = limit.deadline, deadline <= clock.now else { return error }
+        guard case LockError.unreachable(let store, let reason) = error else { return error }
+        guard Self.lateAnswers.contains(where: { reason.contains($0) }) else { return error }
+        let advice = "if the server is healthy, the wait (--wait, timeout:) was too short for this connection"
+        return LockError.unreachable(store: store, reason: "\(reason); \(advice)")
+    }
 
     /// Gives one deadline to an acquire that consists of several requests, each with a timeout of its own.
     ///

@@ -35,7 +35,7 @@ extension PoolLocks {
             return leases
         } catch {
             service.acquireEnded(AcquireOutcome(error), since: start, span, error: error)
-            throw error
+            throw service.explainingShortWait(error, limit)
         }
     }
 

@@ -48,54 +48,20 @@ package struct SequencedRequest: Sendable {
         beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
     ) async throws -> LeaseGroup {
         let start = service.clock.now
-        // The number is read once more after a conflict, which can outlast the wait.
-        let conflict = Latch<LockError>()
-        let leases = try await service.keepingDeadline(of: service.waitLimit(timeout: timeout)) {
-            try await takeTurns(timeout: timeout, since: start) { rest in
-                do {
-                    return try await group.acquireForLater(
-                        timeout: rest,
-                        onQueued: onQueued,
-                        beforeWaiting: beforeWaiting
-                    )
-                } catch let error as LockError where error.isConflict {
-                    let whole = aboutWholeWait(error, timeout: timeout, rest: rest, since: start)
-                    conflict.open(whole)
-                    throw whole
-                }
-            }
-        }
-        guard let leases else { throw conflict.current ?? service.unansweredWait }
-        return leases
-    }
-
-    private func aboutWholeWait(
-        _ conflict: LockError,
-        timeout: Duration?,
-        rest: Duration?,
-        since start: LeaseClock.Instant
-    ) -> LockError {
-        let waited = start.duration(to: service.clock.now)
-        switch conflict {
-        case .timedOut(let name, _, let contention):
-            return .timedOut(name, after: waited, contention)
-        case .busy(let name, let contention) where timeout ?? .zero > .zero && rest ?? .zero <= .zero:
-            // Its time ran out while it stepped aside.
-            return .timedOut(name, after: waited, contention)
-        default:
-            return conflict
-        }
-    }
-
-    /// Acquires the locks until it no longer has to step aside. `acquire` gets the rest of the timeout.
-    private func takeTurns(
-        timeout: Duration?,
-        since start: LeaseClock.Instant,
-        _ acquire: @escaping @Sendable (Duration?) async throws -> LeaseGroup
-    ) async throws -> LeaseGroup {
+        let limit = service.waitLimit(timeout: timeout)
         var (rest, passed) = (timeout, [Waiter]())
         while true {
-            let leases = try await wait { [rest] in try await acquire(rest) }
+            let leases: LeaseGroup
+            do {
+                leases = try await wait(within: limit) { [rest] in
+                    try await group.acquireForLater(timeout: rest, onQueued: onQueued, beforeWaiting: beforeWaiting)
+                }
+            } catch LockError.timedOut(let name, _, let contention) {
+                throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
+            } catch LockError.busy(let name, let contention) where timeout ?? .zero > .zero && rest ?? .zero <= .zero {
+                // Its time ran out while it stepped aside.
+                throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
+            }
             do {
                 let mayWait = rest.map { $0 > .zero } ?? true
                 let higher = try await leases.whileHeld { [passed] in
@@ -115,6 +81,25 @@ package struct SequencedRequest: Sendable {
     }
 
     private var canBeSuperseded: Bool { policy == .inOrder || policy == .newestOnly }
+
+    /// The number is read once more after a conflict, which must not prolong the wait.
+    private func wait(within limit: WaitLimit, for acquire: @escaping @Sendable () async throws -> LeaseGroup)
+        async throws -> LeaseGroup
+    {
+        let failure = Latch<any Error>()
+        let leases = try await service.keepingDeadline(of: limit) {
+            try await wait {
+                do {
+                    return try await acquire()
+                } catch let error as LockError {
+                    failure.open(error)
+                    throw error
+                }
+            }
+        }
+        guard let leases else { throw failure.current ?? service.explainingShortWait(service.unansweredWait, limit) }
+        return leases
+    }
 
     private func wait(for acquire: @escaping @Sendable () async throws -> LeaseGroup) async throws -> LeaseGroup {
         guard canBeSuperseded else { return try await acquire() }

@@ -34,12 +34,11 @@ extension KubernetesStore: QueueStore {
         let mayWait = record.mayWait
         let purpose: ChangePurpose = mayWait ? .waiting(record.owner, until: record.effort.end) : .trying(record.owner)
         let start = clock.now
-        let blocked = Latch<Void>()
         let change = writer.submit(record.name, purpose) { [label] annotation, write, _ in
             // Each write promotes one waiter. Only after the last one is it known whether the name is busy.
             let isEarly = !mayWait && annotation.record.canPromote
             let answer = isEarly ? nil : try annotation.ask(claimant, mayWait: mayWait, write, store: label)
-            if case .queued? = answer { blocked.open(()) }
+            if case .queued? = answer { record.markBlocked() }
             return (answer, annotation.blocker)
         }
         let outcome = await change.outcome(interruptedBy: record.interruption)
@@ -51,9 +50,7 @@ extension KubernetesStore: QueueStore {
             {
                 return .busy(Contention(holders: blocker.holders, ahead: ahead))
             }
-            // Untranslated, the failure would become `timedOut`, and report a lock as held that may be free.
-            let hasMetOthers = record.wasQueued || blocked.current != nil || showsOthers(than: record, since: start)
-            guard hasMetOthers else { throw translate(RequestFailure.overdue, record.name) }
+            if showsOthers(than: record, since: start) { record.markBlocked() }
         }
         let ((answer, blocker), sent) = try outcome.get()
         switch answer {

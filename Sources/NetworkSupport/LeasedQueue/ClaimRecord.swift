@@ -64,6 +64,7 @@ package final class ClaimRecord: Sendable {
         /// Kept until the acquire takes it. The wait may have ended by then.
         var admission: Admission?
         var wasQueued = false
+        var hasSeenOthers = false
         /// The end of a deferred release.
         var keptUntil: LeaseClock.Instant?
         /// Gets the answer to a release that has no task.
@@ -121,6 +122,11 @@ package final class ClaimRecord: Sendable {
 
     /// Whether any answer has.
     package var wasQueued: Bool { state.withLock { $0.wasQueued } }
+
+    /// The store has shown another claim in the way, although this one is not queued yet.
+    package func markBlocked() { state.withLock { $0.hasSeenOthers = true } }
+
+    var wasBlocked: Bool { state.withLock { $0.wasQueued || $0.hasSeenOthers } }
 }
 
 extension ClaimRecord {

@@ -83,7 +83,7 @@ extension QueueClient {
         try await clock.sleep(for: pause)
     }
 
-    /// See ``AcquireEffort/timeout(of:_:at:lastAnswer:requests:)``.
+    /// See ``AcquireEffort/timeout(of:_:wasBlocked:at:lastAnswer:requests:)``.
     func timeout(
         after error: any Error,
         _ record: ClaimRecord,
@@ -94,6 +94,7 @@ extension QueueClient {
         return record.effort.timeout(
             of: record.name,
             contention,
+            wasBlocked: record.wasBlocked,
             at: clock.now,
             lastAnswer: store.lastAnswer(for: record),
             requests: state.withLock { $0.records.count - $0.records.holderCount }

@@ -64,17 +64,21 @@ package struct AcquireEffort: Sendable {
     /// - Parameters:
     ///   - name: The lock.
     ///   - contention: What was last known to be in the way.
+    ///   - wasBlocked: Whether the store has shown another claim in the way.
     ///   - now: The present.
     ///   - lastAnswer: When the present connection has last delivered an answer.
     ///   - requests: How many claims the client is acquiring or releasing.
-    /// - Returns: `timedOut`; `nil` if the wait has not expired, or the server is silent.
+    /// - Returns: `timedOut`; `nil` if the wait has not expired, the server is silent, or the request has waited for
+    ///   nothing but the network.
     package func timeout(
         of name: LockName,
         _ contention: Contention,
+        wasBlocked: Bool,
         at now: LeaseClock.Instant,
         lastAnswer: LeaseClock.Instant?,
         requests: Int
     ) -> LockError? {
+        guard wasBlocked || requests > 1 else { return nil }
         guard let limit = waitLimit.deadline, limit <= now, let lastAnswer,
             lastAnswer >= (requests < Self.burst ? limit : start)
         else { return nil }

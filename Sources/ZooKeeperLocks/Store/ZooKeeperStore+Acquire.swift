@@ -272,15 +272,13 @@ extension ZooKeeperStore {
 
     /// The error of an acquire whose request was not answered in time.
     private func overdue(_ attempt: AcquireAttempt) -> any Error {
-        let requests = claims.unsettledCount
-        // `timedOut` would report a lock as held that may be free. But a burst of the client's own is no outage.
-        guard attempt.wasBlocked || requests >= AcquireEffort.burst else { return translate(RequestFailure.overdue) }
-        return attempt.effort.timeout(
+        attempt.effort.timeout(
             of: attempt.request.claim.name,
             Contention(),
+            wasBlocked: attempt.wasBlocked,
             at: clock.now,
             lastAnswer: client.lastAnswer,
-            requests: requests
+            requests: claims.unsettledCount
         ) ?? translate(RequestFailure.overdue)
     }
 

@@ -186,12 +186,22 @@ import Testing
         #expect(await error(of: request, after: .zero) == far.unansweredWait)
     }
 
-    @Test(arguments: [false, true]) func `A sequence's wait ends in time without its note`(isHeld: Bool) async throws {
-        let held = try await near.lock(all: [isHeld ? "nightly" : "other"]).acquire()
+    @Test func `A sequence's wait ends in time without its note`() async throws {
+        let held = try await near.lock(all: ["nightly"]).acquire()
         try clients[1].line.keepInjecting(.stalledRequest, into: [.note])
         let group = try far.lock(all: ["nightly"])
         let request = start { try await group.acquire(sequence: 1, of: "nightly", timeout: .seconds(2)) }
-        #expect(await error(of: request, after: .milliseconds(3_250))?.isConflict == isHeld)
+        #expect(await error(of: request, after: .milliseconds(3_250))?.isConflict == true)
+        try await end(releasing: held)
+    }
+
+    @Test func `A group's wait ends in time if its tries get no answer`() async throws {
+        let held = try await near.lock(all: ["other"]).acquire()
+        try clients[1].line.keepInjecting(.stalledRequest, into: [.acquire])
+        let group = try far.lock(all: ["first", "second"])
+        let request = start { try await group.acquire(timeout: .seconds(2)) }
+        let failure = await error(of: request, after: .milliseconds(3_250))
+        #expect(failure?.description.hasSuffix("was too short for this connection") == true)
         try await end(releasing: held)
     }
 }

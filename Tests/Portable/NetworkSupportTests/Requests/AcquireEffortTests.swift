@@ -22,10 +22,27 @@ import Testing
         let error = effort.timeout(
             of: try LockName("a"),
             Contention(),
+            wasBlocked: true,
             at: at(now),
             lastAnswer: answer.map(at),
             requests: requests
         )
         #expect((error != nil) == isTimeout)
+    }
+
+    @Test(arguments: [1, 2])
+    func `A request that has met no claim times out only among others of its client`(requests: Int) throws {
+        let end = LeaseClock.Instant(offset: .seconds(20))
+        let effort = AcquireEffort(.until(end), now: .init(offset: .zero), requestTimeout: .seconds(5))
+        let name = try LockName("a")
+        let error = effort.timeout(
+            of: name,
+            Contention(),
+            wasBlocked: false,
+            at: end,
+            lastAnswer: end,
+            requests: requests
+        )
+        #expect((error != nil) == (requests > 1))
     }
 }
