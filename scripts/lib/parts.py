@@ -66,6 +66,7 @@ PARTS = [
     Part("faults", integration("AllStoresTests/Faults"), width=6),
     Part("command", integration("DLockProcessTests")),
     Part("lock-kinds", integration("AllStoresTests/LockKinds"), width=2),
+    Part("distance", integration("AllStoresTests/Distance"), width=3),
     Part("zookeeper-ensembles", integration("ZooKeeperServerTests/Ensemble"), width=4),
     Part("zookeeper", integration("ZooKeeperServerTests"), width=5),
     Part("redis", integration("RedisServerTests"), width=4),

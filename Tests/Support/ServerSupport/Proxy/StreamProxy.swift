@@ -25,6 +25,7 @@ package final class StreamProxy: Sendable {
 
     /// The port to connect to.
     package let port: Int
+    private let roundTrip: Duration
     private let change: @Sendable ([UInt8]) -> [UInt8]
     private let state = Mutex(State())
 
@@ -33,14 +34,17 @@ package final class StreamProxy: Sendable {
     /// - Parameters:
     ///   - target: The port to which connections are passed on.
     ///   - host: The address at which it listens.
+    ///   - roundTrip: The round-trip time that it adds. Bytes that are sent together arrive together.
     ///   - change: Gets the first bytes from who connects, and says what is passed on instead.
     /// - Throws: If there is no port.
     package init(
         to target: Int,
         at host: String = "127.0.0.1",
+        roundTrip: Duration = .zero,
         change: @escaping @Sendable ([UInt8]) -> [UInt8] = { $0 }
     ) throws {
         port = try Descriptors.freePort()
+        self.roundTrip = roundTrip
         self.change = change
         let listener = try Descriptors.listen(port, at: host)
         state.withLock { $0.listener = listener }
@@ -102,14 +106,20 @@ package final class StreamProxy: Sendable {
 
     private func pump(_ direction: Direction, from source: Int32, to target: Int32) {
         var isFirst = direction == .forth
+        let line = roundTrip > .zero ? DelayLine(to: target, roundTrip: roundTrip) : nil
         while true {
             var bytes = Descriptors.receive(from: source)
             while isStalled(direction) { usleep(500) }
             guard !bytes.isEmpty else { break }
             if isFirst { bytes = change(bytes) }
             isFirst = false
-            guard Descriptors.send(bytes, to: target) else { break }
+            if let line {
+                line.send(bytes)
+            } else if !Descriptors.send(bytes, to: target) {
+                break
+            }
         }
+        line?.drain()
         shutdown(source, Int32(SHUT_RD))
         shutdown(target, Int32(SHUT_WR))
     }

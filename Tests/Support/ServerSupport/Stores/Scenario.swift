@@ -9,6 +9,7 @@ enum Scenario: String, CaseIterable, Sendable {
     case restartedServer = "a restart, with and without data"
     case allKinds = "outages and slow replies with every kind of lock"
     case returningWaiter = "an expired waiter of every kind returns"
+    case distantServer = "a distant server"
     case pausedClient = "a paused or killed client"
     case starvedClient = "a starved client"
     case missingServer = "no server, or another kind"

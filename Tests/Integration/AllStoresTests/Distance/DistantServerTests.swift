@@ -1,0 +1,114 @@
+import DistributedLocks
+import Testing
+
+@testable import ServerSupport
+@testable import TestSupport
+
+/// A healthy server in another region, and clients with default settings.
+@Suite(.timeLimit(.minutes(30))) struct DistantServerTests {
+    private static let roundTrip = Duration.milliseconds(150)
+
+    /// Gives the body distant clients, which are not connected yet, and a near one.
+    private func withClients(
+        _ count: Int,
+        of store: TestedStore,
+        _ body: (_ distant: [LockService], _ near: LockService) async throws -> Void
+    ) async throws {
+        try await store.withServer(.direct) { server in
+            let proxy = try StreamProxy(to: server.port, roundTrip: Self.roundTrip)
+            defer { proxy.end() }
+            let options = ClientOptions(hosts: "127.0.0.1:\(proxy.port)")
+            let distant = try (0..<count).map { _ in LockService(try server.open(options)) }
+            try await closing(all: distant) { _ in
+                try await server.withService(.patient) { try await body(distant, $0) }
+            }
+        }
+    }
+
+    @Test(arguments: Scenario.distantServer.stores)
+    func `Every kind of lock is held and handed over`(_ store: TestedStore) async throws {
+        try await withClients(2, of: store) { distant, near in
+            for kind in LockKind.allCases where kind != .detached || near.capabilities.detachesLeases {
+                let line = KindLine(kind)
+                let holder = line.addHolder(distant[0])
+                try await waitUntil("a holder of \(kind)") { holder.lease != nil }
+                line.addWaiter(distant[1])
+                try await retryUntil("a waiter of \(kind)") {
+                    try await near.status(of: kind.queueName).waiters.count == 1
+                }
+                #expect(line.served == [], "\(kind)")
+                #expect(holder.lease?.loss == nil, "\(kind)")
+
+                holder.release()
+                try await waitUntil("the hand-over of \(kind)") { line.isDone }
+                #expect(line.served == [1], "\(kind)")
+                #expect(line.errors == [], "\(kind)")
+            }
+        }
+    }
+
+    @Test(arguments: Scenario.distantServer.stores)
+    func `Many names are acquired, read and listed at once`(_ store: TestedStore) async throws {
+        try await withClients(1, of: store) { distant, _ in
+            let service = distant[0]
+            let names = (0..<sized(64, soak: 300)).map { "name-\($0)" }
+            let leases = try await concurrently(names) { try await service.lock($0).acquire() }
+            let holders = try await concurrently(names) { try await service.status(of: $0).holders.count }
+            #expect(holders == names.map { _ in 1 })
+            #expect(try await service.list().map { "\($0.name)" }.sorted() == names.sorted())
+            #expect(leases.compactMap(\.loss) == [])
+        }
+    }
+
+    @Test(arguments: Scenario.distantServer.stores)
+    func `Jobs that start together are all recorded`(_ store: TestedStore) async throws {
+        let count = sized(12, soak: 30)
+        try await withClients(count, of: store) { distant, near in
+            var jobs: [(service: LockService, lease: Lease)] = []
+            _ = try await concurrently(distant) { try await $0.waitForConnection() }
+            for service in distant {
+                jobs.append((service, try await service.readWriteLock("jobs").read.acquire()))
+            }
+            _ = try await concurrently(jobs) { job in
+                try await job.service.record(job.lease) {}
+                await job.lease.release()
+            }
+            let outcomes = try await near.history(of: "jobs").map(\.outcome)
+            #expect(outcomes == jobs.map { _ in .ended(code: 0) })
+        }
+    }
+
+    /// No reply can arrive before the wait ends. The timeouts outlast the test, so only the deadline can end it.
+    @Test(arguments: Scenario.distantServer.stores, [false, true])
+    func `A wait that ends before the answer says that it was too short`(
+        _ store: TestedStore,
+        isConnected: Bool
+    ) async throws {
+        let client = ClientOptions(lease: .seconds(40), requestTimeout: .seconds(3_600))
+        let wait = Duration.milliseconds(100)
+        let requests: [@Sendable (LockService) async throws -> Void] = [
+            { try await $0.withLock("one", timeout: wait) {} },
+            { try await $0.lock(all: ["first", "second"]).withLock(timeout: wait) { _ in } },
+            { try await $0.pool("pool", of: 0..<2).withResource(timeout: wait) { _, _ in } },
+            { try await $0.lock("sequence").withLock(sequence: 1, timeout: wait) { _ in } },
+        ]
+        for request in requests {
+            try await store.withScene(client: client, isConnected: isConnected) { scene in
+                scene.network.stall(.replies)
+                await expectError("unreachable", saying: "--wait", "too short") { try await request(scene.service) }
+                scene.network.flow()
+                try await scene.waitUntilRemaining(0)
+            }
+        }
+    }
+
+    private func concurrently<Input: Sendable, Output: Sendable>(
+        _ inputs: [Input],
+        _ work: @escaping @Sendable (Input) async throws -> Output
+    ) async throws -> [Output] {
+        try await withThrowingTaskGroup { group in
+            for input in inputs { group.addTask { try await work(input) } }
+            return try await group.reduce(into: []) { $0.append($1) }
+        }
+    }
+}
