@@ -106,10 +106,9 @@ final class APIClient: Sendable {
         _ body: (HTTPConnection) async throws -> Value
     ) async throws(APIFailure) -> Value {
         let start = clock.now
-        let end = min(deadline, limit ?? deadline)
         var wasOpen = false
         do {
-            return try await pool.withConnection(tls: credentials.tls, priority, until: end) { connection in
+            return try await pool.withConnection(tls: credentials.tls, priority, until: limit) { connection in
                 state.withLock { $0.connected() }
                 wasOpen = true
                 return try await body(connection)

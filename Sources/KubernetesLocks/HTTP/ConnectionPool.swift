@@ -42,14 +42,14 @@ final class ConnectionPool: Sendable {
 
     var isClosed: Bool { state.withLock { $0.isClosed } }
 
-    /// `deadline` limits the wait for the connection.
+    /// The wait for a turn and connecting each have the request timeout, but end at `limit`.
     func withConnection<Value>(
         tls: ServerTLS?,
         _ priority: Priority,
-        until deadline: LeaseClock.Instant,
+        until limit: LeaseClock.Instant?,
         _ body: (HTTPConnection) async throws -> Value
     ) async throws -> Value {
-        if priority != .watch { try await waitForTurn(priority, until: deadline) }
+        if priority != .watch { try await waitForTurn(priority, until: deadline(atMost: limit)) }
         defer { if priority != .watch { passTurn() } }
         let now = platform.clock.now
         closeIdle { !$0.isOpen || $0.tls != tls || $1.duration(to: now) > Self.idleTimeout }
@@ -61,7 +61,7 @@ final class ConnectionPool: Sendable {
             }
         }
         do {
-            if let dialer { try await connection.open(cluster.address, by: dialer, until: deadline) }
+            if let dialer { try await connection.open(cluster.address, by: dialer, until: deadline(atMost: limit)) }
             return try await body(connection)
         } catch let failure as ConnectionFailure {
             // The others probably lead to the same server.
@@ -77,6 +77,11 @@ final class ConnectionPool: Sendable {
         }
         for connection in busy { connection.close() }
         closeIdle { _, _ in true }
+    }
+
+    private func deadline(atMost limit: LeaseClock.Instant?) -> LeaseClock.Instant {
+        let usual = platform.clock.now.advanced(by: cluster.configuration.requestTimeout)
+        return min(usual, limit ?? usual)
     }
 
     /// A new connection comes with its dialer.
