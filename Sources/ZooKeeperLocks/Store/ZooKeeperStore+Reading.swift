@@ -5,8 +5,8 @@ import Synchronization
 extension ZooKeeperStore {
     /// How many nodes are asked about in one go.
     private static let portion = 256
-    /// How many nodes of claims one request reads: some 300 KB.
-    private static let claimsPerRequest = 1_024
+    /// How many nodes of claims one request reads: some 300 KB, or less if frames are limited.
+    private var claimsPerRequest: Int { min(1_024, max(1, configuration.limits.frameLength / 2_048)) }
     /// So many are read one by one, since a server before 3.6 ends the connection at a request for several.
     private static let fewNodes = 4
 
@@ -119,7 +119,7 @@ extension ZooKeeperStore {
         // The nodes of one claim were made in one transaction.
         var places = [[Int64: Int]](repeating: [:], count: groups.count)
         let nodes = groups.enumerated().flatMap { group, paths in paths.map { (group: group, path: $0) } }
-        for batch in nodes.batches(of: Self.claimsPerRequest) {
+        for batch in nodes.batches(of: claimsPerRequest) {
             let results = try await data(of: batch.map(\.path))
             for ((group, path), result) in zip(batch, results) {
                 guard let (data, stat) = try await content(of: path, result) else { continue }
