@@ -38,8 +38,11 @@ struct SideNote: Sendable {
     /// Replaces the note, unless `change` returns `nil`. Retries during an outage, so `change` may see its own result.
     func update(_ change: (LockNote) async throws -> [UInt8]?) async throws {
         let limit = service.outages.requestLimit
+        // An attempt in a moving queue can outlast the limit.
+        var isFirst = true
         while try await !service.outages.retrying(name, limit, { _ in try await attempt(change) }) {
-            guard let deadline = limit.deadline, deadline <= service.clock.now else { continue }
+            defer { isFirst = false }
+            guard !isFirst, let deadline = limit.deadline, deadline <= service.clock.now else { continue }
             throw LockError.storeFailed(store: store.label, reason: "other clients keep \"\(name)\" locked; retry")
         }
     }

@@ -23,6 +23,8 @@ struct WriterWatch: Sendable {
                 writer = current
             } else if misses < allowedMisses {
                 misses += 1
+                // It will move in any case, so a record must not give up before that.
+                if current != nil, service.capabilities.forcesRelease { service.noteQueueMoved() }
                 continue
             } else {
                 guard let current, service.capabilities.forcesRelease else { return }

@@ -4,8 +4,12 @@ import Synchronization
 final class PoolEvidence: Sendable {
     private let contention = Mutex<Contention?>(nil)
     private let failure = Latch<LockError>()
+    private let lateAnswer = Latch<Void>()
 
     func wasQueued(_ behind: Contention) { contention.withLock { $0 = behind } }
+
+    /// The store has answered after the deadline, so it is only slow.
+    func wasAnsweredLate() { lateAnswer.open(()) }
 
     /// Call it before the clean-up, which can outlast the wait.
     func failed(with error: any Error) {
@@ -24,8 +28,13 @@ final class PoolEvidence: Sendable {
 
     /// The error of an overdue wait; `nil` if the store has not answered.
     func error(of pool: LockName, after waited: Duration) -> LockError? {
-        guard let error = failure.current, !isUnanswered(error) else { return nil }
+        let known = contention.withLock { $0 }
+        guard let error = failure.current else {
+            guard let known, lateAnswer.current != nil else { return nil }
+            return .timedOut(pool, after: waited, known)
+        }
+        guard !isUnanswered(error) else { return nil }
         guard error.isConflict else { return error }
-        return .timedOut(pool, after: waited, contention.withLock { $0 } ?? Contention())
+        return .timedOut(pool, after: waited, known ?? Contention())
     }
 }

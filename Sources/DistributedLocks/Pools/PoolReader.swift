@@ -58,6 +58,7 @@ struct PoolReader {
         }
         let needsQueue = isFirst || isLast || !hasReadQueue || isQueueVacant
         if needsQueue { try await readQueue(isFirst: isFirst) }
+        if isLast { request.evidence.wasAnsweredLate() }
         try await readEntries(&search)
         if isLast { return }
         offers = try await readOffers()

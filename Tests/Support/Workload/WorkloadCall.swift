@@ -131,6 +131,9 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
         // A very short wait can end before the first connection is made.
         case LockError.unreachable where timeout.map { .zero < $0 && $0 <= min(time, .milliseconds(200)) } ?? false:
             return ("failed", true)
+        // Any wait can, if the machine stalls.
+        case LockError.unreachable(_, let reason) where reason.hasSuffix("was too short for this connection"):
+            return ("failed", timeout.map { .zero < $0 && $0 <= time } ?? false)
         case LockError.unreachable, LockError.storeFailed, LockError.denied: return ("failed", !isHealthy)
         default: return ("failed", false)
         }

@@ -15,7 +15,9 @@ import Testing
     @Test func `A pool names the restart grace, and no waiter`() async throws {
         try await TestRedisServer.with { server in
             let store = try RedisStore(server.url + TestRedisServer.longTimeouts + "&restart-grace=1h")
-            try await closing(LockService(store)) { service in
+            var configuration = LockConfiguration()
+            configuration.cleanupTimeout = .seconds(60)
+            try await closing(LockService(store, configuration: configuration)) { service in
                 let pool = try PoolLocks(service, LockName("gpu"), resources: ["0", "1"], options: LockOptions())
                 let refusal = await #expect(throws: LockError.self) { try await pool.acquire(.none) }
                 guard case .busy(_, let busy)? = refusal else { throw TestFailure("\(refusal as Any)") }

@@ -165,7 +165,17 @@ import Testing
         let request = start { try await pool(1, on: far).acquire(far.waitLimit(timeout: .seconds(2))) }
         await scene.clock.advance(by: .seconds(1))
         try inject(.stalledRequest)
-        #expect(await error(of: request, after: .milliseconds(2_250)) == far.unansweredWait)
+        let failure = await error(of: request, after: .milliseconds(2_250))
+        #expect(failure?.description.hasSuffix("was too short for this connection") == true)
+        try await end(releasing: held)
+    }
+
+    @Test func `A held pool times out in time, although its last reads are slow`() async throws {
+        let held = try await pool(1, on: near).acquire(.none)
+        let request = start { try await pool(1, on: far).acquire(far.waitLimit(timeout: .seconds(2))) }
+        await scene.clock.advance(by: .milliseconds(1_999))
+        try inject(.delayedRequest(.seconds(1)))
+        #expect(await error(of: request, after: .milliseconds(1_251))?.isConflict == true)
         try await end(releasing: held)
     }
 
