@@ -71,6 +71,15 @@ class Cluster:
         request = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=api -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert"
         subprocess.run(request.split(), cwd=self.folder, check=True, capture_output=True)
 
+    def url_through(self, port: int) -> str:
+        """The URL for a client that reaches the server through another loopback port."""
+        config = json.loads((self.folder / "config").read_text())
+        config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{port}"
+        file = self.folder / f"config-{port}"
+        if not file.exists():
+            file.write_text(json.dumps(config))
+        return f"kubernetes://default?kubeconfig={file}"
+
     def start(self, program: str, *options: str) -> Process:
         """Starts a program of .build-tools beside the kubeconfig `config`. No variable can point it to another cluster."""
         return Process(self.stack, ["env", "-i", str(TOOLS / program), *options], self.folder)

@@ -4,6 +4,7 @@
 import subprocess
 from contextlib import ExitStack
 
+from .certificates import Certificates
 from .processes import Process, free_port, temporary_folder, wait_until
 
 DOWN_AFTER_MS = 1000
@@ -33,6 +34,14 @@ class Server:
 
     def takes_writes(self, key: str) -> bool:
         return self.ask("SET", f"{{{key}}}:probe", "1", "PX", "1000") == "OK"
+
+
+def start_with_tls(stack: ExitStack, certificates: Certificates) -> int:
+    """Returns the port on which a new server speaks TLS."""
+    port = free_port()
+    files = [f"tls-cert-file {certificates.certificate}", f"tls-key-file {certificates.key}"]
+    Server(stack, f"tls-port {port}", "tls-auth-clients no", *files)
+    return port
 
 
 class Topology:
