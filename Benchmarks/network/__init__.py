@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a lock costs over a network, which a delaying proxy stands in for."""
