@@ -89,13 +89,13 @@ public struct DLock: AsyncParsableCommand {
 
     /// Runs a command line.
     @concurrent private static func run(_ arguments: some Collection<ByteString> & Sendable) async throws {
-        if let verb = arguments.first.flatMap({ OptionReader.Verb(rawValue: $0.text) }) {
+        if let verb = arguments.first.flatMap({ Invocation.Verb(rawValue: $0.text) }) {
             do {
-                let request = try OptionReader.read(arguments.dropFirst(), verb)
+                let invocation = try Invocation.read(arguments.dropFirst(), verb)
                 dlock_process_share_heap()
-                let runner = try CommandRunner(request, signals: .started())
+                let runner = try CommandRunner(invocation, signals: .started())
                 (verb == .run ? await runner.run() : await runner.lead()).endThisProcess()
-            } catch let option as OptionReader.ParserOption {
+            } catch let option as ParserOption {
                 return try await run([verb.rawValue, option.text])
             } catch let error as ValidationError {
                 throw UsageError(message: error.message, command: verb == .run ? RunCommand.self : LeadCommand.self)

@@ -45,7 +45,7 @@ extension CommandRunner {
 
     private func goesOn(after cause: Cause) -> Bool {
         guard !signals.hasBeenAskedToEnd else { return false }
-        return switch (cause, request.restart) {
+        return switch (cause, invocation.restart) {
         case (.interrupted, _), (_, .never): false
         case (.loss, .onLoss), (.loss, .always), (.command, .always): true
         case (.command, .onLoss): false

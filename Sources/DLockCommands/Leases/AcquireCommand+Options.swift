@@ -3,6 +3,29 @@ import DistributedLocks
 
 /// The options of `dlock acquire`, by their headings in the help.
 extension AcquireCommand {
+    var request: Request {
+        get throws {
+            try Request(
+                store: store.store,
+                name: lock.lockName,
+                also: kind.also.map(NameArgument.lockName),
+                pool: poolOptions.arguments,
+                sequence: sequenceOptions.arguments,
+                rerun: sequenceOptions.rerun,
+                shared: kind.shared,
+                exclusive: kind.exclusive,
+                permits: kind.permits,
+                goesNext: kind.next,
+                wait: waiting.wait,
+                noWait: waiting.noWait,
+                conflictExitCode: waiting.conflictExitCode,
+                ttl: term.ttl,
+                label: reporting.label,
+                quiet: waiting.quiet
+            )
+        }
+    }
+
     struct Term: ParsableArguments {
         @Option(
             help: ArgumentHelp("The lock expires after this long, unless it is renewed.", valueName: "duration"),
@@ -12,14 +35,12 @@ extension AcquireCommand {
     }
 
     struct Kind: ParsableArguments {
-        @Flag(help: ArgumentHelp(RunOption.shared.help))
-        var shared = false
-        @Option(help: ArgumentHelp(RunOption.permits.help, valueName: "number"))
+        @Flag(.exclusive) var exclusive = false
+        @Flag(.shared) var shared = false
+        @Option(help: ArgumentHelp(RequestOption.permits.help, valueName: "number"))
         var permits: Int?
         @Flag(.next) var next = false
         @Option(.also) var also: [String] = []
-
-        var isExclusive: Bool { !shared && permits == nil }
     }
 
     struct Pool: ParsableArguments {
@@ -32,11 +53,11 @@ extension AcquireCommand {
         )
         var oneOf: [[String]] = []
         @Option(
-            help: ArgumentHelp(RunOption.count.help, valueName: "number"),
-            transform: { try RunOption.number($0) as Int }
+            help: ArgumentHelp(RequestOption.count.help, valueName: "number"),
+            transform: { try RequestOption.number($0) as Int }
         )
         var count: Int?
-        @Option(help: ArgumentHelp(RunOption.pick.help, valueName: "rule"), transform: PoolArguments.readPick)
+        @Option(help: ArgumentHelp(RequestOption.pick.help, valueName: "rule"), transform: PoolArguments.readPick)
         var pick: ResourcePick?
 
         var arguments: PoolArguments { PoolArguments(resources: oneOf.flatMap(\.self), count: count, pick: pick) }
@@ -44,7 +65,7 @@ extension AcquireCommand {
 
     struct Sequences: ParsableArguments {
         @Option(
-            help: ArgumentHelp(RunOption.sequence.help, valueName: "number"),
+            help: ArgumentHelp(RequestOption.sequence.help, valueName: "number"),
             transform: SequenceArguments.readNumber
         )
         var sequence: UInt64?

@@ -30,37 +30,22 @@ struct AcquireCommand: AsyncParsableCommand {
     @OptionGroup var lock: NameArgument
 
     private var ttl: Duration { term.ttl }
-    private var pool: PoolArguments { poolOptions.arguments }
-    private var order: SequenceArguments { sequenceOptions.arguments }
 
     func validate() throws {
-        guard !(kind.shared && kind.permits != nil) else {
-            throw ValidationError("--shared and --permits contradict each other")
-        }
-        try NameArgument.check([lock.name] + kind.also)
-        guard !pool.isGiven || kind.also.isEmpty && kind.isExclusive else {
-            throw ValidationError("--one-of cannot be combined with --also, --shared or --permits")
-        }
-        try pool.check(lock.lockName)
-        try order.check(isPlain: kind.isExclusive && !pool.isGiven, rerun: sequenceOptions.rerun, goesNext: kind.next)
-        guard !sequenceOptions.rerun || order.number != nil else { throw ValidationError("--rerun needs --sequence") }
+        try NameArgument.check(kind.also)
+        let request = try request
+        try request.validate()
+        if request.rerun, request.sequence.number == nil { throw ValidationError("--rerun needs --sequence") }
     }
 
     func run() async throws {
         let signals = try SignalSource.started()
-        if !waiting.quiet { NameArgument.warn(of: [lock.name] + kind.also) }
-        let choice = try store.choice
-        let outerHolds = SurroundingHolds(.inherited).locks(in: choice.store.url)
-        let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: pool.isGiven, quiet: waiting.quiet)
-        let opened = try store.openStore(choice, quiet: waiting.quiet) { configuration in
-            nesting.configure(&configuration)
-            // This process ends at once, and others would look for it in vain.
-            configuration.holder.processID = nil
-            configuration.holder.label = reporting.label
-        }
-        let service = opened.service
-        try service.checkDetaching()
-        let (leases, signal) = await signals.interrupting { try await acquire(in: opened, nesting) }
+        let request = try request
+        // This process ends at once, and others would look for it in vain.
+        let requester = try Requester(request, detaches: true) { $0.processID = nil }
+        try request.warn()
+        let service = requester.service
+        let (leases, signal) = await signals.interrupting { try await acquire(requester) }
         if let signal {
             // The locks may have been granted in the meantime.
             if let leases = try? leases.get() { await giveBack(leases, service) }
@@ -74,82 +59,32 @@ struct AcquireCommand: AsyncParsableCommand {
         } catch let error as SupersededError {
             if !waiting.quiet { error.report() }
             await service.close()
-            throw ExitCode(order.exitCode ?? DLockExit.conflict)
+            throw ExitCode(request.sequence.exitCode ?? DLockExit.conflict)
         }
         await service.close()
     }
 
     /// The leases, in the order of the command line.
-    private func acquire(in opened: OpenedStore, _ nesting: NestingWarnings) async throws -> [DetachedLease] {
-        let service = opened.service
-        let names = try ([lock.name] + kind.also).map(NameArgument.lockName)
-        try service.check(ttl: ttl)
-        // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
-        let options = LockOptions(ttl: min(ttl, LockConfiguration().ttl), goesNext: kind.next)
-        if !waiting.quiet { pool.warn(names: names) }
-        if kind.isExclusive, !waiting.noWait { await nesting.warn(ofWaitingFor: names, in: service) }
-        let heir = LockHeir()
-        defer { heir.dismiss() }
-        let appoint = appointing(heir, store: opened.storeForRelease)
-        if pool.isGiven { return try await reserve(names[0], options, service, appoint).detach(ttl: ttl) }
-        let group = try service.group(names, permits: kind.permits, isShared: kind.shared, options: options)
-        let held = try await wait(for: group, service, appoint)
-        let leases = try await held.detach(ttl: ttl)
-        return LeaseArgument.unique(names.compactMap { name in leases.first { $0.name == name } })
-    }
-
-    private typealias Appoint = @Sendable (LeaseGroup) async -> Void
-
-    private func appointing(_ heir: LockHeir, store: ByteString?) -> Appoint {
-        { [ttl] held in
-            if let lockReturn = LockReturn(held, store: store, retryingFor: ttl) {
-                heir.appoint(lockReturn)
-            }
-        }
-    }
-
-    private func reserve(_ name: LockName, _ options: LockOptions, _ service: LockService, _ appoint: @escaping Appoint)
-        async throws -> LeaseGroup
-    {
-        let (locks, line) = (try pool.locks(name, service, options: options), WaitingLine(isEnabled: !waiting.quiet))
-        return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { onQueued in
-            let limit = service.waitLimit(timeout: waiting.timeout)
-            return try await pool.acquire(
-                locks,
-                limit,
-                quiet: waiting.quiet,
-                onQueued: { onQueued(name, $0) },
-                beforeWaiting: appoint
-            )
-        }
+    private func acquire(_ requester: Requester) async throws -> [DetachedLease] {
+        defer { requester.heir.dismiss() }
+        let leases = try await wait(requester).detach(ttl: ttl)
+        if requester.request.pool.isGiven { return leases }
+        return LeaseArgument.unique(requester.request.names.compactMap { name in leases.first { $0.name == name } })
     }
 
     /// Queues again if an outage outlasts the ordinary lease of one lock while another is awaited.
-    private func wait(for group: LockGroup, _ service: LockService, _ appoint: @escaping Appoint) async throws
-        -> LeaseGroup
-    {
-        let start = service.clock.now
-        let sequenced = try order.request(group, lock.lockName, rerun: sequenceOptions.rerun)
-        var timeout = waiting.timeout
+    private func wait(_ requester: Requester) async throws -> LeaseGroup {
+        if requester.request.pool.isGiven { return try await requester.acquire() }
+        let start = requester.clock.now
+        var waited = Duration.zero
         while true {
             do {
-                let line = WaitingLine(isEnabled: !waiting.quiet)
-                return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { [timeout] onQueued in
-                    if let sequenced {
-                        try await sequenced.acquireForLater(
-                            timeout: timeout,
-                            onQueued: onQueued,
-                            beforeWaiting: appoint
-                        )
-                    } else {
-                        try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
-                    }
-                }
+                return try await requester.acquire(after: waited)
             } catch LockError.timedOut(let name, _, let contention) {
-                throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
-            } catch LockError.lost(let name, let reason) {
-                timeout = waiting.timeout.map { $0 - start.duration(to: service.clock.now) }
-                guard reason.isExpiry, timeout.map({ $0 > .zero }) ?? true else { throw LockError.lost(name, reason) }
+                throw LockError.timedOut(name, after: start.duration(to: requester.clock.now), contention)
+            } catch LockError.lost(let name, let reason) where reason.isExpiry {
+                waited = start.duration(to: requester.clock.now)
+                if let timeout = waiting.timeout, waited >= timeout { throw LockError.lost(name, reason) }
             }
         }
     }
@@ -158,7 +93,7 @@ struct AcquireCommand: AsyncParsableCommand {
     private func hand(out leases: [DetachedLease], _ service: LockService) async throws {
         let shown = ShownLease.all(of: leases)
         let lines = shown.map { (reporting.json ? JSONValue($0, remaining: ttl).document : $0.text) + "\n" }
-        if pool.isGiven, !waiting.quiet, !reporting.json {
+        if poolOptions.arguments.isGiven, !waiting.quiet, !reporting.json {
             Console.error("reserved \(printable(shown.compactMap(\.resource).joined(separator: ",")))")
         }
         let error = Console.write(lines.joined(), to: 1)

@@ -32,6 +32,10 @@ struct WaitOptions: ParsableArguments {
     }
 
     func validate() throws {
+        try Self.check(wait: wait, noWait: noWait, conflictExitCode: conflictExitCode)
+    }
+
+    static func check(wait: Duration?, noWait: Bool, conflictExitCode: Int32) throws {
         guard !(noWait && wait != nil) else { throw ValidationError("--wait and --no-wait contradict each other") }
         guard (0...255).contains(conflictExitCode) else {
             throw ValidationError("--conflict-exit-code must be between 0 and 255")

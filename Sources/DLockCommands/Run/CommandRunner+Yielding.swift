@@ -9,8 +9,8 @@ extension CommandRunner {
 
     /// Returns `nil` without these options. The caller cancels the task when the command has ended.
     func startYielding(_ leases: LeaseGroup, _ child: ChildProcess, _ watch: LossWatch) -> Task<Void, any Error>? {
-        if request.isReplaceable { return Task { try await makeWayForWaiter(leases, watch) } }
-        guard let signal = request.yieldSignal else { return nil }
+        if invocation.isReplaceable { return Task { try await makeWayForWaiter(leases, watch) } }
+        guard let signal = invocation.yieldSignal else { return nil }
         let awaited = Latch<Void>()
         for lease in leases.leases {
             lease.onContention { [weak watch] in
@@ -77,7 +77,7 @@ extension CommandRunner {
             )
         }
         watch.add(.makeWay)
-        guard let grace = request.killAfter else { return }
+        guard let grace = invocation.limits.killAfter else { return }
         try await clock.sleep(for: grace)
         watch.add(.kill)
     }

@@ -12,73 +12,165 @@ struct CommandRunner {
         case loss
     }
 
-    /// How a command has ended.
-    struct CommandEnd {
-        let exit: ChildExit
-        /// Whether it was ended because a lease or `--hold-at-most` ran out.
-        let wasOrdered: Bool
-        /// Whether it was sent the signal of `--yield-signal`.
-        let wasAskedToYield: Bool
+    /// The result of the wait for the locks.
+    private enum Preparation: Sendable {
+        /// They are held, and the command is to run; with the run of a slot if it runs only once.
+        case ready(HeldLocks, OnceMarker.DueRun?, HoldRecorder?)
+        /// The slot has this run already; with the locks, if they were needed to find that out.
+        case done(OnceRun, HeldLocks?)
     }
 
-    let request: Invocation
+    let invocation: Invocation
     let signals: SignalSource
-    let opened: OpenedStore
-    let service: LockService
-    /// The name that the command line has first.
-    let name: LockName
-    let target: RunTarget
+    let requester: Requester
+    /// The leases of `--lease`, which stay held.
+    let borrowed: [DetachedLease]
     /// Identifies this run under `--lease`.
     let step = OwnerID(from: .system)
     /// Where it is noted that the command has run, if it is to run only once.
     let marker: OnceMarker?
-    let storeURL: String
-    let surroundings = SurroundingHolds(.inherited)
-    let nesting: NestingWarnings
-    let heir = LockHeir()
     /// Only of `dlock lead`.
     let candidacy: Candidacy?
     let passwordVariables: Set<String>
-    /// Whether `DLOCK_STORE` has the password in it.
-    let hidesStore: Bool
 
-    init(_ request: Invocation, signals: SignalSource) throws {
-        self.request = request
+    var request: Request { invocation.request }
+    /// The name that the command line has first.
+    var name: LockName { request.name }
+    var service: LockService { requester.service }
+    var clock: LeaseClock { service.clock }
+
+    init(_ invocation: Invocation, signals: SignalSource) throws {
+        self.invocation = invocation
         self.signals = signals
-        try request.warn()
-        let choice = try request.choice
-        guard choice.kind?.isWithinProcess != true else {
-            throw LockError.invalid("locks in memory: end with this process; name a folder (--store or DLOCK_STORE)")
-        }
-        if !request.leases.isEmpty { try request.checkStoreOfLease() }
-        let outerHolds = surroundings.locks(in: choice.store.url)
-        let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: request.pool.isGiven, quiet: request.quiet)
-        self.nesting = nesting
-        opened = try request.openStore(choice, quiet: request.quiet) { configuration in
-            configuration.holder.label = request.holderLabel
-            if let ttl = request.ttl { configuration.ttl = ttl }
-            configuration.releaseTimeout = Self.silentWait
-            nesting.configure(&configuration)
-        }
-        service = opened.service
-        storeURL = choice.store.url
-        hidesStore = request.store == nil && choice.store.hasWrittenPassword
+        let request = invocation.request
+        try invocation.warn()
+        borrowed = invocation.leases.map { $0.lasting(request.ttl ?? $0.ttl) }
+        if !borrowed.isEmpty { try request.checkStoreOfLease() }
+        requester = try Requester(request) { $0.label = invocation.holderLabel }
         passwordVariables = try request.passwordVariables
-        name = request.name
-        candidacy = request.verb == .lead ? Candidacy(for: name, .inherited) : nil
-        target = try RunTarget(request, service)
-        let lock = service.lock(name)
-        marker = try request.onceSchedule.map { schedule in
-            try OnceMarker(lock, schedule, request.atLeastOnce ? .atLeastOnce : .atMostOnce, repeats: request.rerun)
+        candidacy = invocation.verb == .lead ? Candidacy(for: request.name, .inherited) : nil
+        let lock = requester.service.lock(request.name)
+        marker = try invocation.onceSchedule.map { schedule in
+            try OnceMarker(lock, schedule, invocation.atLeastOnce ? .atLeastOnce : .atMostOnce, repeats: request.rerun)
         }
     }
-
-    /// The clock of the store.
-    var clock: LeaseClock { service.clock }
 
     /// Waits, runs the command and releases; errors have been printed on standard error when it returns.
     func run() async -> ChildExit {
         await finish { try await holdAndRun().end }
+    }
+
+    /// Waits for the lock, runs the command under it, and releases the lock.
+    func holdAndRun() async throws -> (end: ChildExit, cause: Cause) {
+        defer { requester.heir.dismiss() }
+        let (prepared, signal) = await signals.interrupting { try await prepare() }
+        if let signal {
+            // No command has been started; the locks are given back when the service closes.
+            if case .ready(let held, let due, let recorder)? = try? prepared.get() {
+                signals.deliver(signal)
+                await takeBackThroughOutage(due, held)
+                warn(ofRecord: await recorder?.discard())
+            }
+            return (.signalled(signal), .interrupted)
+        }
+        switch try prepared.get() {
+        case .done(let run, let held):
+            return (.exited(await skip(after: run, held)), .command)
+        case .ready(let held, let due, let recorder):
+            let end = try await work(under: held, due, recorder)
+            return await release(held, after: end, recorder)
+        }
+    }
+
+    /// Acquires the locks, unless the slot has its run; marks the slot if the command runs at most once in it.
+    private func prepare() async throws -> Preparation {
+        // The usual case of a command that runs once: it needs no lock. The end of a run is awaited in the queue for
+        // the lock.
+        if let run = try await marker?.earlierRun(), !(run.isUnderWay && invocation.waitForEnd) {
+            return .done(run, nil)
+        }
+        let asked = clock.now
+        let leases: LeaseGroup
+        if let marker, !invocation.waitForEnd {
+            switch try await marker.wait(for: { try await acquire() }) {
+            case .granted(let granted): leases = granted
+            case .obsolete(let run): return .done(run, nil)
+            }
+        } else {
+            leases = try await acquire()
+        }
+        let held = HeldLocks(
+            leases: leases,
+            requester: requester,
+            limits: invocation.limits,
+            signals: signals,
+            isBorrowed: !borrowed.isEmpty
+        )
+        guard let marker, let lease = held.main else { return .ready(held, nil, await beginRecord(leases, asked)) }
+        switch try await marker.look(under: lease) {
+        case .done(let run): return .done(run, held)
+        case .due(let due):
+            // First, since a crash after the mark costs the slot its run.
+            let recorder = await beginRecord(leases, asked)
+            do {
+                try await marker.begin(due, lease)
+            } catch {
+                await takeBack(due, held)
+                warn(ofRecord: await recorder?.discard())
+                throw error
+            }
+            return .ready(held, due, recorder)
+        }
+    }
+
+    private func acquire() async throws -> LeaseGroup {
+        guard borrowed.isEmpty else { return try await request.asking { try await service.borrow(borrowed) } }
+        return try await requester.acquire { candidacy?.queued(behind: $0.holders.first) }
+    }
+
+    /// Runs the command, and marks its slot. Releases the locks if it throws.
+    private func work(under held: HeldLocks, _ due: OnceMarker.DueRun?, _ recorder: HoldRecorder?) async throws
+        -> CommandEnd
+    {
+        var hasRun = false
+        do {
+            let end = try await supervise(held)
+            hasRun = true
+            recorder?.stop()
+            try await mark(end, of: due, held)
+            return end
+        } catch {
+            if !hasRun { await takeBackThroughOutage(due, held) }
+            await held.release()
+            await endRecord(recorder, after: error)
+            throw error
+        }
+    }
+
+    private func release(_ held: HeldLocks, after end: CommandEnd, _ recorder: HoldRecorder?) async -> (
+        end: ChildExit, cause: Cause
+    ) {
+        let release = await held.releaseAfterWork(wasOrdered: end.wasOrdered)
+        var loss = release.loss
+        if loss == nil, held.isBorrowed { loss = await renew(borrowed) }
+        // After the release, so that a loss during a slow write cannot fail the job.
+        warn(ofRecord: await recorder?.end(loss.map(HoldRecord.Outcome.init) ?? .ended(code: end.exit.exitCode)))
+        if release.isDeferred { _ = await signals.interrupting { await service.drain() } }
+        guard loss == nil else { return (.exited(DLockExit.lost), .loss) }
+        return (end.exit, end.exit.wasEndedAtTerminal ? .interrupted : .command)
+    }
+
+    /// Restarts the time to live of the leases of `--lease`, and reports a loss.
+    private func renew(_ leases: [DetachedLease]) async -> LossReason? {
+        do {
+            for failure in try await service.renewAfterWork(leases) {
+                Console.error("a lease counts from its last renewal; the one after the command has failed: \(failure)")
+            }
+            return nil
+        } catch {
+            Console.error(error.description)
+            return .ended
+        }
     }
 
     /// Does the work, prints its error, and closes the store.
@@ -86,145 +178,13 @@ struct CommandRunner {
         let end: ChildExit
         do {
             end = try await work()
-        } catch let error as LockError {
-            end = .exited(await report(error))
-        } catch let error as SupersededError {
-            if !request.quiet { error.report() }
-            end = .exited(request.sequence.exitCode ?? 0)
         } catch let error as ChildLaunchError {
-            Console.error(request.explain(error))
+            Console.error(invocation.explain(error))
             end = .exited(error.exitCode)
         } catch {
-            Console.error("\(error)")
-            end = .exited((error as? any ExitingError)?.exitCode ?? 1)
+            end = .exited(await requester.report(error))
         }
         await service.close()
         return end
-    }
-
-    /// Waits for the lock, runs the command under it, and releases the lock.
-    func holdAndRun() async throws -> (end: ChildExit, cause: Cause) {
-        defer { heir.dismiss() }
-        let (prepared, signal) = await signals.interrupting { try await prepare() }
-        if let signal {
-            // No command has been started; the locks are given back when the service closes.
-            if case .ready(let leases, let due, let recorder)? = try? prepared.get() {
-                signals.deliver(signal)
-                await takeBackThroughOutage(due, leases)
-                warn(ofRecord: await recorder?.discard())
-            }
-            return (.signalled(signal), .interrupted)
-        }
-        switch try prepared.get() {
-        case .done(let run, let leases):
-            if let leases { await release(leases) }
-            if leases == nil, run.isUnderWay, await alerts(of: name) { return (.exited(DLockExit.conflict), .command) }
-            return (.exited(report(run)), .command)
-        case .ready(let leases, let due, let recorder): return try await run(under: leases, due, recorder)
-        }
-    }
-
-    /// Waits for the locks. They are handed out when the command has been started: `--hold-at-least` is for work.
-    func acquire() async throws -> LeaseGroup {
-        await warnOfNesting()
-        let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: service.clock)
-        let (service, name, timeout) = (service, name, request.noWait ? .zero : request.wait)
-        let appoint: @Sendable (LeaseGroup) async -> Void = { held in
-            if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }
-        }
-        return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { showLine in
-            let onQueued: @Sendable (LockName, Contention) -> Void = { name, contention in
-                candidacy?.queued(behind: contention.holders.first)
-                showLine(name, contention)
-            }
-            switch target {
-            case .locks(let group):
-                return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
-            case .sequenced(let group):
-                return try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: appoint)
-            case .pool(let pool):
-                let limit = service.waitLimit(timeout: timeout)
-                return try await request.pool.acquire(
-                    pool,
-                    limit,
-                    quiet: request.quiet,
-                    onQueued: { onQueued(name, $0) },
-                    beforeWaiting: appoint
-                )
-            case .leases(let leases): return try await request.asking { try await service.borrow(leases) }
-            }
-        }
-    }
-
-    /// Runs the command until it ends, or is ended because a lease is lost.
-    func supervise(_ leases: LeaseGroup) async throws -> CommandEnd {
-        let watch = LossWatch(
-            leases: leases,
-            holdAtMost: request.holdAtMost,
-            killAfter: request.explicitKillAfter,
-            clock: service.clock
-        )
-        let supervisor = ChildSupervisor(
-            command: request.commandBytes,
-            environment: try environment(leases),
-            signals: signals,
-            ending: ending(leases, watch),
-            clock: service.clock
-        )
-        // Marking a slot may have taken long.
-        if let loss = leases.lossError { throw loss }
-        beginTerm(leases)
-        defer { candidacy?.endTerm() }
-        let watching = Task { await watch.run() }
-        defer { watching.cancel() }
-        var yielding: Task<Void, any Error>?
-        defer { yielding?.cancel() }
-        var launched: ChildProcess?
-        let exit = try await supervisor.run(
-            orders: watch.orders,
-            onLaunch: { child in
-                launched = child
-                // The guard of the command does that from now on.
-                heir.dismiss()
-                watch.inform(child)
-                yielding = startYielding(leases, child, watch)
-                // The watch sees a loss.
-                _ = leases.handOut()
-            },
-            mayContinue: { leases.state.isValid }
-        )
-        return CommandEnd(exit: exit, wasOrdered: watch.hasOrdered, wasAskedToYield: launched?.wasNotified == true)
-    }
-
-    private func beginTerm(_ leases: LeaseGroup) {
-        guard let candidacy, let token = leases[name]?.fencingToken else { return }
-        let hasStoodBy = candidacy.beginTerm(token)
-        if hasStoodBy, !request.quiet { Console.error("now leading \"\(name)\" in term \(token)") }
-    }
-
-    private func ending(_ leases: LeaseGroup, _ watch: LossWatch) -> CommandEnding {
-        let limit = request.killAfter
-        return CommandEnding(
-            killAfter: limit,
-            grace: LossPlan.grace,
-            includesBackground: request.verb == .lead,
-            deadlines: { watch.deadlines },
-            // A lock with `--hold-at-least` is not given back early once there has been work.
-            lockReturn: request.holdAtLeast == nil ? lockReturn(leases) : nil,
-            mark: mark(leases)
-        ) { [quiet = request.quiet] in
-            guard !quiet else { return }
-            let end = limit.map { ", or is killed \($0.shortText) after the command" } ?? ""
-            Console.error(
-                "the command was ended, but part of its process group still runs; the lock lasts until it ends\(end)"
-            )
-        }
-    }
-
-    /// How locks are given back when this process has died, where the store would keep them until their leases end.
-    func lockReturn(_ leases: LeaseGroup) -> LockReturn? {
-        if case .leases = target { return nil }
-        let lifetime = service.outages.lifetime(ttl: request.ttl ?? LockConfiguration().ttl)
-        return LockReturn(leases, store: opened.storeForRelease, retryingFor: lifetime)
     }
 }

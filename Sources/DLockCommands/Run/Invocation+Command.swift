@@ -45,7 +45,7 @@ extension Invocation {
 
     /// The label that others see: `--label`, or the name of the command.
     var holderLabel: String? {
-        if let label { return label.isEmpty ? nil : label }
+        if let label = request.label { return label.isEmpty ? nil : label }
         let ofLine = line.flatMap { ShellLine.firstProgram(of: $0.text) }
         let program = ofLine.map { Array($0.utf8) } ?? commandBytes.first?.bytes ?? []
         let name = program.split(separator: UInt8(ascii: "/")).last ?? []

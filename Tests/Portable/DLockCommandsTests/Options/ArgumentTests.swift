@@ -78,7 +78,7 @@ import Testing
     func `Contradictions are refused`(_ arguments: [String]) {
         #expect(throws: (any Error).self) {
             if arguments.first == "run" {
-                _ = try OptionReader.read(arguments.dropFirst().map { ByteString($0) })
+                _ = try Invocation.read(arguments.dropFirst().map { ByteString($0) })
             } else {
                 _ = try DLock.parseAsRoot(arguments)
             }

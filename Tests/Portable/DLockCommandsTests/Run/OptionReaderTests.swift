@@ -10,18 +10,18 @@ import Testing
     private func command(_ arguments: String...) throws -> Invocation { try command(arguments) }
 
     private func command(_ arguments: [String]) throws -> Invocation {
-        try OptionReader.read(arguments.map { ByteString($0) })
+        try Invocation.read(arguments.map { ByteString($0) })
     }
 
     private func words(_ arguments: String...) throws -> [String] {
-        try OptionReader.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
+        try Invocation.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
     }
 
     @Test func `The words after the name belong to the command`() throws {
         #expect(try words("x", "--", "ls", "--help") == ["ls", "--help"])
         #expect(try words("x", "ls", "-l") == ["ls", "-l"])
         #expect(try words("x", "ls", "--quiet") == ["ls", "--quiet"])
-        #expect(try command("x", "ls", "--quiet").quiet == false)
+        #expect(try command("x", "ls", "--quiet").request.quiet == false)
         #expect(try words("--quiet", "x", "--", "--", "y") == ["--", "y"])
         #expect(try words("--", "-x", "--", "-y") == ["-y"])
         #expect(try words("-", "true") == ["true"])
@@ -29,20 +29,20 @@ import Testing
 
     @Test func `Options are written as for flock`() throws {
         let letters = try command("-qw10s", "-E", "0", "-s", "x", "true")
-        #expect(letters.quiet && letters.shared && letters.conflictExitCode == 0)
-        #expect(letters.wait == .seconds(10))
-        #expect(try command("-nE3", "x", "true").noWait)
-        #expect(try command("-x", "x", "true").exclusive)
-        #expect(try command("-e", "x", "true").exclusive)
-        #expect(try command("--wait=5s", "--permits", "3", "x", "true").permits == 3)
-        #expect(try command("--store", "--", "x", "true").store == "--")
+        #expect(letters.request.quiet && letters.request.shared && letters.request.conflictExitCode == 0)
+        #expect(letters.request.wait == .seconds(10))
+        #expect(try command("-nE3", "x", "true").request.noWait)
+        #expect(try command("-x", "x", "true").request.exclusive)
+        #expect(try command("-e", "x", "true").request.exclusive)
+        #expect(try command("--wait=5s", "--permits", "3", "x", "true").request.permits == 3)
+        #expect(try command("--store", "--", "x", "true").request.store == "--")
     }
 
     @Test(arguments: [
         ["-c", "ls -l", "x"], ["x", "-c", "ls -l"], ["x", "--command", "ls -l"], ["--command=ls -l", "x"],
     ])
     func `A line for the shell goes before or after the name`(_ arguments: [String]) throws {
-        let words = try OptionReader.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
+        let words = try Invocation.read(arguments.map { ByteString($0) }).commandBytes.map(\.text)
         let shell = ProcessInfo.processInfo.environment["SHELL"] ?? ""
         #expect(words == [shell.isEmpty ? "/bin/sh" : shell, "-c", "ls -l"])
     }
@@ -55,12 +55,12 @@ import Testing
     @Test func `Arguments and names may have any bytes`() throws {
         let name = ByteString([0x61, 0xFF, 0xFE])
         let argument = ByteString([0x80, 0x2D, 0xC3])
-        let command = try OptionReader.read([name, "--", "printf", argument])
+        let command = try Invocation.read([name, "--", "printf", argument])
         #expect(command.name.bytes == name.bytes)
         #expect(command.commandBytes == ["printf", argument])
-        let other = try OptionReader.read([ByteString([0x61, 0xFF, 0xFD]), "true"])
+        let other = try Invocation.read([ByteString([0x61, 0xFF, 0xFD]), "true"])
         #expect(other.name != command.name)
-        let line = try OptionReader.read(["-c", argument, "x"])
+        let line = try Invocation.read(["-c", argument, "x"])
         #expect(line.commandBytes.last == argument)
     }
 
@@ -83,7 +83,7 @@ import Testing
             "rule": "random",
             "lease": "lease1:\(String(repeating: "a", count: 32)):7:1000:x:deploy",
         ]
-        let plain = try Invocation(name: LockName("x"), words: ["true"])
+        let plain = try Invocation(request: Request(name: LockName("x")), words: ["true"])
         var changed = plain
         try option.take(option.value.map { values[$0] ?? "a" } ?? "", &changed)
         #expect("\(changed)" != "\(plain)")
@@ -98,29 +98,29 @@ import Testing
     ])
     func `A sequence needs a number, and a plain lock`(_ line: String) throws {
         let words = (line + " x true").split(separator: " ").map { ByteString(String($0)) }
-        #expect(throws: ValidationError.self) { try OptionReader.read(words) }
-        #expect(try command("--sequence", "010\r\n", "x", "true").sequence.number == 10)
+        #expect(throws: ValidationError.self) { try Invocation.read(words) }
+        #expect(try command("--sequence", "010\r\n", "x", "true").request.sequence.number == 10)
     }
 
     /// A combining sign makes one character with the sign before it.
     @Test func `A value keeps its first sign`() throws {
-        #expect(try command("--also=\u{301}a", "x", "true").also.map(\.bytes) == [Array("\u{301}a".utf8)])
+        #expect(try command("--also=\u{301}a", "x", "true").request.also.map(\.bytes) == [Array("\u{301}a".utf8)])
         #expect(try command("-qc\u{301}ls", "x").commandBytes.last == "\u{301}ls")
     }
 
     @Test func `Of an option that is repeated the last value counts, but all names`() throws {
         let command = try command("-w", "1s", "--wait=2s", "--also", "a", "--also=b", "x", "true")
-        #expect(command.wait == .seconds(2) && command.also.map(\.text) == ["a", "b"])
+        #expect(command.request.wait == .seconds(2) && command.request.also.map(\.text) == ["a", "b"])
     }
 
     @Test func `A command has as many words as the system takes`() throws {
         let words = (0..<100_000).map { ByteString("\($0)") }
-        #expect(try OptionReader.read(["-q", "x", "--"] + words).commandBytes == words)
+        #expect(try Invocation.read(["-q", "x", "--"] + words).commandBytes == words)
     }
 
     @Test(arguments: ["--help", "-h", "-qh", "--version", "--help-hidden", "--experimental-dump-help"])
     func `The parser of arguments writes the help`(_ word: String) {
-        #expect(throws: OptionReader.ParserOption.self) { try OptionReader.read(["--wait", "soon", ByteString(word)]) }
+        #expect(throws: ParserOption.self) { try Invocation.read(["--wait", "soon", ByteString(word)]) }
     }
 
     @Test(
@@ -179,7 +179,7 @@ import Testing
 
     @Test func `A candidate has no limit for its wait`() {
         let error = #expect(throws: ValidationError.self) {
-            try OptionReader.read(["--wait", "5s", "x", "true"], .lead)
+            try Invocation.read(["--wait", "5s", "x", "true"], .lead)
         }
         #expect(error?.message == "unknown option '--wait'")
     }

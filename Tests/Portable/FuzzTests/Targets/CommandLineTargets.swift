@@ -44,8 +44,8 @@ extension FuzzTarget {
             )
         }
         let arguments = words.map { ByteString($0) }
-        for verb in [OptionReader.Verb.run, .lead] {
-            guard let run = try? OptionReader.read(arguments, verb) else { continue }
+        for verb in [Invocation.Verb.run, .lead] {
+            guard let run = try? Invocation.read(arguments, verb) else { continue }
             let end = (run.leases.isEmpty ? [ByteString(run.name.bytes)] : []) + run.words
             try require(
                 arguments.suffix(end.count).elementsEqual(end),

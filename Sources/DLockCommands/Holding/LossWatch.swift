@@ -10,7 +10,7 @@ final class LossWatch: Sendable {
     private let clock: LeaseClock
     private let plan: Mutex<LossPlan>
     private let complaint = Mutex<Task<Void, Never>?>(nil)
-    private let child = Mutex<ChildProcess?>(nil)
+    private let work = Mutex<(any GuardedWork)?>(nil)
 
     /// Watches `leases`; the command also has to end when it has held the lock for `holdAtMost`.
     init(leases: LeaseGroup, holdAtMost: Duration?, killAfter: Duration?, clock: LeaseClock) {
@@ -30,10 +30,10 @@ final class LossWatch: Sendable {
         return plan.withLock { $0.hasOrdered || ($0.nextWake.map { $0 <= now } ?? false) }
     }
 
-    /// Keeps the guard informed of the deadlines of its child, in case this process is stopped at that time.
-    func inform(_ child: ChildProcess) {
-        self.child.withLock { $0 = child }
-        child.setDeadlines(deadlines)
+    /// Keeps the guard informed of the deadlines of its work, in case this process is stopped at that time.
+    func inform(_ work: any GuardedWork) {
+        self.work.withLock { $0 = work }
+        work.setDeadlines(deadlines)
     }
 
     /// When the child has to end unless the lease is renewed, on the clock of the guard; `nil` if never.
@@ -81,7 +81,7 @@ final class LossWatch: Sendable {
         }
         for order in due { mailbox.yield(order) }
         if due.contains(.kill) { complainIfNeeded() }
-        child.withLock(\.self)?.setDeadlines(deadlines)
+        work.withLock(\.self)?.setDeadlines(deadlines)
         return [next, nextUpdate(at: now)].compactMap(\.self).min()
     }
 

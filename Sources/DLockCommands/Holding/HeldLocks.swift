@@ -1,17 +1,40 @@
 import DistributedLocks
 
-/// What `dlock` still has to tell the store when the command has ended.
-extension CommandRunner {
-    /// How long the store may be silent before `dlock` says that it waits, and a signal can end the wait.
-    static let silentWait = Duration.seconds(2)
+/// The locks of a request, from their grant until their release.
+struct HeldLocks: Sendable {
+    let leases: LeaseGroup
+    let requester: Requester
+    let limits: HoldLimits
+    let signals: SignalSource
+    /// Whether they are those of `--lease`, which stay held afterwards.
+    var isBorrowed = false
+
+    var request: Request { requester.request }
+    /// The lease of the name that the command line has first.
+    var main: Lease? { leases[request.name] }
+
+    /// How the locks are given back if this process dies once there has been work; `nil` if they are not.
+    var lockReturn: LockReturn? {
+        isBorrowed || request.holdAtLeast != nil ? nil : requester.lockReturn(leases)
+    }
+
+    /// `--hold-at-most` counts from this call.
+    func makeWatch() -> LossWatch {
+        LossWatch(
+            leases: leases,
+            holdAtMost: limits.holdAtMost,
+            killAfter: limits.explicitKillAfter,
+            clock: requester.clock
+        )
+    }
 
     /// Releases the locks. Prints an error for each one that may stay locked.
     ///
     /// - Returns: The results, in the order of the leases.
     @discardableResult
-    func release(_ leases: LeaseGroup) async -> [Lease.ReleaseResult] {
+    func release() async -> [Lease.ReleaseResult] {
         let names = leases.leases.map { "\"\($0.name)\"" }.joined(separator: ", ")
-        let results = await waitingForStore(to: "release \(names)", leases) { await leases.releaseThroughOutage() }
+        let results = await waitingForStore(to: "release \(names)") { await leases.releaseThroughOutage() }
         for (lease, result) in zip(leases.leases, results) where result == .pending {
             // Without a lease the lock ends with this process.
             guard lease.validUntil != nil else { continue }
@@ -25,14 +48,13 @@ extension CommandRunner {
     /// process to end. That signal also ends all later waits.
     func waitingForStore<Value: Sendable>(
         to purpose: String,
-        _ leases: LeaseGroup,
         _ work: @escaping @Sendable () async -> Value
     ) async -> Value {
         guard leases.validUntil != nil else { return await work() }
         let notice = Task {
-            try await clock.sleep(for: Self.silentWait)
+            try await requester.clock.sleep(for: Requester.silentWait)
             // The guard has ended with the command.
-            if request.holdAtLeast == nil, let lockReturn = lockReturn(leases) { heir.appoint(lockReturn) }
+            if let lockReturn { requester.heir.appoint(lockReturn) }
             if !request.quiet { Console.error("waiting for the store to \(purpose); a signal ends the wait") }
         }
         let task = Task { await work() }

@@ -1,16 +1,16 @@
 import ArgumentParser
 
-// The parser of arguments sees the options of `dlock run` and `dlock lead` only to write the help and the completions
-// of shells.
+// The parser of arguments needs these declarations for the help and the completions of shells, even if `OptionReader`
+// reads the command line.
 
 extension Option {
     /// Declares an option with a value.
-    init(_ option: RunOption) where Value == String? {
+    init(_ option: CommandOption<some Any>) where Value == String? {
         self.init(name: option.names, help: ArgumentHelp(option.help, valueName: option.value))
     }
 
     /// Declares an option that can be given several times.
-    init(wrappedValue: [String], _ option: RunOption) where Value == [String] {
+    init(wrappedValue: [String], _ option: CommandOption<some Any>) where Value == [String] {
         self.init(
             wrappedValue: wrappedValue,
             name: option.names,
@@ -21,7 +21,7 @@ extension Option {
 
 extension Flag where Value == Bool {
     /// Declares an option without a value.
-    init(wrappedValue: Bool, _ option: RunOption) {
+    init(wrappedValue: Bool, _ option: CommandOption<some Any>) {
         self.init(wrappedValue: wrappedValue, name: option.names, help: ArgumentHelp(option.help))
     }
 }

@@ -1,8 +1,7 @@
 import ArgumentParser
 import DistributedLocks
-import Synchronization
 
-/// `--one-of`, `--count` and `--pick`, of `dlock run` and `dlock acquire`. Bad values throw `ValidationError`.
+/// `--one-of`, `--count` and `--pick`. Bad values throw `ValidationError`.
 struct PoolArguments: Sendable {
     var resources: [String] = []
     var count: Int?
@@ -46,22 +45,6 @@ struct PoolArguments: Sendable {
         try PoolLocks(service, name, resources: resources, pick: pick ?? .first, options: options)
     }
 
-    /// Waits for the resources.
-    func acquire(
-        _ locks: PoolLocks,
-        _ limit: WaitLimit,
-        quiet: Bool,
-        onQueued: @escaping @Sendable (Contention) -> Void,
-        beforeWaiting: @escaping @Sendable (LeaseGroup) async -> Void
-    ) async throws -> LeaseGroup {
-        let mayWarn = Atomic(!quiet)
-        let queued: @Sendable (Contention) -> Void = { contention in
-            if mayWarn.exchange(false, ordering: .relaxed) { warnOfLongList(locks) }
-            onQueued(contention)
-        }
-        return try await locks.acquire(count: count ?? 1, limit, onQueued: queued, beforeWaiting: beforeWaiting)
-    }
-
     /// Warns of a list in another notation, and of resources that are locked by their own names.
     func warn(names: [LockName]) {
         if let resource = resources.first(where: looksLikeList) {
@@ -80,7 +63,7 @@ struct PoolArguments: Sendable {
     }
 
     /// Warns of a waiter that keeps all resources from later waiters.
-    private func warnOfLongList(_ locks: PoolLocks) {
+    func warnOfLongList(_ locks: PoolLocks) {
         guard !locks.publishesList(count: count ?? 1) else { return }
         Console.error(
             """

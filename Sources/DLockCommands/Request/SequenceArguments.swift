@@ -1,7 +1,7 @@
 import ArgumentParser
 import DistributedLocks
 
-/// `--sequence` and its options, of `dlock run` and `dlock acquire`. Bad values throw `ValidationError`.
+/// `--sequence` and its options. Bad values throw `ValidationError`.
 struct SequenceArguments: Sendable {
     var number: UInt64?
     var newestOnly = false
@@ -18,7 +18,7 @@ struct SequenceArguments: Sendable {
         throw ValidationError("it must be a whole number from 0 to \(UInt64.max), such as that of a pipeline")
     }
 
-    /// `isPlain` says whether the request is for an exclusive lock, and runs each time.
+    /// `isPlain` says whether the request is for an exclusive lock.
     func check(isPlain: Bool, rerun: Bool, goesNext: Bool) throws {
         guard !(goesNext && newestOnly) else { throw ValidationError("--next and --newest-only contradict each other") }
         guard number != nil else {
@@ -26,7 +26,7 @@ struct SequenceArguments: Sendable {
             throw ValidationError("--newest-only, --reset-sequence and --superseded-exit-code need --sequence")
         }
         guard isPlain else {
-            throw ValidationError("--sequence cannot be combined with --shared, --permits, --one-of or running once")
+            throw ValidationError("--sequence cannot be combined with --shared, --permits or --one-of")
         }
         guard !(reset && rerun) else { throw ValidationError("--reset-sequence and --rerun contradict each other") }
         guard (0...255).contains(exitCode ?? 0) else {

@@ -1,15 +1,22 @@
 import DistributedLocks
 
-/// What only the store can tell about a lock that is not free.
-extension CommandRunner {
-    /// Warns of a `dlock` that waits for a lock that is held around it: it waits for its own parent.
-    func warnOfNesting() async {
-        guard request.leases.isEmpty, !request.shared, request.permits == nil, !request.noWait else { return }
-        await nesting.warn(ofWaitingFor: [name] + request.also, in: service)
+/// What a command says when it does not get its locks.
+extension Requester {
+    /// Prints an error, unless the user expects it. Returns the exit code.
+    func report(_ error: any Error) async -> Int32 {
+        switch error {
+        case let error as LockError:
+            return await report(lockError: error)
+        case let error as SupersededError:
+            if !request.quiet { error.report() }
+            return request.sequence.exitCode ?? 0
+        default:
+            Console.error("\(error)")
+            return (error as? any ExitingError)?.exitCode ?? 1
+        }
     }
 
-    /// Prints an error, unless it is a conflict that the user expects. Returns the exit code.
-    func report(_ error: LockError) async -> Int32 {
+    private func report(lockError error: LockError) async -> Int32 {
         switch error {
         case .busy(let name, let contention), .timedOut(let name, _, let contention):
             if await alerts(of: name, knownHolders: contention.holders) { return DLockExit.conflict }
@@ -50,22 +57,5 @@ extension CommandRunner {
             remaining > usual
         else { return "" }
         return "; its lease ends in \(remaining.shortText)"
-    }
-}
-
-extension LockService {
-    /// A status that only a message needs; `nil` if the store does not tell it within 5 s.
-    func statusForMessage(of name: LockName) async -> LockStatus? {
-        let asking = Task { try await status(of: name) }
-        let limit = Task { [clock] in
-            try await clock.sleep(for: .seconds(5))
-            asking.cancel()
-        }
-        defer { limit.cancel() }
-        return try? await withTaskCancellationHandler {
-            try await asking.value
-        } onCancel: {
-            asking.cancel()
-        }
     }
 }

@@ -1,0 +1,50 @@
+import ArgumentParser
+import DistributedLocks
+
+/// An option: its names, its help, and its effect on the `Arguments` of a command.
+///
+/// ``OptionReader`` reads command lines by these, and the commands show them in their help.
+struct CommandOption<Arguments: Sendable>: Sendable {
+    /// The long name, without its dashes.
+    let name: String
+    /// The letters that stand for the option.
+    let letters: [Character]
+    /// The name of the value in the help; `nil` for a flag.
+    let value: String?
+    /// The help, in whole sentences.
+    let help: String
+    /// Stores the value, which is ``ForeignText``. Throws `ValidationError`, or `LockError` for a bad name.
+    let take: @Sendable (_ value: String, _ arguments: inout Arguments) throws -> Void
+}
+
+extension CommandOption {
+    init(
+        _ name: String,
+        _ letters: Character...,
+        value: String? = nil,
+        help: String,
+        take: @escaping @Sendable (String, inout Arguments) throws -> Void
+    ) {
+        self.init(name: name, letters: letters, value: value, help: help, take: take)
+    }
+
+    /// The names for the parser of arguments.
+    var names: NameSpecification { NameSpecification(letters.map { .customShort($0) } + [.customLong(name)]) }
+
+    /// Adopts the options of a part of the arguments.
+    static func of<Part>(
+        _ part: any WritableKeyPath<Arguments, Part> & Sendable,
+        _ options: [CommandOption<Part>]
+    ) -> [Self] {
+        options.map { option in
+            Self(name: option.name, letters: option.letters, value: option.value, help: option.help) { value, whole in
+                try option.take(value, &whole[keyPath: part])
+            }
+        }
+    }
+
+    static func number<Number: FixedWidthInteger>(_ text: String) throws -> Number {
+        guard let number = Number(text.withoutUnseenEnds) else { throw ValidationError("it must be a number") }
+        return number
+    }
+}

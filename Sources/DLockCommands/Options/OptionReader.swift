@@ -1,0 +1,135 @@
+import ArgumentParser
+import DistributedLocks
+
+/// Reads the options at the beginning of a command line, as getopt(3) does.
+///
+/// The parser of arguments takes as long as everything else that `dlock` does together, and cannot read words that are
+/// not UTF-8. It only writes the help.
+struct OptionReader<Arguments: Sendable> {
+    typealias Option = CommandOption<Arguments>
+
+    private let command: String
+    private let options: [Option]
+    private(set) var given: [(option: Option, value: String)] = []
+    /// The words after the options.
+    private(set) var operands: [ByteString] = []
+    /// Whether `--` has ended the options.
+    private(set) var hasDashes = false
+    private(set) var swallowed: SwallowedOption?
+
+    /// Reads the words after the name of a command.
+    ///
+    /// - Parameters:
+    ///   - arguments: The words.
+    ///   - command: The name, for messages.
+    ///   - options: The options that the command has.
+    ///   - isFurtherValue: Whether a word is one more value of the option before it.
+    /// - Throws: `ValidationError`, or ``ParserOption``.
+    init(
+        _ arguments: some Collection<ByteString>,
+        of command: String,
+        options: [Option],
+        isFurtherValue: (ByteString, Option) -> Bool = { _, _ in false }
+    ) throws {
+        self.command = command
+        self.options = options
+        var words = arguments[...]
+        while let word = words.first, word.bytes.first == UInt8(ascii: "-"), word.bytes.count > 1 {
+            words = words.dropFirst()
+            hasDashes = word == "--"
+            if hasDashes { break }
+            if let option = try take(ForeignText.encode(word.bytes)) {
+                guard let value = words.popFirst() else {
+                    throw ValidationError("missing value for \(Self.text(option))")
+                }
+                given.append((option, ForeignText.encode(value.bytes)))
+                if let other = knownOption(in: value.text) {
+                    swallowed = SwallowedOption(option: other, by: option.name)
+                }
+            }
+            while let option = given.last?.option, let next = words.first, isFurtherValue(next, option) {
+                given.append((option, next.text))
+                words = words.dropFirst()
+            }
+        }
+        operands = Array(words)
+    }
+
+    /// The option in a word like `-n`, `--shared` or `--store=URL`, with its dashes.
+    private func knownOption(in word: String) -> String? {
+        let name = String(word.prefix { $0 != "=" })
+        let isKnown = options.contains { option in
+            name == "--\(option.name)" || option.letters.contains { word == "-\($0)" }
+        }
+        return isKnown ? name : nil
+    }
+
+    /// Stores the values. Throws `ValidationError`, or `LockError` for a bad name.
+    func apply(to arguments: inout Arguments) throws {
+        for (option, value) in given {
+            do {
+                try option.take(value, &arguments)
+            } catch let error as ValidationError {
+                throw ValidationError(
+                    "the value '\(printable(value))' is invalid for \(Self.text(option)): \(error.message)"
+                )
+            }
+        }
+    }
+
+    /// Takes a word with one option, or with several letters.
+    ///
+    /// - Returns: The option whose value is the next word, if there is one.
+    private mutating func take(_ word: String) throws -> Option? {
+        try word.hasPrefix("--") ? takeLong(word) : takeLetters(word)
+    }
+
+    // By scalars, not characters: a combining sign at the beginning of a value makes one character with the sign before
+    // it.
+
+    private mutating func takeLong(_ word: String) throws -> Option? {
+        let scalars = word.unicodeScalars.dropFirst(2)
+        let end = scalars.firstIndex(of: "=")
+        let name = String(scalars[..<(end ?? scalars.endIndex)])
+        let value = end.map { String(scalars[scalars.index(after: $0)...]) }
+        guard let option = options.first(where: { $0.name == name }) else { throw unknown("--\(name)") }
+        if option.value != nil, value == nil { return option }
+        guard option.value != nil || value == nil else { throw ValidationError("--\(option.name) takes no value") }
+        given.append((option, value ?? ""))
+        return nil
+    }
+
+    /// Takes `-qn`, `-w`, `-w10s` or `-qw10s`.
+    private mutating func takeLetters(_ word: String) throws -> Option? {
+        var letters = word.unicodeScalars.dropFirst()
+        // A long option with one dash is a mistake: `-wait` does not wait for `ait`.
+        if letters.count > 1, options.contains(where: { $0.name == String(letters) }) { throw unknown(word) }
+        while let letter = letters.popFirst() {
+            guard let option = options.first(where: { $0.letters.contains(Character(letter)) }) else {
+                throw unknown("-\(letter)", in: word)
+            }
+            if option.value != nil {
+                if letters.isEmpty { return option }
+                given.append((option, String(letters)))
+                return nil
+            }
+            given.append((option, ""))
+        }
+        return nil
+    }
+
+    /// The error for an unknown option, with the one that may be meant by the whole word.
+    private func unknown(_ option: String, in word: String? = nil) -> any Error {
+        if let option = ParserOption(option) { return option }
+        if let hint = OptionHint.text(for: word ?? option, of: command) {
+            return ValidationError("unknown option '\(option)'; \(hint)")
+        }
+        let name = String((word ?? option).drop { $0 == "-" })
+        let guess = name.count > 1 ? Spelling.nearest(to: name, among: options.map(\.name)) : nil
+        return ValidationError(
+            "unknown option '\(printable(option))'" + (guess.map { ". Did you mean '--\($0)'?" } ?? "")
+        )
+    }
+
+    private static func text(_ option: Option) -> String { "'--\(option.name) <\(option.value ?? "")>'" }
+}

@@ -1,0 +1,96 @@
+/// An option that several commands have, since it is a part of their ``Request``.
+typealias RequestOption = CommandOption<Request>
+
+extension RequestOption {
+    static let store = Self("store", value: "url", help: StoreOptions.help) { $1.store = $0 }
+    static let also = Self(
+        "also",
+        value: "name",
+        help: "Hold this lock too, all or none. Repeatable."
+    ) {
+        $1.also.append(try NameArgument.lockName($0))
+    }
+    static let oneOf = Self(
+        "one-of",
+        value: "a,b,...",
+        help: "Hold one resource of this pool. The command finds it in DLOCK_RESOURCE."
+    ) { $1.pool.resources += try PoolArguments.readList($0) }
+    static let count = Self(
+        "count",
+        value: "number",
+        help: "With --one-of: hold this many resources, all or none (default: 1)."
+    ) { $1.pool.count = try number($0) }
+    static let pick = Self(
+        "pick",
+        value: "rule",
+        help: "With --one-of: take the first free resource of the list (first, the default), or any (random)."
+    ) { $1.pool.pick = try PoolArguments.readPick($0) }
+    static let wait = Self("wait", "w", value: "duration", help: WaitOptions.waitHelp) {
+        $1.wait = try DurationArgument.read($0)
+    }
+    static let noWait = Self("no-wait", "n", help: WaitOptions.noWaitHelp) { $1.noWait = true }
+    static let next = Self(
+        "next",
+        help: "Wait ahead of all ordinary waiters. In files and ZooKeeper only with --one-of and one resource."
+    ) { $1.goesNext = true }
+    static let shared = Self("shared", "s", help: "Share the lock with other commands that use --shared.") {
+        $1.shared = true
+    }
+    static let exclusive = Self("exclusive", "x", "e", help: "Hold the lock exclusively (default).") {
+        $1.exclusive = true
+    }
+    static let permits = Self(
+        "permits",
+        value: "number",
+        help: "Use a semaphore: allow at most this many holders."
+    ) { $1.permits = try number($0) }
+    static let holdAtLeast = Self(
+        "hold-at-least",
+        value: "duration",
+        help: "Keep the lock at least this long, even if the command ends sooner."
+    ) { $1.holdAtLeast = try DurationArgument.read($0) }
+    static let conflictExitCode = Self(
+        "conflict-exit-code",
+        "E",
+        value: "code",
+        help: "\(WaitOptions.conflictHelp) (default: 75)"
+    ) { $1.conflictExitCode = try number($0) }
+    static let alertAfter = Self(
+        "alert-after",
+        value: "duration",
+        help: "On giving up, report a holder older than this and exit with 75, even with -q and -E."
+    ) { $1.alertAfter = try DurationArgument.read($0) }
+    static let rerun = Self(
+        "rerun",
+        help: "Run even if it has already run, or is superseded."
+    ) { $1.rerun = true }
+    static let sequence = Self(
+        "sequence",
+        value: "number",
+        help: "Never start after a higher number has started."
+    ) { $1.sequence.number = try SequenceArguments.readNumber($0) }
+    static let newestOnly = Self(
+        "newest-only",
+        help: "Also step aside if a higher --sequence waits."
+    ) { $1.sequence.newestOnly = true }
+    static let supersededExitCode = Self(
+        "superseded-exit-code",
+        value: "code",
+        help: "The exit code of a superseded run. (default: 0)"
+    ) { $1.sequence.exitCode = try number($0) }
+    static let resetSequence = Self(
+        "reset-sequence",
+        help: "Store this --sequence, even if it is lower."
+    ) { $1.sequence.reset = true }
+    static let ttl = Self(
+        "ttl",
+        value: "duration",
+        help: "The lock expires this long after its last renewal (not in files or ZooKeeper; default: 30s)."
+    ) { $1.ttl = try DurationArgument.read($0) }
+    static let label = Self(
+        "label",
+        value: "text",
+        help: "The holder label that other users see (default: the name of the command)."
+    ) { $1.label = $0 }
+    static let quiet = Self("quiet", "q", help: WaitOptions.quietHelp) { $1.quiet = true }
+}

@@ -1,0 +1,56 @@
+import DistributedLocks
+
+/// The locks of a ``Request`` in a service. Prints nothing.
+enum RequestedLocks: Sendable {
+    /// The named lock and those of `--also`.
+    case group(LockGroup)
+    /// The same with `--sequence`.
+    case sequenced(SequencedRequest)
+    /// Resources of `--one-of`.
+    case pool(PoolLocks, name: LockName, count: Int, service: LockService)
+
+    /// Without `ttl` and `label`, those of the service apply.
+    init(_ request: Request, in service: LockService, ttl: Duration? = nil, label: String? = nil) throws {
+        // No holdAtMost: the lock must not go to another holder before the work has ended, however late that is.
+        var options = LockOptions(ttl: ttl, holdAtLeast: request.holdAtLeast, goesNext: request.goesNext)
+        options.label = label
+        if request.pool.isGiven {
+            let pool = try request.pool.locks(request.name, service, options: options)
+            self = .pool(pool, name: request.name, count: request.pool.count ?? 1, service: service)
+            return
+        }
+        let locks = try request.names.map { name in
+            if let permits = request.permits {
+                return try service.semaphore(name, permits: permits, options: options).permit
+            }
+            if request.shared { return service.readWriteLock(name, options: options).read }
+            return service.lock(name, options: options)
+        }
+        let group = try LockGroup(locks)
+        let sequenced = try request.sequence.request(group, request.name, rerun: request.rerun)
+        self = sequenced.map(Self.sequenced) ?? .group(group)
+    }
+
+    /// Waits for all locks. The caller calls `handOut()` when its work has started: `--hold-at-least` is for work.
+    ///
+    /// `beforeWaiting` gets the locks that are held while others are awaited.
+    func acquire(
+        timeout: Duration?,
+        onQueued: @escaping @Sendable (LockName, Contention) -> Void,
+        beforeWaiting: @escaping @Sendable (LeaseGroup) async -> Void
+    ) async throws -> LeaseGroup {
+        switch self {
+        case .group(let group):
+            try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: beforeWaiting)
+        case .sequenced(let group):
+            try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: beforeWaiting)
+        case .pool(let pool, let name, let count, let service):
+            try await pool.acquire(
+                count: count,
+                service.waitLimit(timeout: timeout),
+                onQueued: { onQueued(name, $0) },
+                beforeWaiting: beforeWaiting
+            )
+        }
+    }
+}

@@ -1,0 +1,83 @@
+import DistributedLocks
+import Synchronization
+
+/// Carries out the ``Request`` of a command: opens its store, waits for its locks, and keeps the user informed.
+struct Requester: Sendable {
+    /// How long the store may be silent before `dlock` says that it waits, and a signal can end the wait.
+    static let silentWait = Duration.seconds(2)
+
+    let request: Request
+    let choice: StoreChoice
+    let opened: OpenedStore
+    let locks: RequestedLocks
+    let surroundings = SurroundingHolds(.inherited)
+    let nesting: NestingWarnings
+    /// The caller dismisses it when the work has a guard, and when the locks are released or detached.
+    let heir = LockHeir()
+
+    var service: LockService { opened.service }
+    var clock: LeaseClock { service.clock }
+
+    /// Opens the store. The caller closes ``service``.
+    ///
+    /// - Parameters:
+    ///   - request: A valid request.
+    ///   - detaches: Whether the locks will outlast this process.
+    ///   - describe: Changes the holder that others see.
+    /// - Throws: ``LockError``.
+    init(_ request: Request, detaches: Bool = false, describe: (inout Holder) -> Void = { _ in }) throws {
+        self.request = request
+        choice = try request.choice
+        if !detaches, choice.kind?.isWithinProcess == true {
+            throw LockError.invalid("locks in memory: end with this process; name a folder (--store or DLOCK_STORE)")
+        }
+        let outerHolds = surroundings.locks(in: choice.store.url)
+        let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: request.pool.isGiven, quiet: request.quiet)
+        self.nesting = nesting
+        opened = try request.openStore(choice, quiet: request.quiet) { configuration in
+            configuration.holder.label = request.label
+            describe(&configuration.holder)
+            nesting.configure(&configuration)
+            if detaches { return }
+            if let ttl = request.ttl { configuration.ttl = ttl }
+            configuration.releaseTimeout = Self.silentWait
+        }
+        var firstTTL: Duration?
+        if detaches, let ttl = request.ttl {
+            try opened.service.checkDetaching()
+            try opened.service.check(ttl: ttl)
+            // If this process dies before it prints the leases, its locks must not last for all of `--ttl`.
+            firstTTL = min(ttl, LockConfiguration().ttl)
+        }
+        locks = try RequestedLocks(request, in: opened.service, ttl: firstTTL)
+    }
+
+    /// Waits for the locks, as ``RequestedLocks/acquire(timeout:onQueued:beforeWaiting:)`` does.
+    ///
+    /// `waited` is the part of `--wait` that earlier attempts have used.
+    func acquire(
+        after waited: Duration = .zero,
+        onQueued: @escaping @Sendable (Contention) -> Void = { _ in }
+    ) async throws -> LeaseGroup {
+        if request.isExclusive, !request.noWait { await nesting.warn(ofWaitingFor: request.names, in: service) }
+        let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: clock)
+        let mayWarn = Atomic(!request.quiet)
+        return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { showLine in
+            try await locks.acquire(timeout: request.timeout.map { $0 - waited }) { name, contention in
+                if case .pool(let pool, _, _, _) = locks, mayWarn.exchange(false, ordering: .relaxed) {
+                    request.pool.warnOfLongList(pool)
+                }
+                onQueued(contention)
+                showLine(name, contention)
+            } beforeWaiting: { held in
+                if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }
+            }
+        }
+    }
+
+    /// How locks are given back when this process has died, where the store would keep them until their leases end.
+    func lockReturn(_ leases: LeaseGroup) -> LockReturn? {
+        let lifetime = service.outages.lifetime(ttl: request.ttl ?? LockConfiguration().ttl)
+        return LockReturn(leases, store: opened.storeForRelease, retryingFor: lifetime)
+    }
+}

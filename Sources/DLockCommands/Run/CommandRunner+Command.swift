@@ -1,0 +1,85 @@
+import DistributedLocks
+
+/// The command, from its launch to its end.
+extension CommandRunner {
+    /// How a command has ended.
+    struct CommandEnd {
+        let exit: ChildExit
+        /// Whether it was ended because a lease or `--hold-at-most` ran out.
+        let wasOrdered: Bool
+        /// Whether it was sent the signal of `--yield-signal`.
+        let wasAskedToYield: Bool
+    }
+
+    /// Runs the command until it ends, or is ended because a lease is lost.
+    func supervise(_ held: HeldLocks) async throws -> CommandEnd {
+        let leases = held.leases
+        let watch = held.makeWatch()
+        let supervisor = ChildSupervisor(
+            command: invocation.commandBytes,
+            environment: environment(held),
+            signals: signals,
+            ending: ending(held, watch),
+            clock: service.clock
+        )
+        // Marking a slot may have taken long.
+        if let loss = leases.lossError { throw loss }
+        beginTerm(leases)
+        defer { candidacy?.endTerm() }
+        let watching = Task { await watch.run() }
+        defer { watching.cancel() }
+        var yielding: Task<Void, any Error>?
+        defer { yielding?.cancel() }
+        var launched: ChildProcess?
+        let exit = try await supervisor.run(
+            orders: watch.orders,
+            onLaunch: { child in
+                launched = child
+                // The guard of the command does that from now on.
+                requester.heir.dismiss()
+                watch.inform(child)
+                yielding = startYielding(leases, child, watch)
+                // The watch sees a loss.
+                _ = leases.handOut()
+            },
+            mayContinue: { leases.state.isValid }
+        )
+        return CommandEnd(exit: exit, wasOrdered: watch.hasOrdered, wasAskedToYield: launched?.wasNotified == true)
+    }
+
+    private func beginTerm(_ leases: LeaseGroup) {
+        guard let candidacy, let token = leases[name]?.fencingToken else { return }
+        let hasStoodBy = candidacy.beginTerm(token)
+        if hasStoodBy, !request.quiet { Console.error("now leading \"\(name)\" in term \(token)") }
+    }
+
+    private func ending(_ held: HeldLocks, _ watch: LossWatch) -> CommandEnding {
+        let limit = invocation.limits.killAfter
+        return CommandEnding(
+            killAfter: limit,
+            grace: LossPlan.grace,
+            includesBackground: invocation.verb == .lead,
+            deadlines: { watch.deadlines },
+            lockReturn: held.lockReturn,
+            // The owner is a part of a lease, which the pipeline and its other steps have, too.
+            mark: held.isBorrowed ? step.description : held.main?.owner.description
+        ) { [quiet = request.quiet] in
+            guard !quiet else { return }
+            let end = limit.map { ", or is killed \($0.shortText) after the command" } ?? ""
+            Console.error(
+                "the command was ended, but part of its process group still runs; the lock lasts until it ends\(end)"
+            )
+        }
+    }
+
+    private func environment(_ held: HeldLocks) -> ChildEnvironment {
+        var environment = ChildEnvironment.inherited
+        held.setVariables(in: &environment)
+        if held.isBorrowed { environment["DLOCK_STEP"] = ByteString(step.description) }
+        // The command must not see the password of this store.
+        let store = requester.choice.store
+        if request.store == nil, store.hasWrittenPassword { environment["DLOCK_STORE"] = ByteString(store.url) }
+        for variable in passwordVariables { environment[variable] = nil }
+        return environment
+    }
+}
