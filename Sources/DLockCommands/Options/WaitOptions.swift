@@ -1,7 +1,7 @@
 import ArgumentParser
 import DistributedLocks
 
-/// The options of commands that wait for a lock, but for `dlock run`, which reads its own.
+/// The options of commands that wait for a lock, unless ``OptionReader`` reads their command line.
 struct WaitOptions: ParsableArguments {
     static let waitHelp =
         "Wait at most this long, such as 500ms, 30s, 5m, 2h or 1d; a bare number is seconds (default: no timeout)."

@@ -14,6 +14,7 @@ struct Requester: Sendable {
     let nesting: NestingWarnings
     /// The caller dismisses it when the work has a guard, and when the locks are released or detached.
     let heir = LockHeir()
+    private let shownProcessID: Int32?
 
     var service: LockService { opened.service }
     var clock: LeaseClock { service.clock }
@@ -34,14 +35,17 @@ struct Requester: Sendable {
         let outerHolds = surroundings.locks(in: choice.store.url)
         let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: request.pool.isGiven, quiet: request.quiet)
         self.nesting = nesting
+        var processID: Int32?
         opened = try request.openStore(choice, quiet: request.quiet) { configuration in
             configuration.holder.label = request.label
             describe(&configuration.holder)
+            processID = configuration.holder.processID
             nesting.configure(&configuration)
             if detaches { return }
             if let ttl = request.ttl { configuration.ttl = ttl }
             configuration.releaseTimeout = Self.silentWait
         }
+        shownProcessID = processID
         var firstTTL: Duration?
         if detaches, let ttl = request.ttl {
             try opened.service.checkDetaching()
@@ -60,7 +64,7 @@ struct Requester: Sendable {
         onQueued: @escaping @Sendable (Contention) -> Void = { _ in }
     ) async throws -> LeaseGroup {
         if request.isExclusive, !request.noWait { await nesting.warn(ofWaitingFor: request.names, in: service) }
-        let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: clock)
+        let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: clock, processID: shownProcessID)
         let mayWarn = Atomic(!request.quiet)
         return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { showLine in
             try await locks.acquire(timeout: request.timeout.map { $0 - waited }) { name, contention in

@@ -8,6 +8,8 @@ import Synchronization
 struct WaitingLine: Sendable {
     let isEnabled: Bool
     var clock = LeaseClock.continuous
+    /// The process that the status shows for this request; `nil` for this one.
+    var processID: Int32?
     /// Writes a line where there is no terminal.
     var write: @Sendable (String) -> Void = Console.error
 
@@ -73,10 +75,11 @@ struct WaitingLine: Sendable {
         _ show: (LockName, Contention) -> Void
     ) async {
         let me = Holder.currentProcess
+        let processID = processID ?? me.processID
         while (try? await clock.sleep(for: pause)) != nil {
             guard let status = try? await status(name), !Task.isCancelled else { continue }
             let place = status.waiters.firstIndex { waiter in
-                waiter.holder.host == me.host && waiter.holder.processID == me.processID
+                waiter.holder.host == me.host && waiter.holder.processID == processID
             }
             show(name, Contention(holders: status.holders.map(\.holder), ahead: place))
         }

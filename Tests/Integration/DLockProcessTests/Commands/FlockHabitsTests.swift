@@ -66,4 +66,13 @@ import Testing
             #expect(finished.errors.contains(text), "\(finished.errors)")
         }
     }
+
+    @Test func `Acquire has the letters for the modes too`() async throws {
+        try await TestedStore.redis.with { tool in
+            for (letter, code) in [("-s", 0), ("-s", 0), ("-x", 75), ("-sx", 64)] as [(String, Int32)] {
+                let finished = try await tool.run("acquire", letter, "-n", "--ttl=1h", "x")
+                #expect(finished.exitCode == code, "\(letter)")
+            }
+        }
+    }
 }
