@@ -66,19 +66,35 @@ extension CommandRunner {
     }
 
     private func makeWayForWaiter(_ leases: LeaseGroup, _ watch: LossWatch) async throws {
-        let awaited = Latch<LockName>()
-        for lease in leases.leases { lease.onContention { [name = lease.name] in awaited.open(name) } }
-        HeldResource.all(in: leases).forEach(service.offer)
-        let lock = try await awaited.value()
-
+        let successors = request.sequence.number.map { SuccessorWatch(service: service, name: name, number: $0) }
+        let lock = try await firstAwaited(of: leases, by: successors)
         if !request.quiet {
+            let waiter = successors == nil ? "another client" : "an equal or higher --sequence"
             Console.error(
-                "ending the command (--replaceable): another client waits for \"\(request.pool.isGiven ? name : lock)\""
+                "ending the command (--replaceable): \(waiter) waits for \"\(request.pool.isGiven ? name : lock)\""
             )
         }
         watch.add(.makeWay)
         guard let grace = invocation.limits.killAfter else { return }
         try await clock.sleep(for: grace)
         watch.add(.kill)
+    }
+
+    /// Returns a lock as soon as it has a waiter that replaces this run. Without `successors` any waiter does.
+    private func firstAwaited(of leases: LeaseGroup, by successors: SuccessorWatch?) async throws -> LockName {
+        try await withThrowingTaskGroup(of: LockName.self) { group in
+            for lease in leases.leases {
+                let awaited = Latch<Void>()
+                lease.onContention { awaited.open(()) }
+                group.addTask {
+                    try await awaited.value()
+                    try await successors?.wait(at: lease.name)
+                    return lease.name
+                }
+            }
+            HeldResource.all(in: leases).forEach(service.offer)
+            defer { group.cancelAll() }
+            return try await group.next() ?? name
+        }
     }
 }

@@ -125,7 +125,7 @@ struct Invocation: Sendable {
                 "--replaceable cannot be combined with --permits: one waiter would end all holders; use --one-of"
             )
         }
-        if let option = request.sequence.number == nil ? onceOptions.first : "--sequence" {
+        if let option = onceOptions.first {
             throw ValidationError(
                 "--replaceable cannot be combined with \(option): a waiter could end the command, and then be skipped"
             )

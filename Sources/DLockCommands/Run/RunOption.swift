@@ -50,7 +50,8 @@ extension RunOption {
     ) { $1.yieldSignal = try SignalArgument.read($0) }
     static let replaceable = RunOption(
         "replaceable",
-        help: "End the command when another waits: with TERM, and after the time of -k with KILL."
+        help:
+            "End the command (TERM, after -k KILL) when another waits; with --sequence, one that is not older."
     ) { $1.isReplaceable = true }
     static let onceEach = RunOption(
         "once-each",

@@ -18,6 +18,9 @@ extension SequenceLabel {
         self.init(number: number, digest: digest, label: parts.dropFirst().first.map { String(Substring($0)) })
     }
 
+    /// The ``digest`` on the lock `lock`, for a number that belongs to `name`.
+    static func digest(of name: LockName, on lock: LockName) -> UInt64? { lock == name ? nil : name.bytes.digest }
+
     /// The holder's own label is cut to fit `limit` bytes.
     func text(limit: Int) -> String {
         let digest = digest.map { " " + String($0, radix: 16) } ?? ""

@@ -31,6 +31,31 @@ import Testing
         }
     }
 
+    @Test(arguments: TestedStore.allCases)
+    func `A higher number replaces a run, also from behind a waiter without one`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            let current = try start(tool, "echo up; read line", "--sequence=412")
+            try await current.waitForOutput("up")
+            let plain = try tool.start("run", "preview", "true")
+            try await tool.waitUntil("preview", waiters: 1)
+            let older = try await start(tool, "echo ran", "--sequence=411").finished()
+            #expect(older.exitCode == 0 && older.output == "", "\(older)")
+            #expect(try await tool.run("run", "--wait=500ms", "preview", "echo", "ran").output == "")
+
+            #expect(try await start(tool, "echo ran", "--sequence=413").finished().output == "ran\n")
+            #expect(try await current.finished().errors.contains("an equal or higher --sequence waits"))
+            #expect(try await plain.finished().exitCode == 0)
+        }
+    }
+
+    @Test func `An equal number replaces a run, also while it waits for a lock of --also`() async throws {
+        let tool = CommandLineTool()
+        let current = try start(tool, "echo up; read line", "--sequence=7", "--also=a")
+        try await current.waitForOutput("up")
+        #expect(try await start(tool, "echo ran", "--sequence=7", "--also=a").finished().output == "ran\n")
+        _ = try await current.finished()
+    }
+
     @Test(arguments: ["--exclusive", "--shared", "--one-of=a"], ["", "trap '' TERM;"])
     func `A command without a handler ends, and one that ignores TERM is killed`(option: String, trap: String)
         async throws
@@ -43,7 +68,7 @@ import Testing
         _ = try await former.finished()
     }
 
-    @Test(arguments: ["--permits=2", "--sequence=1", "--slot=v1", "--yield-signal=USR1", "--hold-at-least=1s"])
+    @Test(arguments: ["--permits=2", "--slot=v1", "--yield-signal=USR1", "--hold-at-least=1s"])
     func `Options with which the wrong waiter could end the command are refused`(_ option: String) async throws {
         let finished = try await start(CommandLineTool(), "true", option).finished()
         #expect(finished.exitCode == 64 && finished.errors.contains("--replaceable"), "\(finished)")

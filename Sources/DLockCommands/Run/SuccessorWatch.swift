@@ -1,0 +1,38 @@
+import DistributedLocks
+
+/// Finds the waiter that may replace a run with `--sequence`: one with an equal or higher number.
+struct SuccessorWatch: Sendable {
+    private static let polls = PollInterval(.milliseconds(100) ... .seconds(2))
+    /// A waiter counts if two reads this far apart show it: a request that does not wait can queue for a moment.
+    private static let confirmation = Duration.milliseconds(100)
+
+    let service: LockService
+    /// The name that the number belongs to.
+    let name: LockName
+    let number: UInt64
+
+    /// Follows the status of one of the run's locks, also through outages, until such a waiter is in its queue.
+    func wait(at lock: LockName) async throws {
+        let follower = StatusFollower(service, polls: Self.polls, throttle: .fixed(Self.confirmation))
+        while true {
+            let waiters = (try? await follower.status(of: .participants(lock)))?.waiters ?? []
+            let candidates = waiters.filter { waiter in waiter.holder.sequence.map { $0 >= number } ?? false }
+            if !candidates.isEmpty {
+                try await service.clock.sleep(for: Self.confirmation)
+                if let owners = try? await successors(at: lock), !owners.isDisjoint(with: candidates.map(\.owner)) {
+                    return
+                }
+            }
+            try await follower.waitForChange()
+        }
+    }
+
+    /// The waiters in a queue that would start after this run.
+    func successors(at lock: LockName) async throws -> Set<OwnerID?> {
+        // Under `--rerun` the stored number is higher, and supersedes the waiters below it.
+        let least = max(number, try await service.lock(name).highestSequence() ?? 0)
+        let waiters = try await service.waiters(of: lock, inSequenceOf: name)
+        let successors = waiters.filter { $0.mayWait && $0.number >= least }
+        return Set(successors.map(\.owner))
+    }
+}
