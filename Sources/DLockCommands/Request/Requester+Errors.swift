@@ -19,7 +19,14 @@ extension Requester {
     private func report(lockError error: LockError) async -> Int32 {
         switch error {
         case .busy(let name, let contention), .timedOut(let name, _, let contention):
-            if await alerts(of: name, knownHolders: contention.holders) { return DLockExit.conflict }
+            // Also with --quiet: no later run would get the lock either.
+            if await isKeptOutByParent(of: name) {
+                Console.error("\(error); that is an enclosing dlock, so take the lock only once")
+                return request.alertAfter == nil ? request.conflictExitCode : DLockExit.conflict
+            }
+            if await alerts(of: name, knownHolders: contention.holders, also: request.names) {
+                return DLockExit.conflict
+            }
             if !request.quiet || error.restartGrace != nil {
                 Console.error(error.description + (await leaseEnd(of: name)))
             }
@@ -29,24 +36,41 @@ extension Requester {
         return DLockExit.code(for: error, conflict: request.conflictExitCode)
     }
 
-    /// Reports a holder that is older than `--alert-after`, even with `--quiet`. Returns whether there is one.
-    func alerts(of name: LockName, knownHolders: [Holder] = []) async -> Bool {
-        guard let limit = request.alertAfter else { return false }
-        var holders = knownHolders
-        if holders.isEmpty || request.pool.isGiven, let status = await service.statusForMessage(of: name) {
-            holders = status.holders.filter(isInTheWay).map(\.holder)
-        }
-        guard let alert = HolderAlert(name, holders: holders, limit: limit, at: clock.wallClock.now) else {
-            return false
-        }
-        Console.error(alert.description)
-        return true
+    private func isKeptOutByParent(of name: LockName) async -> Bool {
+        guard nesting.outerHolds.contains(where: { $0.name == name }) else { return false }
+        guard let status = await service.statusForMessage(of: name) else { return false }
+        let canShare = !request.isExclusive || request.pool.isGiven
+        return status.isHeld(by: nesting.outerHolds, exclusively: canShare)
     }
 
-    /// `false` for the holder of a resource that this run has not asked for.
-    private func isInTheWay(_ holder: LockStatus.Participant) -> Bool {
-        guard request.pool.isGiven, let resource = holder.resource else { return true }
-        return request.pool.resources.contains(resource)
+    /// Reports what has been in the way for longer than `--alert-after`, even with `--quiet`. Returns whether it has.
+    func alerts(of refused: LockName, knownHolders: [Holder] = [], also others: [LockName] = []) async -> Bool {
+        guard let limit = request.alertAfter else { return false }
+        func alerts(_ name: LockName, _ holders: [Holder], areWaiters: Bool = false) -> Bool {
+            let alert = HolderAlert(
+                name,
+                holders: holders,
+                areWaiters: areWaiters,
+                limit: limit,
+                at: clock.wallClock.now
+            )
+            if let alert { Console.error(alert.description) }
+            return alert != nil
+        }
+
+        var names = others.filter { $0 != refused }
+        if knownHolders.isEmpty || request.pool.isGiven {
+            names.insert(refused, at: 0)
+        } else if alerts(refused, knownHolders) {
+            return true
+        }
+        for name in names {
+            guard let status = await service.statusForMessage(of: name) else { return alerts(refused, knownHolders) }
+            let blockers = Blockers(of: request, in: status, isRefused: name == refused)
+            if alerts(name, blockers.holders.map(\.holder)) { return true }
+            if alerts(name, blockers.waiters.map(\.holder), areWaiters: true) { return true }
+        }
+        return false
     }
 
     /// Says when the lease of a holder ends, if it is longer than usual: after `--hold-at-least` the holder's process

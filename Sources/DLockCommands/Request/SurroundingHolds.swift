@@ -89,7 +89,8 @@ extension SurroundingHolds.Hold: CustomStringConvertible {
 
 extension LockStatus {
     /// Whether one of these still holds the name.
-    func isHeld(by outer: [OuterHold]) -> Bool {
-        holders.contains { holder in outer.contains { $0.name == name && $0.owner == holder.owner } }
+    func isHeld(by outer: [OuterHold], exclusively: Bool = false) -> Bool {
+        let holders = exclusively ? holders.filter { $0.mode == .exclusive } : holders
+        return holders.contains { holder in outer.contains { $0.name == name && $0.owner == holder.owner } }
     }
 }

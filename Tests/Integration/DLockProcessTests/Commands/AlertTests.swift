@@ -57,4 +57,32 @@ import Testing
         #expect(finished.exitCode == 64)
         #expect(finished.errors.contains("--alert-after needs --no-wait or --wait"))
     }
+
+    @Test func `A drain makes the holders of other resources count`() async throws {
+        let tool = CommandLineTool()
+        let holder = try await tool.hold("job", "--one-of=a", "--label", "stuck")
+        let drain = try tool.start("run", "job", "true")
+        try await tool.waitUntil("job", waiters: 1)
+        try await expectAlert(tool, "--one-of=b", "--no-wait")
+        try await holder.release()
+        _ = try await drain.finished()
+    }
+
+    @Test func `A waiter that keeps a free resource from the run is reported`() async throws {
+        let tool = CommandLineTool()
+        let holder = try await tool.hold("job", "--one-of=a")
+        let waiter = try tool.start("run", "--one-of=a,b", "--count=2", "--label=big", "job", "true")
+        try await tool.waitUntil("job", waiters: 1)
+        try await waitUntil("the alert") {
+            try await skip(tool, after: "1ms", ["--one-of=b", "-n"]).errors.contains("big) has been in its queue")
+        }
+        try await holder.release()
+        _ = try await waiter.finished()
+    }
+
+    @Test(arguments: [("", 0), ("--alert-after=1h", 75)] as [(String, Int32)])
+    func `A conflict with an enclosing dlock is always reported`(option: String, code: Int32) async throws {
+        let finished = try await CommandLineTool().shell("dlock run job dlock run -qnE0 \(option) job true")
+        #expect(finished.exitCode == code && finished.errors.contains("that is an enclosing dlock"), "\(finished)")
+    }
 }

@@ -1,0 +1,34 @@
+import DistributedLocks
+
+/// The holders and waiters of one name that keep a request from it: a value without I/O.
+struct Blockers {
+    var holders: [LockStatus.Participant] = []
+    var waiters: [LockStatus.Participant] = []
+
+    /// `isRefused` says whether the request has given up at this name. It may not have tried its other names.
+    init(of request: Request, in status: LockStatus, isRefused: Bool) {
+        if request.pool.isGiven {
+            find(for: request.pool, in: status)
+        } else if isRefused || !Self.admits(request, status) {
+            holders = status.holders
+        }
+    }
+
+    private static func admits(_ request: Request, _ status: LockStatus) -> Bool {
+        guard status.waiters.isEmpty, !status.holders.contains(where: { $0.mode == .exclusive }) else { return false }
+        if let permits = request.permits { return status.holders.count < permits }
+        return request.shared && status.holders.allSatisfy { $0.mode == .shared }
+    }
+
+    private mutating func find(for pool: PoolArguments, in status: LockStatus) {
+        let wanted = Set(pool.resources)
+        let isDraining = status.waiters.contains { $0.wantedCount == nil }
+        // A drain waits for all holders. A holder without a resource has the whole pool.
+        holders = status.holders.filter { isDraining || $0.resource.map(wanted.contains) ?? true }
+
+        // Waiters count only if the holders do not explain the refusal: a long queue that moves is no standstill.
+        guard !isDraining, holders.allSatisfy({ $0.resource != nil }) else { return }
+        guard wanted.count - holders.count >= pool.count ?? 1 else { return }
+        waiters = status.waiters
+    }
+}
