@@ -30,10 +30,20 @@ extension Requester {
             if !request.quiet || error.restartGrace != nil {
                 Console.error(error.description + (await leaseEnd(of: name)))
             }
+        case .denied:
+            Console.error(error.description + passwordHint)
         default:
             Console.error(error.description)
         }
         return DLockExit.code(for: error, conflict: request.conflictExitCode)
+    }
+
+    /// For a `dlock` without a password, inside one that has reached the same store.
+    private var passwordHint: String {
+        guard !nesting.outerHolds.isEmpty, let variable = choice.kind?.passwordVariable else { return "" }
+        let isInURL = choice.store.hasWrittenPassword || choice.text.contains("password-")
+        guard !isInURL, EnvironmentVariable.value(of: variable) == nil else { return "" }
+        return "; an enclosing dlock removes its password from \(variable) and DLOCK_STORE, so use ?password-file="
     }
 
     private func isKeptOutByParent(of name: LockName) async -> Bool {

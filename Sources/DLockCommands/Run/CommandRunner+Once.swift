@@ -49,6 +49,6 @@ extension CommandRunner {
         if held == nil, run.isUnderWay, await requester.alerts(of: name) { return DLockExit.conflict }
         let report = OnceReport(name: name, run: run)
         if !request.quiet { Console.error(report.text) }
-        return report.exitCode(waitsForEnd: invocation.waitForEnd, alreadyDone: invocation.alreadyDoneExitCode)
+        return report.exitCode(waitsForEnd: invocation.waitForEnd, alreadyDone: invocation.alreadyDoneExitCode ?? 0)
     }
 }

@@ -38,9 +38,11 @@ extension Invocation {
     /// Whether the name looks like a file that flock(1) locks, and the command does not lock it too.
     var isNameMeantAsLockFile: Bool {
         let path = name.text
-        guard leases.isEmpty, path.isAbsolutePath else { return false }
-        let isLockFile = path.hasSuffix(".lock") || path.hasPrefix("/var/lock/") || path.hasPrefix("/run/lock/")
-        return isLockFile && !commandBytes.contains { $0.text.contains("flock") }
+        guard leases.isEmpty, path.isAbsolutePath || path.hasPrefix("./") || path.hasPrefix("../") else { return false }
+        let isInLockFolder = path.hasPrefix("/var/lock/") || path.hasPrefix("/run/lock/")
+        let isLockFile = isInLockFolder || path.isAbsolutePath && path.hasSuffix(".lock")
+        guard isLockFile || access(path, F_OK) == 0 else { return false }
+        return !commandBytes.contains { $0.text.contains("flock") }
     }
 
     /// The label that others see: `--label`, or the name of the command.
@@ -88,7 +90,9 @@ extension Invocation {
         }
         guard let first = words.first, first != "--" || words.count > 1 else {
             let lock = leases.isEmpty ? name.text : "--lease LEASE"
-            throw ValidationError("no command was given: dlock \(verb.rawValue) \(lock) -- COMMAND")
+            let isDescriptor = verb == .run && UInt16(lock) != nil
+            let hint = isDescriptor ? "; to lock a part of a script, use dlock hold --fd \(lock) NAME" : ""
+            throw ValidationError("no command was given: dlock \(verb.rawValue) \(lock) -- COMMAND\(hint)")
         }
         guard first != "--", first.bytes.first == UInt8(ascii: "-"), first.bytes.count > 1 else { return }
         guard Self.shellOptions.contains(first) else {

@@ -14,7 +14,7 @@ struct Invocation: Sendable {
     var zone: String?
     var slot: String?
     var atLeastOnce = false
-    var alreadyDoneExitCode: Int32 = 0
+    var alreadyDoneExitCode: Int32?
     var waitForEnd = false
     var record = false
     /// A line for the shell instead of words, as ``ForeignText``.
@@ -55,19 +55,23 @@ struct Invocation: Sendable {
                 """
             )
         }
+        // Also with --quiet: the line end of a file would make another slot, and repeat its run.
+        if let slot { NameArgument.warn(of: [slot]) }
         warnOfMissingWord()
         guard !request.quiet else { return }
         limits.warn()
         if verb == .lead { try? request.warnOfDefaultStore() }
-        if isNameMeantAsLockFile {
+        if isNameMeantAsLockFile, !isNameMeantAsShell {
             Console.error(
                 """
                 warning: "\(name)" is only a name: dlock does not lock that file, and does not exclude flock(1). To hold \
-                both, write dlock \(verb.rawValue) NAME -- flock FILE COMMAND
+                both, write dlock \(verb.rawValue) NAME -- flock FILE COMMAND. Another spelling of the path is another lock
                 """
             )
         }
-        if let slot { NameArgument.warn(of: [slot]) }
+        if alreadyDoneExitCode != nil, !runsOnce {
+            Console.error("warning: --already-done-exit-code has no effect without --once-each, --once-per or --slot")
+        }
         if runsOnce || request.sequence.number != nil {
             try request.warnOfDefaultStore()
             try warnOfVolatileFolder()
@@ -156,7 +160,7 @@ struct Invocation: Sendable {
         guard !(waitForEnd && request.rerun) else {
             throw ValidationError("--wait-for-end and --rerun contradict each other")
         }
-        guard (0...255).contains(alreadyDoneExitCode) else {
+        guard (0...255).contains(alreadyDoneExitCode ?? 0) else {
             throw ValidationError("--already-done-exit-code must be between 0 and 255")
         }
         guard let option = onceOptions.first else { return }

@@ -9,7 +9,7 @@ extension LockService {
             throw .unsupported(
                 store: store.label,
                 feature:
-                    "going next (--next) outside a pool; use a pool of one resource, Redis, PostgreSQL or Kubernetes"
+                    "going next (--next) outside a pool; use a pool of one resource for all jobs of this lock, or Redis, PostgreSQL or Kubernetes"
             )
         }
         try check(ttl: lock.terms.ttl)

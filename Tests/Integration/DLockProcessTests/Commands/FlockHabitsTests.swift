@@ -50,6 +50,7 @@ import Testing
         let table: [([String], String)] = [
             (["run", "-y", "--", "true"], "dlock: unknown option '-y'\n"),
             (["run", "-x", "--", "true"], "dlock: no command was given: dlock run true -- COMMAND\n"),
+            (["run", "-n", "9"], "use dlock hold --fd 9 NAME"),
             (["run", "--wait", "soon", "x", "true"], "a duration is written 500ms, 30s, 5m, 2h or 1d"),
             (["run", "x", "-c", "a", "b"], "dlock: -c takes one argument, the whole line for the shell in quotes\n"),
             (["run", "-c", "a", "x", "b"], "dlock: -c already has the command, \"a\"; remove \"b\""),
@@ -74,5 +75,11 @@ import Testing
                 #expect(finished.exitCode == code, "\(letter)")
             }
         }
+    }
+
+    @Test(arguments: [("/bin/sh", true), ("./sh", true), ("../bin/sh", true), ("./no such file", false)])
+    func `A name that is the path of a file gets a warning`(name: String, warns: Bool) async throws {
+        let finished = try await tool.shell("cd /bin && dlock run '\(name)' -- true")
+        #expect(finished.exitCode == 0 && finished.errors.contains("is only a name") == warns, "\(finished)")
     }
 }

@@ -62,4 +62,13 @@ struct HardlyMeantTests {
             #expect(finished.exitCode == 64 && finished.errors.contains("with --store or DLOCK_STORE"))
         }
     }
+
+    @Test func `A slot with a line end gets a warning, even with --quiet`() async throws {
+        #expect(try await tool.run("run", "-q", "--slot=v1\r", "x", "true").errors.contains("ends with a line break"))
+    }
+
+    @Test func `An exit code for a run that is never skipped gets a warning`() async throws {
+        let finished = try await tool.run("run", "--already-done-exit-code=0", "x", "true")
+        #expect(finished.exitCode == 0 && finished.errors.contains("has no effect"), "\(finished)")
+    }
 }

@@ -36,6 +36,8 @@ import Testing
             #expect(written.exitCode == 0, "\(written.errors)")
             #expect(!written.output.contains("sesame"))
             #expect(written.output.contains("DLOCK_STORE=\(server.url)"))
+            let nested = try await tool.shell("dlock run x dlock run y true", environment: ["DLOCK_STORE": url])
+            #expect(nested.exitCode == 77 && nested.errors.contains("dlock removes its password"), "\(nested)")
             let other = try await tool.run("run", "--store", tool.store, "x", "--", "env", environment: passwords)
             #expect(other.output.contains("DLOCK_REDIS_PASSWORD=sesame"))
         }

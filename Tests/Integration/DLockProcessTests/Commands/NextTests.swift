@@ -45,7 +45,10 @@ import Testing
         }
     }
 
-    @Test(arguments: [("--exclusive", "outside a pool"), ("--one-of=0,1", "exactly one resource")])
+    @Test(arguments: [
+        ("--exclusive", "outside a pool; use a pool of one resource for all jobs"),
+        ("--one-of=0,1", "exactly one resource"),
+    ])
     func `What a store cannot do is refused`(option: String, reason: String) async throws {
         let finished = try await CommandLineTool().run("run", "--next", option, "gpu", "echo", "ran")
         #expect(finished.exitCode != 0 && finished.output == "")
