@@ -10,7 +10,7 @@ struct HistoryTable {
             column("START") { $0.began.localLogText },
             column("WAIT") { $0.waited?.ageText },
             column("DURATION") { $0.duration?.ageText },
-            column("OUTCOME") { Self.text($0.outcome) },
+            column("OUTCOME") { Self.text($0.outcome) + ($0.wasReplaced ? ", replaced" : "") },
             isPool ? column("RESOURCE") { $0.resource.map { printable($0) } } : nil,
             column("TOKEN") { $0.token.description },
             ["HOLDER"] + records.map(\.holder.description),

@@ -9,6 +9,7 @@ final class LossWatch: Sendable {
     private let leases: LeaseGroup
     private let clock: LeaseClock
     private let plan: Mutex<LossPlan>
+    private let madeWay = Atomic(false)
     private let complaint = Mutex<Task<Void, Never>?>(nil)
     private let work = Mutex<(any GuardedWork)?>(nil)
 
@@ -22,7 +23,12 @@ final class LossWatch: Sendable {
     }
 
     /// Adds an order that is not about a loss.
-    func add(_ order: ChildOrder) { mailbox.yield(order) }
+    func add(_ order: ChildOrder) {
+        if order == .makeWay { madeWay.store(true, ordering: .relaxed) }
+        mailbox.yield(order)
+    }
+
+    var hasMadeWay: Bool { madeWay.load(ordering: .relaxed) }
 
     /// Whether the command got the signal to end, by this process or, while it was stopped, by the guard.
     var hasOrdered: Bool {

@@ -76,6 +76,7 @@ extension JSONValue {
             "duration_seconds": record.duration.map(Self.seconds),
             "state": .string(state),
             "exit_code": code.map { .integer(Int64($0)) },
+            "replaced": record.wasReplaced ? .boolean(true) : nil,
         ])
         self = .object(Self.process(of: record.holder) + members)
     }

@@ -9,6 +9,8 @@ extension CommandRunner {
         let wasOrdered: Bool
         /// Whether it was sent the signal of `--yield-signal`.
         let wasAskedToYield: Bool
+        /// Whether it was ended because of `--replaceable`.
+        let wasReplaced: Bool
     }
 
     /// Runs the command until it ends, or is ended because a lease is lost.
@@ -44,7 +46,12 @@ extension CommandRunner {
             },
             mayContinue: { leases.state.isValid }
         )
-        return CommandEnd(exit: exit, wasOrdered: watch.hasOrdered, wasAskedToYield: launched?.wasNotified == true)
+        return CommandEnd(
+            exit: exit,
+            wasOrdered: watch.hasOrdered,
+            wasAskedToYield: launched?.wasNotified == true,
+            wasReplaced: watch.hasMadeWay
+        )
     }
 
     private func beginTerm(_ leases: LeaseGroup) {

@@ -12,6 +12,7 @@ extension HistoryPage {
     private static let header = FormatMark(word: "dlock-history ", version: 1)
     /// In bytes. Three such lines and the header fit into a note.
     private static let longestLine = 326
+    private static let replacedWord = "replaced"
 
     /// Reads a note, and skips what is damaged; `nil` if only newer versions of this package read it.
     init?(_ bytes: [UInt8]) {
@@ -34,6 +35,7 @@ extension HistoryPage {
         if let record {
             guard record.outcome != .running else { return true }
             (records[index].outcome, records[index].duration) = (record.outcome, record.duration)
+            records[index].wasReplaced = record.wasReplaced
         } else {
             records.remove(at: index)
         }
@@ -60,7 +62,9 @@ extension HistoryPage {
             field(holder.host, limit: 64), field(holder.user, limit: 32), field(record.resource, limit: 48),
         ]
         let start = fields.map { ($0 ?? "") + "\t" }.joined()
-        return start + field(holder.label, limit: longestLine - start.utf8.count)
+        // Earlier versions ignore the fields after the label.
+        let end = record.wasReplaced ? "\t" + replacedWord : ""
+        return start + field(holder.label, limit: longestLine - start.utf8.count - end.utf8.count) + end
     }
 
     private static func field(_ text: String?, limit: Int) -> String {
@@ -98,6 +102,7 @@ extension HistoryPage {
             began: UnixTime(microseconds: began),
             duration: time(5),
             outcome: Int32(fields[6]).map { .ended(code: $0) } ?? named ?? .running,
+            wasReplaced: fields.count > 13 && fields[13] == replacedWord,
             id: id,
             owner: owner
         )

@@ -29,6 +29,8 @@ public struct HoldRecord: Hashable, Sendable {
     public internal(set) var duration: Duration?
     /// How the work has ended.
     public internal(set) var outcome = Outcome.running
+    /// Whether `dlock run --replaceable` has ended the command for a waiter.
+    package internal(set) var wasReplaced = false
 
     /// Makes a write idempotent.
     let id: UInt64
