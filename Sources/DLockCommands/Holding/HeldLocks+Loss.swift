@@ -16,15 +16,20 @@ extension HeldLocks {
         return End(loss: reportLoss(states, releases, wasOrdered: wasOrdered), isDeferred: releases.contains(.deferred))
     }
 
+    /// Reports why the work is ordered to end, without waiting for the release.
+    func reportOrderToEnd() {
+        _ = reportLoss(leases.leases.map(\.state), nil, wasOrdered: true)
+    }
+
     /// `states` are those at the end of the command.
     private func reportLoss(
         _ states: [LeaseState],
-        _ releases: [Lease.ReleaseResult],
+        _ releases: [Lease.ReleaseResult]?,
         wasOrdered: Bool
     ) -> LossReason? {
         for (index, lease) in leases.leases.enumerated() {
             if case .lost(let reason) = states[index] { return report(reason, of: lease) }
-            if case .alreadyLost(let reason) = releases[index] { return report(reason, of: lease) }
+            if case .alreadyLost(let reason)? = releases?[index] { return report(reason, of: lease) }
         }
         guard wasOrdered else { return nil }
         // The command was ended in time: the leases still count, for a moment.

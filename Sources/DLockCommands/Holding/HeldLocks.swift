@@ -5,7 +5,8 @@ struct HeldLocks: Sendable {
     let leases: LeaseGroup
     let requester: Requester
     let limits: HoldLimits
-    let signals: SignalSource
+    /// The signals that end a wait for the store; `nil` if none does.
+    let signals: SignalSource?
     /// Whether they are those of `--lease`, which stay held afterwards.
     var isBorrowed = false
 
@@ -55,13 +56,15 @@ struct HeldLocks: Sendable {
             try await requester.clock.sleep(for: Requester.silentWait)
             // The guard has ended with the command.
             if let lockReturn { requester.heir.appoint(lockReturn) }
-            if !request.quiet { Console.error("waiting for the store to \(purpose); a signal ends the wait") }
+            let advice = signals == nil ? "" : "; a signal ends the wait"
+            if !request.quiet { Console.error("waiting for the store to \(purpose)\(advice)") }
         }
         let task = Task { await work() }
-        let (_, signal) = await signals.interrupting { await task.resultPassingCancellation }
+        let signal = await signals?.interrupting { await task.resultPassingCancellation }.signal
+        let value = await task.value
         notice.cancel()
         _ = await notice.result
-        if let signal { signals.deliver(signal) }
-        return await task.value
+        if let signal { signals?.deliver(signal) }
+        return value
     }
 }
