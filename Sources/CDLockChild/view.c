@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "numbers.h"
+
 /// How many fields of /proc/N/stat lie between the number of the session and that of the threads.
 enum { fields_before_threads = 13 };
 
@@ -90,4 +92,12 @@ bool dlock_environment_has(int proc, const char *number, const char *text) {
     }
     close(fd);
     return has_found;
+}
+
+enum sight dlock_view_number(int proc, pid_t number, struct process_view *view) {
+    return dlock_view(proc, dlock_digits(number).text, view);
+}
+
+int dlock_proc_open(void) {
+    return open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }

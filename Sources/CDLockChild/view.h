@@ -38,6 +38,11 @@ struct process_view {
 /// @param view set if it lives.
 enum sight dlock_view(int proc, const char *number, struct process_view *view);
 
+/// Looks at the process with this number.
+enum sight dlock_view_number(int proc, pid_t number, struct process_view *view);
+
+int dlock_proc_open(void);
+
 /// Whether a text is in the environment that a process was started with; `false` if that cannot be read. Async-signal-safe.
 ///
 /// @param proc a descriptor of /proc.

@@ -1,11 +1,11 @@
 #ifndef DLOCK_WORK_H
 #define DLOCK_WORK_H
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "group.h"
+#include "record.h"
 
 // What belongs to a command when it has to be ended, be it by `dlock` or by the guard, is decided here and nowhere else:
 //
@@ -19,35 +19,6 @@
 //
 // The guards of inner `dlock`s belong to it, too, but get no signal: they end the inner command and give its lock back, and are
 // waited for.
-
-enum { not_asked = 0, was_asked = -1 };
-
-/// A process that belongs to the command.
-struct worker {
-    /// 0 until the rest is known.
-    _Atomic int32_t number;
-    atomic_bool is_guard;
-    /// Whether it was paused when the group was asked to end, and has not stopped again since.
-    atomic_bool was_paused;
-    /// Its parent when it was found.
-    int32_t parent;
-    /// Whether it has been asked to end by itself, and not only as a member of the group: `not_asked`, `was_asked`, or the number of
-    /// the process that is about to ask it, `dlock` or the guard.
-    _Atomic int32_t asker;
-    /// Tells it from a later process with the same number.
-    uint64_t start;
-};
-
-/// The processes that have been found so far. `dlock` and the guard share the record, and may write to it at the same time; it only
-/// grows. A process for which there is no room counts as having left. Members of the group come before their children.
-struct work_record {
-    /// Whether ``dlock_work_terminate`` has asked the group to end.
-    atomic_bool is_ending;
-    /// Whether the time to clean up is limited although the command still runs.
-    atomic_bool expects_kill;
-    _Atomic uint32_t count;
-    struct worker workers[8192];
-};
 
 /// The processes of a command.
 struct work {

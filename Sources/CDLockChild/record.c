@@ -1,0 +1,104 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include "record.h"
+
+#include <signal.h>
+#include <stddef.h>
+#include <unistd.h>
+
+#include "group.h"
+
+enum { most_workers = sizeof ((struct work_record *)0)->workers / sizeof(struct worker) };
+
+uint32_t dlock_record_count(struct work_record *record) {
+    uint32_t count = atomic_load(&record->count);
+    return count < most_workers ? count : most_workers;
+}
+
+struct worker *dlock_record_find(struct work_record *record, const struct process_view *view) {
+    for (uint32_t i = 0; i < dlock_record_count(record); i++) {
+        struct worker *worker = &record->workers[i];
+        if (atomic_load(&worker->number) == view->number && worker->start == view->start) {
+            return worker;
+        }
+    }
+    return NULL;
+}
+
+void dlock_record_add(struct work_record *record, const struct process_view *view) {
+    uint32_t place = dlock_record_count(record) < most_workers ? atomic_fetch_add(&record->count, 1) : most_workers;
+    if (place < most_workers) {
+        struct worker *worker = &record->workers[place];
+        worker->start = view->start;
+        worker->parent = view->parent;
+        atomic_store(&worker->is_guard, view->is_guard);
+        atomic_store(&worker->number, view->number);
+    }
+}
+
+bool dlock_record_has_living(int proc, struct work_record *record, pid_t number) {
+    for (uint32_t i = 0; i < dlock_record_count(record); i++) {
+        struct worker *worker = &record->workers[i];
+        struct process_view view;
+        if (atomic_load(&worker->number) == number && dlock_view_number(proc, number, &view) == LIVES &&
+            view.start == worker->start) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool dlock_worker_lives(int proc, struct worker *worker, struct process_view *view) {
+    pid_t number = atomic_load(&worker->number);
+    return number != 0 && dlock_view_number(proc, number, view) == LIVES && view->start == worker->start;
+}
+
+bool dlock_worker_signal(int proc, struct worker *worker, int signal_number) {
+    pid_t number = atomic_load(&worker->number);
+    int descriptor = dlock_process_open(number);
+    // Looked at once more, now that the descriptor names the process that has the number.
+    struct process_view view;
+    bool was_sent = false;
+    if (dlock_worker_lives(proc, worker, &view) && !view.is_guard) {
+        was_sent = dlock_process_signal(descriptor, number, signal_number) == 0;
+    }
+    if (descriptor >= 0) {
+        close(descriptor);
+    }
+    return was_sent;
+}
+
+void dlock_worker_ask(int proc, struct worker *worker) {
+    dlock_worker_signal(proc, worker, SIGTERM);
+    atomic_store(&worker->asker, was_asked);
+    dlock_worker_signal(proc, worker, SIGCONT);
+}
+
+/// Whether a process has started a guard that still lives.
+static bool has_guard(int proc, struct work_record *record, pid_t number) {
+    for (uint32_t i = 0; i < dlock_record_count(record); i++) {
+        struct worker *worker = &record->workers[i];
+        struct process_view view;
+        if (atomic_load(&worker->is_guard) && worker->parent == number && dlock_worker_lives(proc, worker, &view)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool dlock_record_is_of_inner_dlock(int proc, struct work_record *record, uint32_t index) {
+    pid_t ancestor = record->workers[index].parent;
+    for (uint32_t i = index; i > 0; i--) {
+        struct worker *worker = &record->workers[i - 1];
+        if (atomic_load(&worker->number) != ancestor) {
+            continue;
+        }
+        if (has_guard(proc, record, ancestor)) {
+            return true;
+        }
+        ancestor = worker->parent;
+    }
+    return false;
+}
