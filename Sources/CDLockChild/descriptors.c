@@ -142,6 +142,17 @@ void dlock_descriptors_close_on_exec(void) {
     }
 }
 
+void dlock_descriptors_close_inherited(void) {
+    for (int i = 0; i < inherited_count; i++) {
+        close(inherited[i]);
+    }
+    inherited_count = 0;
+}
+
+int dlock_descriptor_reopen(int descriptor, int flags) {
+    return open(dlock_descriptor_path(getpid(), "fd/", descriptor).text, flags | O_CLOEXEC);
+}
+
 void dlock_descriptors_close_streams(void) {
 #if defined(__linux__) && defined(SYS_close_range)
     if (syscall(SYS_close_range, STDIN_FILENO, STDERR_FILENO, 0) == 0) {

@@ -14,6 +14,12 @@ int dlock_descriptors_inherited_count(void);
 /// For a forked child; async-signal-safe.
 void dlock_descriptors_close_on_exec(void);
 
+/// Closes the descriptors above the standard streams that this process was started with, and forgets them.
+void dlock_descriptors_close_inherited(void);
+
+/// Opens the file of a descriptor anew, to close on `exec`; -1 with `errno` set. Needs /proc. Async-signal-safe.
+int dlock_descriptor_reopen(int descriptor, int flags);
+
 /// Closes the standard streams. For a forked child; async-signal-safe.
 void dlock_descriptors_close_streams(void);
 

@@ -1,6 +1,7 @@
 #ifndef DLOCK_GROUP_H
 #define DLOCK_GROUP_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -11,6 +12,9 @@ struct process_group {
     /// A descriptor of the leader (pidfd_open(2)), or -1 where the system has none.
     int leader;
 };
+
+/// For work without a group of its own. No process has this number, whereas 0 and -1 would mean many to kill(2).
+static const struct process_group no_group = {INT_MAX, -1};
 
 /// Opens a descriptor of a process; -1 where the system has none. It closes on `exec`. Async-signal-safe.
 int dlock_process_open(pid_t pid);

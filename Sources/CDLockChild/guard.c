@@ -22,6 +22,7 @@
 
 #include "CDLockChild.h"
 #include "descriptors.h"
+#include "error_stream.h"
 #include "pipes.h"
 #include "program.h"
 #include "system.h"
@@ -89,6 +90,16 @@ static int64_t follow_up(struct work work) {
     return may_stop_again || may_be_orphaned ? dlock_clock() + follow_up_interval : INT64_MAX;
 }
 
+/// Reports the loss of a hold in place of its keeper. Nothing else would tell an interactive shell.
+static void report_loss(struct work work) {
+    if (work.sharers == NULL || atomic_load(&work.record->is_lost)) {
+        return;
+    }
+    if (dlock_handle_is_locked(work.sharers->handle, BYTE_WANTED)) {
+        dlock_error_stream_write("dlock: the lock of 'dlock hold' is lost: its keeper was killed or stopped\n");
+    }
+}
+
 /// Does what is due, and returns when the next thing is.
 static int64_t enforce(struct watch *watch) {
     int64_t now = dlock_clock();
@@ -99,11 +110,13 @@ static int64_t enforce(struct watch *watch) {
     }
     if (!watch->has_killed && kill_at <= now) {
         watch->has_killed = true;
+        report_loss(watch->work);
         dlock_work_kill(watch->work);
     }
     if (!watch->has_killed && !watch->has_terminated && terminate_at <= now) {
         watch->has_terminated = true;
         atomic_store(&watch->work.record->expects_kill, true);
+        report_loss(watch->work);
         dlock_work_terminate(watch->work, kill_at);
     }
     if (watch->has_killed) {
@@ -173,10 +186,17 @@ static _Noreturn void guard_main(
     }
     setsid();
     dlock_descriptors_close_streams();
-    int kept[] = {lifeline.reading, tether.reading, tether.writing, plan->group.leader, dlock_program_descriptor()};
+    int kept[] = {
+        lifeline.reading,
+        tether.reading,
+        tether.writing,
+        plan->group.leader,
+        dlock_program_descriptor(),
+        dlock_error_stream_descriptor(),
+    };
     dlock_descriptors_keep_locks(kept, sizeof kept / sizeof kept[0]);
     dlock_guard_take_name();
-    struct work work = {plan->group, &terms->record};
+    struct work work = {plan->group, &terms->record, plan->sharers};
     struct watch watch = {work, terms, false, false};
     guard_until_death(watch, lifeline.reading);
     // The files of the parent are closed before its children lose it. When they do, the kernel continues stopped ones (SIGHUP and
@@ -184,6 +204,7 @@ static _Noreturn void guard_main(
     while (getppid() == plan->parent) {
         poll(NULL, 0, 1);
     }
+    report_loss(work);
     dlock_work_kill(work);
     dlock_work_await_end(work);
     if (plan->return_arguments != NULL) {
@@ -255,11 +276,28 @@ int dlock_guard_start(const struct guard_plan *plan, struct guard *guard) {
         munmap(terms, sizeof *terms);
         return error;
     }
-    tie(tether, plan->group.number);
+    if (plan->sharers == NULL) {
+        tie(tether, plan->group.number);
+    }
     guard->lifeline = lifeline.writing;
     guard->tether = tether;
     guard->terms = terms;
     return 0;
+}
+
+void dlock_guard_wake(const struct guard *guard) {
+    // If the pipe is full, more than one of these is on the way.
+    write_message(guard->lifeline, "", 1);
+}
+
+void dlock_guard_set_deadlines(const struct guard *guard, int64_t terminate_at, int64_t kill_at) {
+    struct guard_terms *terms = guard->terms;
+    bool is_sooner = terminate_at < atomic_load(&terms->terminate_at) || kill_at < atomic_load(&terms->kill_at);
+    atomic_store(&terms->terminate_at, terminate_at);
+    atomic_store(&terms->kill_at, kill_at);
+    if (is_sooner) {
+        dlock_guard_wake(guard);
+    }
 }
 
 void dlock_guard_dismiss(const struct guard *guard) {

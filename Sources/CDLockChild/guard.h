@@ -24,6 +24,8 @@ struct guard_plan {
     pid_t parent;
     /// The process group of the command that it guards.
     struct process_group group;
+    /// The processes of a hold, in place of the group; NULL for a command.
+    const struct sharers *sharers;
     /// The first values of what is shared.
     int64_t terminate_at;
     int64_t kill_at;
@@ -46,6 +48,12 @@ struct guard {
 
 /// Forks the guard; returns 0 or an `errno` value.
 int dlock_guard_start(const struct guard_plan *plan, struct guard *guard);
+
+/// Lets the guard look at its terms again.
+void dlock_guard_wake(const struct guard *guard);
+
+/// See ``dlock_child_set_deadlines``.
+void dlock_guard_set_deadlines(const struct guard *guard, int64_t terminate_at, int64_t kill_at);
 
 /// Ends the guard without letting it kill; works on a stopped guard as well.
 void dlock_guard_dismiss(const struct guard *guard);

@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <stdint.h>
+#include <string.h>
 #include <unistd.h>
 
 struct digits dlock_digits(pid_t number) {
@@ -19,6 +20,20 @@ struct digits dlock_digits(pid_t number) {
         number /= 10;
     }
     return digits;
+}
+
+struct process_path dlock_process_path(pid_t process, const char *name) {
+    struct process_path path = {"/proc/"};
+    strcat(path.text, dlock_digits(process).text);
+    strcat(path.text, "/");
+    strcat(path.text, name);
+    return path;
+}
+
+struct process_path dlock_descriptor_path(pid_t process, const char *folder, int descriptor) {
+    struct process_path path = dlock_process_path(process, folder);
+    strcat(path.text, dlock_digits(descriptor).text);
+    return path;
 }
 
 #ifdef __linux__

@@ -12,6 +12,17 @@ struct digits {
 /// Writes a number that is not negative. Async-signal-safe.
 struct digits dlock_digits(pid_t number);
 
+/// A path below /proc.
+struct process_path {
+    char text[64];
+};
+
+/// `/proc/PROCESS/NAME`, for a name of at most 16 characters. Async-signal-safe.
+struct process_path dlock_process_path(pid_t process, const char *name);
+
+/// The entry of a descriptor in the folder `fd/` or `fdinfo/` of a process. Async-signal-safe.
+struct process_path dlock_descriptor_path(pid_t process, const char *folder, int descriptor);
+
 /// Looks at one entry of a directory whose name is a number.
 ///
 /// @param folder a descriptor of the directory.

@@ -37,6 +37,10 @@ struct work_record {
     atomic_bool is_ending;
     /// Whether the time to clean up is limited although the command still runs.
     atomic_bool expects_kill;
+    /// Only of a hold: whether its work has been found, to be ended.
+    atomic_bool is_lost;
+    /// Only of a hold: whether its work has been killed.
+    atomic_bool was_killed;
     _Atomic uint32_t count;
     struct worker workers[8192];
 };

@@ -20,9 +20,7 @@ static const char *const names[] = {
 };
 
 enum dlock_answer dlock_signal_state_has(pid_t pid, enum signal_state state, int signal_number) {
-    char path[32] = "/proc/";
-    strcat(strcat(path, dlock_digits(pid).text), "/status");
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(dlock_process_path(pid, "status").text, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return dlock_answer_unknown;
     }

@@ -86,13 +86,13 @@ static struct guard_terms *terms_of(const struct dlock_child *child) {
 }
 
 static struct work work_of(const struct dlock_child *child) {
-    struct work work = {{child->pid, child->leader}, &terms_of(child)->record};
+    struct work work = {{child->pid, child->leader}, &terms_of(child)->record, NULL};
     return work;
 }
 
-static void wake_guard(const struct dlock_child *child) {
-    // If the pipe is full, more than one of these is on the way.
-    write_message(child->lifeline, "", 1);
+static struct guard guard_of(const struct dlock_child *child) {
+    struct guard guard = {child->guard, child->lifeline, {child->tether[0], child->tether[1]}, terms_of(child)};
+    return guard;
 }
 
 /// Whether a command may end after this signal, though many have another use for it.
@@ -111,7 +111,8 @@ void dlock_child_signal(const struct dlock_child *child, bool is_reaped, int sig
         kill(child->pid, signal_number);
     } else if (signal_number == SIGTERM) {
         dlock_work_terminate(work, atomic_load(&terms_of(child)->kill_at));
-        wake_guard(child);
+        struct guard guard = guard_of(child);
+        dlock_guard_wake(&guard);
     } else {
         if (may_end(signal_number)) {
             dlock_work_look(work);
@@ -131,13 +132,8 @@ void dlock_child_ask_group(const struct dlock_child *child) {
 }
 
 void dlock_child_set_deadlines(const struct dlock_child *child, int64_t terminate_at, int64_t kill_at) {
-    struct guard_terms *terms = terms_of(child);
-    bool is_sooner = terminate_at < atomic_load(&terms->terminate_at) || kill_at < atomic_load(&terms->kill_at);
-    atomic_store(&terms->terminate_at, terminate_at);
-    atomic_store(&terms->kill_at, kill_at);
-    if (is_sooner) {
-        wake_guard(child);
-    }
+    struct guard guard = guard_of(child);
+    dlock_guard_set_deadlines(&guard, terminate_at, kill_at);
 }
 
 void dlock_child_reap(const struct dlock_child *child) {
@@ -149,7 +145,7 @@ void dlock_child_await_end(const struct dlock_child *child) {
 }
 
 void dlock_child_dismiss(struct dlock_child *child) {
-    struct guard guard = {child->guard, child->lifeline, {child->tether[0], child->tether[1]}, terms_of(child)};
+    struct guard guard = guard_of(child);
     dlock_guard_dismiss(&guard);
     close_end(&child->leader);
 }

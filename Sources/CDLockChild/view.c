@@ -12,23 +12,34 @@
 
 #include "numbers.h"
 
-/// How many fields of /proc/N/stat lie between the number of the session and that of the threads.
-enum { fields_before_threads = 13 };
+/// How many fields of /proc/N/stat lie between the flags and the number of threads.
+enum { fields_before_threads = 10 };
 
-/// Reads `pid (name) state ppid pgrp … threads itrealvalue starttime …`; the name may contain anything, also parentheses.
+/// `PF_FORKNOEXEC` among the flags.
+enum { forked_flag = 0x40 };
+
+static bool is_named(const char *name, size_t length, const char *wanted) {
+    return length == strlen(wanted) && memcmp(name, wanted, length) == 0;
+}
+
+/// Reads `pid (name) state ppid pgrp session tty tpgid flags … threads itrealvalue starttime …`; the name may contain anything.
 static enum sight parse(const char *text, struct process_view *view) {
     const char *name = strchr(text, '(');
     const char *rest = strrchr(text, ')');
     if (name == NULL || rest == NULL || rest[1] != ' ' || rest[2] == 0) {
         return CANNOT_SEE;
     }
-    size_t length = sizeof GUARD_NAME - 1;
-    view->is_guard = (size_t)(rest - name - 1) == length && memcmp(name + 1, GUARD_NAME, length) == 0;
+    size_t length = (size_t)(rest - name - 1);
+    view->is_guard = is_named(name + 1, length, GUARD_NAME);
+    view->is_keeper = is_named(name + 1, length, KEEPER_NAME);
     view->number = (pid_t)strtol(text, NULL, 10);
     char *next = NULL;
     view->parent = (pid_t)strtol(rest + 3, &next, 10);
     view->group = (pid_t)strtol(next, &next, 10);
     view->session = (pid_t)strtol(next, &next, 10);
+    view->has_terminal = strtol(next, &next, 10) != 0;
+    strtol(next, &next, 10);
+    view->is_fork = (strtoul(next, &next, 10) & forked_flag) != 0;
     for (int field = 0; field < fields_before_threads; field++) {
         strtoll(next, &next, 10);
     }

@@ -24,12 +24,21 @@ struct process_view {
     uint64_t start;
     /// Whether it is the guard of a `dlock`.
     bool is_guard;
+    /// Whether it is the keeper of a `dlock hold`.
+    bool is_keeper;
+    /// Whether it has executed no program since it was forked, like a subshell.
+    bool is_fork;
+    /// Whether it has a controlling terminal.
+    bool has_terminal;
     /// Whether a signal or a debugger has stopped it.
     bool is_stopped;
 };
 
 /// The name of guards, which is how others know them.
 #define GUARD_NAME "lock-guard"
+
+/// The same for keepers.
+#define KEEPER_NAME "dlock-keeper"
 
 /// Looks at a process. Async-signal-safe.
 ///

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "CDLockChild.h"
+#include "held_work.h"
 #include "numbers.h"
 #include "signal_state.h"
 #include "view.h"
@@ -162,6 +163,10 @@ static void ask_stopped_orphans(int proc, struct work work) {
 }
 
 bool dlock_work_ask_orphans(struct work work) {
+    if (work.sharers != NULL) {
+        dlock_held_work_ask_orphans(work.sharers, work.record);
+        return true;
+    }
     int proc = dlock_proc_open();
     if (proc < 0) {
         return false;
@@ -277,6 +282,10 @@ static void continue_children(int proc, struct work work) {
 }
 
 void dlock_work_terminate(struct work work, int64_t kill_at) {
+    if (work.sharers != NULL) {
+        dlock_held_work_terminate(work.sharers, work.record);
+        return;
+    }
     // After an earlier TERM, the guard must not continue the members that are stopped here.
     atomic_store(&work.record->is_ending, false);
     int proc = dlock_proc_open();
@@ -293,6 +302,10 @@ void dlock_work_terminate(struct work work, int64_t kill_at) {
 }
 
 void dlock_work_kill(struct work work) {
+    if (work.sharers != NULL) {
+        dlock_held_work_kill(work.sharers, work.record);
+        return;
+    }
     dlock_group_signal(work.group, SIGSTOP);
     int look = 0;
     do {
@@ -316,6 +329,9 @@ static bool have_ended_outside(struct work work) {
 }
 
 static bool has_ended(struct work work) {
+    if (work.sharers != NULL) {
+        return dlock_held_work_has_ended(work.sharers, work.record);
+    }
     if (dlock_record_count(work.record) > 0) {
         dlock_work_look(work);
         dlock_work_ask_orphans(work);

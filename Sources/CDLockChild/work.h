@@ -6,6 +6,7 @@
 
 #include "group.h"
 #include "record.h"
+#include "sharers.h"
 
 // What belongs to a command when it has to be ended, be it by `dlock` or by the guard, is decided here and nowhere else:
 //
@@ -24,6 +25,8 @@
 struct work {
     struct process_group group;
     struct work_record *record;
+    /// Of a hold, which has these in place of a group; NULL for a command. held_work.h says how they are ended.
+    const struct sharers *sharers;
 };
 
 /// Finds out who belongs to the command now, and remembers it: afterwards a process may have lost its parent, and be found no

@@ -1,0 +1,121 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include "handle.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "numbers.h"
+
+static const int64_t first_base = (int64_t)1 << 61;
+
+enum { bytes_of_hold = 16 };
+
+/// Stands for ``BYTE_WANTED`` of any hold.
+enum { any_base = 0 };
+
+enum operation { TRY, WAIT, TEST };
+
+int64_t dlock_handle_base(uint64_t random) {
+    return first_base + (int64_t)(random >> 8) * bytes_of_hold;
+}
+
+/// Returns 0 or an `errno` value; `EAGAIN` if the byte is locked through another description.
+static int operate(struct handle handle, enum handle_byte byte, enum operation operation, short type) {
+    struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = handle.base + byte, .l_len = 1};
+#ifdef __linux__
+    const int commands[] = {[TRY] = F_OFD_SETLK, [WAIT] = F_OFD_SETLKW, [TEST] = F_OFD_GETLK};
+    if (fcntl(handle.descriptor, commands[operation], &range) != 0) {
+        return errno;
+    }
+    return operation == TEST && range.l_type != F_UNLCK ? EAGAIN : 0;
+#else
+    (void)range;
+    (void)operation;
+    return ENOSYS;
+#endif
+}
+
+int dlock_handle_lock(struct handle handle, enum handle_byte byte) {
+    return operate(handle, byte, TRY, F_WRLCK);
+}
+
+int dlock_handle_unlock(struct handle handle, enum handle_byte byte) {
+    return operate(handle, byte, TRY, F_UNLCK);
+}
+
+bool dlock_handle_is_locked(struct handle handle, enum handle_byte byte) {
+    return operate(handle, byte, TEST, F_WRLCK) != 0;
+}
+
+void dlock_handle_await(struct handle handle, enum handle_byte byte) {
+    // A failure, as for want of memory, must not count as the end of the work.
+    while (operate(handle, byte, WAIT, F_WRLCK) != 0) {
+        poll(NULL, 0, 50);
+    }
+    dlock_handle_unlock(handle, byte);
+}
+
+/// Reads `lock:\t1: OFDLCK ADVISORY  WRITE -1 fe:00:12 FIRST LAST`; -1 unless the line is such a lock on one byte.
+static int64_t locked_offset(char *line) {
+    if (strncmp(line, "lock:", sizeof "lock:" - 1) != 0 || strstr(line, " OFDLCK ") == NULL) {
+        return -1;
+    }
+    char *last = strrchr(line, ' ');
+    *last = 0;
+    char *first = strrchr(line, ' ');
+    return strcmp(first + 1, last + 1) == 0 ? strtoll(first + 1, NULL, 10) : -1;
+}
+
+/// Looks for a lock in a file of /proc/N/fdinfo. Returns its offset, or 0.
+static int64_t find_lock(int folder, const char *path, int64_t wanted) {
+    int file = openat(folder, path, O_RDONLY | O_CLOEXEC);
+    if (file < 0) {
+        return 0;
+    }
+    char text[4096];
+    ssize_t count = read(file, text, sizeof text - 1);
+    close(file);
+    text[count > 0 ? count : 0] = 0;
+    char *end;
+    for (char *line = text; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        *end = 0;
+        int64_t offset = locked_offset(line);
+        bool is_base = offset >= first_base && offset < 2 * first_base && offset % bytes_of_hold == 0;
+        if (wanted == any_base ? is_base : offset == wanted) {
+            return offset;
+        }
+    }
+    return 0;
+}
+
+int64_t dlock_handle_find(int descriptor) {
+    return find_lock(AT_FDCWD, dlock_descriptor_path(getpid(), "fdinfo/", descriptor).text, any_base);
+}
+
+bool dlock_descriptor_has_lock(pid_t process, int descriptor, int64_t offset) {
+    return find_lock(AT_FDCWD, dlock_descriptor_path(process, "fdinfo/", descriptor).text, offset) != 0;
+}
+
+struct lock_search {
+    int64_t offset;
+    bool has_found;
+};
+
+static bool search_descriptor(int folder, const char *number, void *context) {
+    struct lock_search *search = context;
+    search->has_found = find_lock(folder, number, search->offset) != 0;
+    return !search->has_found;
+}
+
+bool dlock_process_has_lock(pid_t process, int64_t offset) {
+    struct lock_search search = {offset, false};
+    dlock_each_number(dlock_process_path(process, "fdinfo").text, search_descriptor, &search);
+    return search.has_found;
+}

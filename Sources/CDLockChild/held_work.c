@@ -1,0 +1,112 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include "held_work.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+/// Does something to a living process of the record.
+typedef void (*worker_action)(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work);
+
+/// Visits parents before their children, so that a script cannot start its next step. Returns whether any may live.
+static bool for_each_living(struct work_record *record, worker_action action) {
+    int proc = dlock_proc_open();
+    if (proc < 0) {
+        return true;
+    }
+    bool has_found = false;
+    for (uint32_t i = 0; i < dlock_record_count(record); i++) {
+        struct worker *worker = &record->workers[i];
+        struct process_view view;
+        if (!dlock_worker_lives(proc, worker, &view)) {
+            continue;
+        }
+        // These release other locks, and end by themselves. A guard changes its name for that.
+        if (view.is_guard) {
+            atomic_store(&worker->is_guard, true);
+        }
+        if (view.is_keeper || atomic_load(&worker->is_guard)) {
+            continue;
+        }
+        has_found = true;
+        action(proc, record, i, dlock_record_has_living(proc, record, view.parent));
+    }
+    close(proc);
+    return has_found;
+}
+
+static void ask_once(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
+    (void)has_parent_at_work;
+    struct worker *worker = &record->workers[index];
+    if (atomic_load(&worker->asker) != not_asked || dlock_record_is_of_inner_dlock(proc, record, index)) {
+        return;
+    }
+    if (atomic_exchange(&worker->asker, was_asked) == not_asked) {
+        dlock_worker_ask(proc, worker);
+    }
+}
+
+/// The other new processes are the cleanup of their parents.
+static void ask_orphan(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
+    if (!has_parent_at_work) {
+        ask_once(proc, record, index, has_parent_at_work);
+    }
+}
+
+/// Keeps a process from starting another one. A stopped one stays the parent of its children, so that they can be found.
+static void halt(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
+    dlock_worker_signal(proc, &record->workers[index], has_parent_at_work ? SIGSTOP : SIGKILL);
+}
+
+static void kill_worker(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
+    (void)has_parent_at_work;
+    dlock_worker_signal(proc, &record->workers[index], SIGKILL);
+}
+
+/// Finds the work, and notes the loss. Returns whether that is news.
+static bool note_loss(const struct sharers *sharers, struct work_record *record) {
+    // Twice, for children with lower numbers than their parents. A busy script has something new at every look.
+    if (dlock_sharers_find(sharers, record).has_new_work) {
+        dlock_sharers_find(sharers, record);
+    }
+    // `dlock release` in an exit trap must not wait for the keeper, which waits for the trap.
+    dlock_handle_unlock(sharers->handle, BYTE_KEPT);
+    return !atomic_exchange(&record->is_lost, true);
+}
+
+void dlock_held_work_terminate(const struct sharers *sharers, struct work_record *record) {
+    if (note_loss(sharers, record)) {
+        for_each_living(record, ask_once);
+        atomic_store(&record->is_ending, true);
+    }
+}
+
+void dlock_held_work_ask_orphans(const struct sharers *sharers, struct work_record *record) {
+    dlock_sharers_find(sharers, record);
+    for_each_living(record, ask_orphan);
+}
+
+void dlock_held_work_kill(const struct sharers *sharers, struct work_record *record) {
+    note_loss(sharers, record);
+    int looks = 0;
+    do {
+        for_each_living(record, halt);
+    } while (dlock_sharers_find(sharers, record).has_new_work && ++looks < most_looks);
+    for_each_living(record, kill_worker);
+    atomic_store(&record->was_killed, true);
+}
+
+bool dlock_held_work_has_ended(const struct sharers *sharers, struct work_record *record) {
+    if (!atomic_load(&record->is_lost)) {
+        return !dlock_handle_is_locked(sharers->handle, BYTE_WANTED);
+    }
+    struct sharers_found found = dlock_sharers_find(sharers, record);
+    bool has_living = for_each_living(record, atomic_load(&record->was_killed) ? kill_worker : ask_orphan);
+    if (has_living || found.has_new_work) {
+        return false;
+    }
+    // Only the byte tells of the processes of other users.
+    return found.has_bystander || !dlock_handle_is_locked(sharers->handle, BYTE_WANTED);
+}

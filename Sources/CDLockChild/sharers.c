@@ -1,0 +1,150 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include "sharers.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stddef.h>
+#include <unistd.h>
+
+#include "numbers.h"
+#include "shell.h"
+
+/// Limits each walk to the ancestors: numbers that are reused meanwhile could form a cycle.
+enum { most_ancestors = 256 };
+
+static bool is_same(const struct process_view *one, const struct process_view *other) {
+    return one->number == other->number && one->start == other->start;
+}
+
+/// Within one tick of the clock the numbers decide.
+static bool is_older(const struct process_view *one, const struct process_view *other) {
+    return one->start != other->start ? one->start < other->start : one->number < other->number;
+}
+
+static bool find_parent(int proc, const struct process_view *child, struct process_view *parent) {
+    return dlock_view_number(proc, child->parent, parent) == LIVES && parent->start <= child->start;
+}
+
+/// Whether this process may see the descriptors of another one, and send it signals.
+static bool is_within_reach(pid_t process) {
+    int folder = open(dlock_process_path(process, "fdinfo").text, O_RDONLY | O_CLOEXEC);
+    if (folder < 0) {
+        return false;
+    }
+    close(folder);
+    return kill(process, 0) == 0;
+}
+
+bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
+    if (!find_parent(proc, &sharers->front, &sharers->script) || !is_within_reach(sharers->script.number)) {
+        return false;
+    }
+    struct process_view child = sharers->front;
+    struct process_view parent;
+    for (int i = 0; i < most_ancestors && !sharers->is_at_prompt && find_parent(proc, &child, &parent); i++) {
+        if (!dlock_process_has_lock(parent.number, sharers->handle.base + BYTE_PROBE)) {
+            break;
+        }
+        sharers->script = parent;
+        sharers->job = child;
+        sharers->is_at_prompt = dlock_shell_is_interactive(&parent);
+        child = parent;
+    }
+    // The first process of a namespace cannot be killed from inside.
+    return sharers->is_at_prompt || child.number != 1;
+}
+
+/// One look at all processes.
+struct survey {
+    const struct sharers *sharers;
+    struct work_record *record;
+    struct sharers_found found;
+};
+
+static bool shares(const struct sharers *sharers, const struct process_view *view) {
+    int64_t offset = sharers->handle.base + BYTE_WANTED;
+    if (dlock_descriptor_has_lock(view->number, sharers->descriptor, offset)) {
+        return true;
+    }
+    // To read all descriptors of the machine's servers would delay the signals.
+    return view->start >= sharers->script.start && dlock_process_has_lock(view->number, offset);
+}
+
+/// Whether a process is, or descends from, a job of the interactive shell that has nothing to do with the hold.
+static bool is_of_other_job(int proc, const struct survey *survey, struct process_view view) {
+    const struct sharers *sharers = survey->sharers;
+    bool is_earlier = false;
+    for (int i = 0; i < most_ancestors; i++) {
+        if (is_same(&view, &sharers->job) || is_same(&view, &sharers->script)) {
+            return false;
+        }
+        if (dlock_record_find(survey->record, &view) != NULL) {
+            return false;
+        }
+        struct process_view parent;
+        if (!find_parent(proc, &view, &parent)) {
+            break;
+        }
+        if (is_same(&parent, &sharers->script)) {
+            return is_older(&view, &sharers->front) || atomic_load(&survey->record->is_lost);
+        }
+        is_earlier = is_earlier || (is_older(&view, &sharers->front) && shares(sharers, &view));
+        view = parent;
+    }
+    return is_earlier;
+}
+
+static bool is_bystander(int proc, const struct survey *survey, const struct process_view *view) {
+    const struct sharers *sharers = survey->sharers;
+    if (view->is_keeper || (is_older(view, &sharers->front) && dlock_shell_is_interactive(view))) {
+        return true;
+    }
+    if (!sharers->is_at_prompt) {
+        return false;
+    }
+    if (is_same(view, &sharers->script) || is_of_other_job(proc, survey, *view)) {
+        return true;
+    }
+    // An orphan is still in the group of its job.
+    struct process_view leader;
+    return view->group != sharers->front.group && dlock_view_number(proc, view->group, &leader) == LIVES &&
+        leader.parent == sharers->script.number && is_of_other_job(proc, survey, leader);
+}
+
+static void consider(int proc, struct survey *survey, const struct process_view *view, int depth) {
+    if (dlock_record_find(survey->record, view) != NULL) {
+        return;
+    }
+    bool is_sharer = !view->is_guard && shares(survey->sharers, view);
+    if (!is_sharer && !dlock_record_has_living(proc, survey->record, view->parent)) {
+        return;
+    }
+    if (is_bystander(proc, survey, view)) {
+        survey->found.has_bystander |= is_sharer;
+        return;
+    }
+    // A parent can have a higher number than its child.
+    struct process_view parent;
+    if (depth < most_ancestors && find_parent(proc, view, &parent)) {
+        consider(proc, survey, &parent, depth + 1);
+    }
+    dlock_record_add(survey->record, view);
+    survey->found.has_new_work = true;
+}
+
+static bool survey_process(int proc, const char *number, void *context) {
+    struct process_view view;
+    if (dlock_view(proc, number, &view) == LIVES) {
+        consider(proc, context, &view, 0);
+    }
+    return true;
+}
+
+struct sharers_found dlock_sharers_find(const struct sharers *sharers, struct work_record *record) {
+    struct survey survey = {sharers, record, {false, false}};
+    dlock_each_number("/proc", survey_process, &survey);
+    return survey.found;
+}
