@@ -15,6 +15,7 @@
 #include "guard.h"
 #include "sharers.h"
 #include "shell.h"
+#include "signals.h"
 
 /// A keeper has one hold.
 static struct sharers sharers;
@@ -205,13 +206,14 @@ static int release_hold(struct handle of_script, bool *was_lost) {
     if (error == 0) {
         dlock_handle_await(own, BYTE_KEPT);
         // Of two releases at the same time, the first one gets the answer.
-        *was_lost |= is_listening && !dlock_handle_is_locked(own, BYTE_RELEASED);
+        *was_lost = is_listening && !dlock_handle_is_locked(own, BYTE_RELEASED);
     }
     close(own.descriptor);
     return error;
 }
 
 int dlock_hold_release(int descriptor, bool *was_lost) {
+    dlock_signals_reset(false);
     *was_lost = false;
     struct handle of_script = {descriptor, dlock_handle_find(descriptor)};
     return of_script.base != 0 ? release_hold(of_script, was_lost) : 0;

@@ -35,7 +35,10 @@ public struct DLock: AsyncParsableCommand {
             """,
         version: VersionText.text(commit: dlock_built_commit()),
         groupedSubcommands: [
-            CommandGroup(name: "Locking", subcommands: [RunCommand.self, LeadCommand.self, WaitCommand.self]),
+            CommandGroup(
+                name: "Locking",
+                subcommands: [RunCommand.self, LeadCommand.self, HoldCommand.self, WaitCommand.self]
+            ),
             CommandGroup(
                 name: "Pipeline",
                 subcommands: [AcquireCommand.self, RenewCommand.self, CheckCommand.self, ReleaseCommand.self]
@@ -70,6 +73,11 @@ public struct DLock: AsyncParsableCommand {
     /// To be called first thing on the main thread: signals must be blocked before any other thread exists.
     public static func runAndExit() -> Never {
         SignalSource.blockAll()
+        do {
+            if ProcessArguments().first == "hold" { try HoldFront.split() }
+        } catch {
+            finish(with: error)
+        }
         dlock_process_leave_forked_thread { DLock.runTasks() }
         runTasks()
     }
@@ -90,17 +98,17 @@ public struct DLock: AsyncParsableCommand {
     /// Runs a command line.
     @concurrent private static func run(_ arguments: some Collection<ByteString> & Sendable) async throws {
         if let verb = arguments.first.flatMap({ Invocation.Verb(rawValue: $0.text) }) {
-            do {
-                let invocation = try Invocation.read(arguments.dropFirst(), verb)
-                dlock_process_share_heap()
-                let runner = try CommandRunner(invocation, signals: .started())
-                (verb == .run ? await runner.run() : await runner.lead()).endThisProcess()
-            } catch let option as ParserOption {
-                return try await run([verb.rawValue, option.text])
-            } catch let error as ValidationError {
-                throw UsageError(message: error.message, command: verb == .run ? RunCommand.self : LeadCommand.self)
+            return try await runWithoutParser(verb == .run ? RunCommand.self : LeadCommand.self) {
+                let runner = try CommandRunner(Invocation.read(arguments.dropFirst(), verb), signals: .started())
+                return verb == .run ? await runner.run() : await runner.lead()
             }
         }
+        if arguments.first == "hold" {
+            return try await runWithoutParser(HoldCommand.self) {
+                try await Keeper(HoldArguments.read(arguments.dropFirst()), signals: .started()).run()
+            }
+        }
+        if let descriptor = ReleaseCommand.descriptor(in: arguments) { return try ReleaseCommand.release(descriptor) }
         try checkCommand(arguments.prefix(mostArguments).map(\.text))
         // The parser is slow with many arguments, and needs only a few to report that there are too many.
         let takesMany =
@@ -108,6 +116,21 @@ public struct DLock: AsyncParsableCommand {
             || arguments.first == "status" && arguments.contains { $0 == "prometheus" || $0 == "--format=prometheus" }
         let count = takesMany ? arguments.count : mostArguments
         try await run(arguments.prefix(count).map { ForeignText.encode($0.bytes) })
+    }
+
+    /// Runs a command that reads its own options, and ends the process. Returns only after the help or the version.
+    private static func runWithoutParser(
+        _ command: any ParsableCommand.Type,
+        _ body: () async throws -> ChildExit
+    ) async throws {
+        dlock_process_share_heap()
+        do {
+            try await body().endThisProcess()
+        } catch let option as ParserOption {
+            try await run([command.configuration.commandName ?? "", option.text])
+        } catch let error as ValidationError {
+            throw UsageError(message: error.message, command: command)
+        }
     }
 
     @concurrent private static func run(_ arguments: [String]) async throws {

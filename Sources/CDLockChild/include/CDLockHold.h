@@ -81,7 +81,8 @@ void dlock_keeper_answer(bool was_held_to_end);
 
 // MARK: Other processes
 
-/// Ends the hold of a descriptor, if it has one, and blocks until the lock is released or lost.
+/// Ends the hold of a descriptor, if it has one, and blocks until the lock is released or lost. Signals get their default
+/// actions.
 ///
 /// @return 0, or an `errno` value.
 int dlock_hold_release(int descriptor, bool *was_lost);

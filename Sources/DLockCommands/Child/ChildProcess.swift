@@ -148,15 +148,7 @@ final class ChildProcess: Sendable {
     /// Waits, without a limit, until nothing that belongs to the command of the reaped child can still run.
     func waitForGroup() async {
         let handle = state.withLock { $0.handle }
-        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-            @Sendable func wait() {
-                withUnsafePointer(to: handle) { dlock_child_await_end($0) }
-                continuation.resume()
-            }
-            if BlockingThread.start(wait) != 0 {
-                wait()
-            }
-        }
+        await BlockingThread.perform { withUnsafePointer(to: handle) { dlock_child_await_end($0) } }
     }
 
     /// Dismisses the guard of the reaped child.

@@ -5,15 +5,17 @@ import DistributedLocks
 struct ReleaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "release",
-        abstract: "Release a lease, or force the release of a lock.",
+        abstract: "Release a lease or a hold, or force a release.",
         usage: """
             dlock release [<options>] <lease> ...
+            dlock release --fd <number>
             dlock release --force [<options>] <name> ...
             """,
         discussion: """
             Examples:
               dlock release "$lease"
               dlock release --if-held "$lease"
+              dlock release --fd 9
               dlock release --force backup
 
             --force frees the lock before its holder knows, so the next holder can overlap with it. A command under 'dlock run' \
@@ -21,12 +23,20 @@ struct ReleaseCommand: AsyncParsableCommand {
 
             In a pool --force can remove a paused waiter: the one that --owner names, or the first one if there is no holder.
 
-            The exit code is 80 if a lease no longer held its lock. With --force it is 1 if the lock was not held, and 75 if its holder \
+            The exit code is 80 if a lease or a descriptor no longer held its lock. With --force it is 1 if the lock was not held, and 75 if its holder \
             is not the one that --token or --owner names.
             """
     )
 
     @OptionGroup var store: StoreOptions
+    @Option(
+        name: .customLong("fd"),
+        help: ArgumentHelp(
+            "Release what 'dlock hold' holds for this descriptor, and wait for that.",
+            valueName: "number"
+        )
+    )
+    var descriptor: Int32?
     @Flag(help: "Release the locks, whichever client holds them. The holder may still be running.")
     var force = false
     @Flag(help: "Exit with 0 even if a lease has ended or is empty: for cleanup steps.")
@@ -51,6 +61,12 @@ struct ReleaseCommand: AsyncParsableCommand {
     var names: [String] = []
 
     func validate() throws {
+        if descriptor != nil {
+            guard names.isEmpty, !force, token == nil, owner.isEmpty, !json else {
+                throw ValidationError("--fd takes no lease or name, and no --force, --token, --owner or --json")
+            }
+            return
+        }
         guard !(force && ifHeld) else { throw ValidationError("--if-held is for leases: remove it, or --force") }
         guard !names.isEmpty || ifHeld else { throw ValidationError("missing expected argument '<lease> ...'") }
         guard force else {
@@ -68,6 +84,7 @@ struct ReleaseCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        if let descriptor { return try Self.release(descriptor, ifHeld: ifHeld) }
         // Not in `validate`: the parser reports a misspelt option, which may look like a name, only after that.
         let leases = force ? [] : try readLeases()
         guard force || !leases.isEmpty else { return }

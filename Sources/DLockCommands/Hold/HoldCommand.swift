@@ -1,0 +1,73 @@
+import ArgumentParser
+
+/// The help of `dlock hold`. ``HoldArguments`` reads its command line.
+struct HoldCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "hold",
+        abstract: "Hold a lock for a part of a script.",
+        usage: "dlock hold --fd <number> [<options>] <name>",
+        discussion: """
+            Examples:
+              exec 9>>/tmp/deploy.lock
+              dlock hold --fd 9 --wait 30s deploy || exit
+              ./migrate && ./switch
+              dlock release --fd 9
+
+            dlock returns when the lock is held. A keeper process renews it until the last copy of the descriptor is closed, \
+            or until 'dlock release --fd'. The file is only a handle: it is never written, and flock(1) is not excluded.
+
+            If the lock is lost, the processes that share the descriptor, and their descendants, get TERM and then KILL. An \
+            interactive shell only gets a message. This command needs Linux.
+            """
+    )
+
+    @OptionGroup(title: HelpSection.common) var common: Common
+    @OptionGroup(title: HelpSection.kinds) var kinds: Kinds
+    @OptionGroup(title: HelpSection.pools) var pools: Pools
+    @OptionGroup(title: HelpSection.holding) var holding: Holding
+    @OptionGroup(title: HelpSection.reporting) var reporting: Reporting
+    @OptionGroup var lock: NameArgument
+}
+
+extension HoldCommand {
+    struct Common: ParsableArguments {
+        @Option(.descriptor) var descriptor: String?
+        @Option(.wait) var wait: String?
+        @Flag(.noWait) var noWait = false
+        @Option(.store) var store: String?
+        @Flag(.printEnvironment) var printEnvironment = false
+        @Flag(.quiet) var quiet = false
+    }
+
+    struct Kinds: ParsableArguments {
+        @Flag(.exclusive) var exclusive = false
+        @Flag(.shared) var shared = false
+        @Option(.permits) var permits: String?
+        @Flag(.next) var next = false
+        @Option(.also) var also: [String] = []
+    }
+
+    struct Pools: ParsableArguments {
+        @Option(.oneOf) var oneOf: [String] = []
+        @Option(.count) var count: String?
+        @Option(.pick) var pick: String?
+    }
+
+    struct Holding: ParsableArguments {
+        @Option(.ttl) var ttl: String?
+        @Option(.holdAtMost) var holdAtMost: String?
+        @Option(
+            name: CommandOption.killAfter.names,
+            help: ArgumentHelp(
+                "The time from TERM to KILL at --hold-at-most, or if a late renewal succeeds after TERM.",
+                valueName: "duration"
+            )
+        )
+        var killAfter: String?
+    }
+
+    struct Reporting: ParsableArguments {
+        @Option(.conflictExitCode) var conflictExitCode: String?
+        @Option(.label) var label: String?
+    }
+}

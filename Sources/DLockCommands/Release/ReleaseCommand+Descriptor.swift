@@ -1,0 +1,16 @@
+/// `dlock release --fd`.
+extension ReleaseCommand {
+    /// The number in `release --fd N`. The parser of arguments would take longer than the release.
+    static func descriptor(in arguments: some Collection<ByteString>) -> Int32? {
+        guard arguments.count == 3, arguments.starts(with: ["release", "--fd"]) else { return nil }
+        return arguments.dropFirst(2).first.flatMap { Int32($0.text) }
+    }
+
+    static func release(_ descriptor: Int32, ifHeld: Bool = false) throws {
+        do {
+            try HoldHandle(descriptor).release()
+        } catch HoldError.lost where ifHeld {
+            // The keeper has reported it.
+        }
+    }
+}
