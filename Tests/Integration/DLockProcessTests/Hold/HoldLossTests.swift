@@ -1,0 +1,168 @@
+import Testing
+
+@testable import ServerSupport
+
+/// Who is ended when a hold is lost, and who is not.
+@Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
+struct HoldLossTests {
+    @Test(arguments: TestedStore.allCases)
+    func `The work of a killed keeper ends before the lock is free`(store: TestedStore) async throws {
+        let scene = #"""
+            begin "$HOLD; trap '' TERM; setsid -w sh step 9>&-; : >continued"
+            queue_rival
+            kill -KILL $(keeper)
+            wait $rival
+            exits 137 wait $script
+            test ! -e continued
+            grep -q 'its keeper was killed' errors
+            """#
+        try await store.with(.patient) { tool in
+            for shell in HoldScene.shells { try await HoldScene.play(scene, in: shell, with: tool) }
+        }
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A loss ends the sharers and their descendants, and no other process`(shell: String) async throws {
+        let scene = #"""
+            begin 'sleep 900 & echo $! >same-group
+                sleep 900 9>>handle & echo $! >same-path
+                (
+                    dlock hold --fd 9 x || exit
+                    (trap "" TERM; setsid sleep 900 4>&9 9>&- & echo $! >daemon)
+                    setpriv --reuid 65534 sleep 900 & echo $! >other-user
+                    dlock hold --fd 8 inner || exit
+                    dlock run nested -- setsid -w sh step 8>&- 9>&-
+                    : >continued
+                ) 8>>handle 9>>handle
+                wait'
+            holder=$script
+            start "$HOLD; until [ -e go ]; do sleep 0.1; done" waiter
+            await grep -q waiting errors
+            dlock release --force x
+            for name in daemon other-user; do await exits 1 lives $(<$name); done
+            flock referee true
+            dlock run -q --also nested inner true
+            : >go
+            wait $script
+            await all_ended
+            for process in $holder $(cat same-group same-path); do lives $process; done
+            test ! -e continued
+            grep -q lost errors
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `At the limit TERM comes first, and a release in the trap reports the loss`(shell: String) async throws {
+        let scene = #"""
+            start 'exec 9>>handle
+                trap "dlock release --fd 9; exit \$?" TERM
+                dlock hold --fd 9 --hold-at-most 30s --kill-after 15s x || exit
+                sh step'
+            exits 80 wait $script
+            grep -q hold-at-most errors
+            dlock run -q x -- flock -n referee true
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test func `A loss is reported through a pipe`() async throws {
+        let scene = #"""
+            begin "($HOLD; sh step) 2>&1 | cat >log"
+            dlock release --force x
+            wait $script
+            grep -q lost log
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test func `After a release the death of the keeper ends nothing`() async throws {
+        let scene = #"""
+            begin "$HOLD; sh step; dlock release --fd 9"
+            kill -STOP $(keeper)
+            await pgrep -r T -x dlock-keeper
+            : >go
+            await exits 1 grep -q OFDLCK /proc/$script/fdinfo/9
+            kill -KILL $(keeper)
+            exits 80 wait $script
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `An interactive shell only gets a message, and keeps its earlier jobs`(shell: String) async throws {
+        let scene = #"""
+            open_prompt
+            enter 'exec 9>>handle'
+            enter "sh -c 'until [ -e working ]; do sleep 0.1; done; sleep 900 & echo \$! >child; wait' & echo \$! >earlier"
+            for loss in 'dlock release --force x' 'kill -KILL $(keeper)'; do
+                rm -f working code
+                enter 'dlock hold --fd 9 x; sh step; dlock release --fd 9; echo $? >code'
+                await test -e working -a -s child
+                eval "$loss"
+                await test -s code
+                test $(<code) = 80
+                await all_ended
+                flock -n referee true
+                for process in $(cat earlier child); do lives $process; done
+            done
+            await grep -q 'its keeper was killed' screen
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A subshell or a script at a prompt is ended`(shell: String) async throws {
+        let scene = #"""
+            open_prompt
+            echo 'dlock hold --fd 9 x; sh step; : >continued' >job
+            for line in '(. ./job) 9>>handle' "exec 9>>handle; $SH job" "$SH <job"; do
+                rm -f working code
+                enter "$line"'; echo $? >code'
+                await test -e working
+                dlock release --force x
+                await test -s code
+                grep -qE '143|137' code
+                await all_ended
+            done
+            test ! -e continued
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A stopped script keeps its lease, and a stopped keeper loses the work`(shell: String) async throws {
+        let scene = #"""
+            begin 'exec 9>>handle; dlock hold --fd 9 --ttl 24s x || exit; sh step'
+            kill -STOP -- -$script
+            # Longer than the lease.
+            exits 75 dlock run -q --wait 25s x true
+            kill -CONT -- -$script
+            kill -STOP $(keeper)
+            exits '143|137' wait $script
+            flock referee true
+            kill -CONT $(keeper)
+            """#
+        try await TestedStore.redis.with { try await HoldScene.play(scene, in: shell, with: $0) }
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `The work ends while the server is stopped`(shell: String) async throws {
+        let scene = #"""
+            begin 'exec 9>>handle; dlock hold --fd 9 --ttl 24s x || exit; sh step'
+            echo held
+            exits '143|137' wait $script
+            flock referee true
+            grep -q lost errors
+            echo ended
+            """#
+        try await TestedStore.redis.withServer(.own) { server in
+            try await HoldScene.play(scene, in: shell, with: server.tool(.patient)) { process in
+                try await process.waitForOutput("held")
+                try await server.pause()
+                defer { server.resume() }
+                try await process.waitForOutput("ended")
+            }
+        }
+    }
+}

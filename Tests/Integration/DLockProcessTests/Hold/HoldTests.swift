@@ -1,0 +1,213 @@
+import Testing
+
+@testable import ServerSupport
+
+/// How long a hold lasts, and what its script sees.
+@Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
+struct HoldTests {
+    @Test(arguments: TestedStore.allCases)
+    func `A block holds the lock until its end, and a release returns when it is free`(store: TestedStore) async throws
+    {
+        let scene = #"""
+            begin '( dlock hold --fd 9 --ttl 15m x || exit; sh step ) 9>>handle; sleep 900'
+            queue_rival
+            finish_step
+            lives $script
+            start "$HOLD; sleep 900 & dlock release --fd 9 && dlock run -n x true" second
+            wait $script
+            test ! -s handle
+            """#
+        try await store.with(.patient) { tool in
+            for shell in HoldScene.shells { try await HoldScene.play(scene, in: shell, with: tool) }
+        }
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A step keeps the lock when its shell dies`(shell: String) async throws {
+        let scene = #"""
+            for signal in TERM KILL; do
+                begin "$HOLD; sh step; :"
+                queue_rival
+                kill -$signal $script
+                exits '143|137' wait $script
+                finish_step
+            done
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A trap keeps the lock after a signal to the group, the keeper and the guard`(shell: String) async throws {
+        let scene = #"""
+            for signal in INT TERM HUP; do
+                rm -f ready go working
+                start "$HOLD; trap 'sh step' EXIT; trap exit $signal; : >ready; while :; do sleep 0.1; done"
+                await test -e ready
+                queue_rival
+                kill -$signal -- -$script $(keeper) $(pgrep -x lock-guard)
+                await test -e working
+                finish_step
+                await all_ended
+            done
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A killed script frees the lock, and a daemon keeps it`(shell: String) async throws {
+        let scene = #"""
+            begin "$HOLD; sh step"
+            kill -KILL -- -$script
+            dlock run -q x -- flock referee true
+            begin "$HOLD; setsid -f sh step"
+            wait $script
+            queue_rival
+            finish_step
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `Status shows the script, and the exit codes are those of run`(shell: String) async throws {
+        let scene = #"""
+            begin 'exec 9>>handle; variables=$(dlock hold --fd 9 --print-env x; :); sh step; :'
+            [[ $(dlock status x) = *"pid $script, job"* ]]
+            hold() { "$SH" -c 'exec 9>>handle; dlock hold --fd 9 "$@"; exit' sh "$@"; }
+            exits 75 hold -n x
+            exits 3 hold -w 0.01 -E 3 x
+            exits 75 hold -n --also x y
+            hold --next --one-of a pool
+            hold --permits 2 z >output
+            test ! -s output
+            : >go
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A wait ends with its caller, and on a signal`(shell: String) async throws {
+        let scene = #"""
+            begin "$HOLD; sh step"
+            no_waiter() { [[ $(dlock status x) != *waiter-script* ]]; }
+            for line in 'dlock hold --fd 9 x' 'variables=$(dlock hold --fd 9 --print-env x; :)'; do
+                : >errors
+                start "exec 9>>handle; $line; :" waiter-script
+                await grep -q waiting errors
+                exits 1 no_waiter
+                kill -KILL $script
+                await no_waiter
+            done
+            : >errors
+            start "$HOLD" waiter-script
+            await grep -q waiting errors
+            kill $(pgrep -P $script)
+            exits 143 wait $script
+            no_waiter
+            : >go
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `The variables survive eval, and tell a nested dlock of the hold`(shell: String) async throws {
+        let scene = #"""
+            export NAME=$'it\'s $(a) \xff'
+            "$SH" -ec 'exec 8>>handle 9>>handle
+                eval "$(dlock hold --fd 8 --print-env "$NAME")"
+                test "$DLOCK_NAME" = "$NAME"
+                test "$DLOCK_TOKEN" -gt 0
+                eval "$(dlock hold --fd 9 --print-env --one-of a,b --count 2 pool)"
+                test "$DLOCK_RESOURCE" = a,b'
+            start 'exec 9>>handle; eval "$(dlock hold --fd 9 --print-env x)"; dlock run -w 0.01 x true'
+            exits 75 wait $script
+            grep -q 'an enclosing dlock holds' errors
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `The keeper keeps no pipe and no other hold open`(shell: String) async throws {
+        let scene = #"""
+            "$SH" -ec 'exec 6>>handle 7>>handle 8>>handle 9>>handle
+                output=$(dlock hold --fd 6 a 2>&1)
+                dlock hold --fd 7 b 2>&1 3>&1 | cat
+                dlock hold --fd 8 c 2>&8
+                dlock hold --fd 9 d
+                exec 6>&- 7>&- 8>&-
+                dlock run -q --also b --also c a true
+                dlock run -qn -E 0 d false'
+            bash -c 'exec 9>>handle; exec 2> >(cat); dlock hold --fd 9 x; exit'
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test func `A descriptor has one hold at a time`() async throws {
+        let scene = #"""
+            (
+                dlock release --fd 9
+                dlock hold --fd 9 x
+                exits 64 dlock hold --fd 9 y
+                is_held
+                dlock release --fd=9
+                dlock hold --fd 9 y
+                is_free x
+                is_held y
+            ) 9>>handle
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test func `What cannot be protected is refused`() async throws {
+        let scene = #"""
+            refuses() { exits 64 "${@:2}" 2>message; grep -q "$1" message; }
+            for redirection in '' '9<step' '9>/dev/null' '9<.'; do
+                refuses '9>>FILE' sh -c "dlock hold --fd 9 x $redirection; exit"
+            done
+            refuses '9>>FILE' dlock release --fd 9
+            refuses 'PID 1.*dlock run' unshare --pid --fork --mount-proc sh -c "$HOLD"
+            refuses '/proc.*dlock run' unshare --pid --fork sh -c "($HOLD)"
+            refuses '/proc.*dlock run' unshare --mount sh -c "mount -t tmpfs none /proc; $HOLD"
+            is_free
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test func `A user cannot hold for a script of root, but for one of their own`() async throws {
+        let scene = #"""
+            chmod 1777 .
+            cp "$(command -v dlock)" .
+            as_user='setpriv --reuid 65534 --regid 65534 --clear-groups'
+            (umask 0; : >handle)
+            exits 64 sh -c "exec 9>>handle; $as_user ./dlock hold --fd 9 --store ./own x; exit" 2>message
+            grep -q 'another user' message
+            $as_user sh -ec 'exec 9>>handle; ./dlock hold --fd 9 --store ./own x; ./dlock release --fd 9'
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test func `An idle keeper sleeps`() async throws {
+        let scene = #"""
+            begin "$HOLD; sh step"
+            switches() { cat /proc/{$(keeper),$(pgrep -x lock-guard)}/task/*/status | grep ctxt_switches; }
+            is_idle() { local before; before=$(switches) && sleep 3 && test "$before" = "$(switches)"; }
+            await is_idle
+            : >go
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `The lines that replace the forms of flock work`(shell: String) async throws {
+        let scene = #"""
+            sed -n '/^### Each form/,/^##/p' "$PROJECT/docs/guides/migrating.md" | grep 'dlock ' >lines
+            test "$(wc -l <lines)" = 8
+            echo 'echo ran' >work
+            chmod +x work
+            while read -r line; do
+                test "$("$SH" -ec "$line")" = ran
+                await all_ended
+            done <lines
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+}
