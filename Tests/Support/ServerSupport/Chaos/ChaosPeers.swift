@@ -24,7 +24,7 @@ package struct ChaosPeers: Sendable {
         (self.name, self.log, self.processes, learnOfLoss) = (name, log, processes, false)
     }
 
-    /// Two processes, each of which runs commands under the lock with `dlock run`; see `dlock.py`.
+    /// Two processes that run commands with `dlock run`, and one that runs scripts with `dlock hold`; see `dlock.py`.
     ///
     /// - Parameters:
     ///   - url: The URL of the store.
@@ -36,7 +36,7 @@ package struct ChaosPeers: Sendable {
         let script = "\(PackageRoot.path)/Tests/Support/ServerSupport/Chaos/dlock.py"
         let words = ["python3", script, PackageRoot.program("dlock"), url, name, "\(duration / .seconds(1))", log.path]
         (self.name, self.log, learnOfLoss) = (name, log, true)
-        processes = try (0..<2).map { _ in try PeerProcess(words) }
+        processes = try ["run", "run", "hold"].map { try PeerProcess(words + [$0]) }
     }
 
     /// What they have held.
