@@ -1,8 +1,8 @@
 import ArgumentParser
-import TestSupport
 import Testing
 
 @testable import DLockCommands
+@testable import TestSupport
 
 @Suite struct HoldArgumentsTests {
     @Test(arguments: ["x", "--fd 9", "--fd -1 x", "--fd nine x", "--fd 9 x true", "--fd 9 -sx x", "--fd 9 --record x"])
