@@ -137,6 +137,7 @@ struct CommandRunner {
             let end = try await supervise(held)
             hasRun = true
             recorder?.stop()
+            if end.wasReplaced { recorder?.markReplaced() }
             try await mark(end, of: due, held)
             return end
         } catch {

@@ -18,8 +18,10 @@ struct StatusCommand: AsyncParsableCommand {
             it is held.
 
             These lines at the beginning of a script run all of it under a lock:
-              dlock status --inside backup ||
-                exec dlock run -n backup -- "$0" "$@"
+              dlock status --inside -x backup ||
+                exec dlock run -n backup -- sh "$0" "$@"
+
+            Write the script's own shell for sh. A password must come from ?password-file= or ?password-env=.
             """
     )
 
@@ -36,6 +38,8 @@ struct StatusCommand: AsyncParsableCommand {
             "Print nothing. Exit with 0 if this command runs under a 'dlock run' that still holds the lock, and else with 1."
     )
     var inside = false
+    @Flag(name: [.customShort("x"), .long], help: "With --inside: count only an exclusive lock.")
+    var exclusive = false
 
     func validate() throws {
         let checks = (inside ? ["--inside"] : []) + (heldHere ? ["--held-here"] : [])
@@ -43,6 +47,7 @@ struct StatusCommand: AsyncParsableCommand {
         if let check = checks.first, let format = output.given {
             throw ValidationError("\(check) and \(format) contradict each other: \(check) prints nothing")
         }
+        if exclusive, !inside { throw ValidationError("--exclusive needs --inside") }
         try NameArgument.check(more)
     }
 
@@ -118,6 +123,6 @@ struct StatusCommand: AsyncParsableCommand {
         let outages = service.outages
         let status = try await outages.retrying(name, outages.requestLimit) { _ in try await service.claims(on: name) }
         await service.close()
-        guard status.isHeld(by: outer) else { throw ExitCode(DLockExit.notHeld) }
+        guard status.isHeld(by: outer, exclusively: exclusive) else { throw ExitCode(DLockExit.notHeld) }
     }
 }

@@ -8,6 +8,7 @@ package final class HoldRecorder: Sendable {
     private struct State {
         var start: LeaseClock.Instant
         var duration: Duration?
+        var wasReplaced = false
         /// The histories that are known to have the record.
         var written: Set<LockName> = []
         var lastWrite: Task<Void, any Error>?
@@ -56,6 +57,9 @@ package final class HoldRecorder: Sendable {
         state = Mutex(State(start: service.clock.now))
     }
 
+    /// Notes that the work was ended for a waiter. Call it before ``end(_:)``.
+    package func markReplaced() { state.withLock { $0.wasReplaced = true } }
+
     private static func wait(for held: LeaseGroup, _ service: LockService, _ asked: LeaseClock.Instant?) -> Duration? {
         guard let since = held.leases.compactMap(\.holder.waitingSince).min(),
             let granted = held.leases.map(\.record.start).max()
@@ -93,6 +97,7 @@ package final class HoldRecorder: Sendable {
             var record = entry.record
             record.outcome = outcome
             record.duration = before.duration
+            record.wasReplaced = before.wasReplaced
             return before.written.contains(entry.name) ? .update(record) : .add(record, start: before.start)
         }
     }

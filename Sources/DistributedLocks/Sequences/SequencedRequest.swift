@@ -29,16 +29,12 @@ package struct SequencedRequest: Sendable {
                 var options = lock.options
                 options.label = SequenceLabel(
                     number: number,
-                    digest: Self.digest(of: name, on: lock),
+                    digest: SequenceLabel.digest(of: name, on: lock.name),
                     label: options.label ?? lock.service.configuration.holder.label
                 ).text(limit: lock.service.capabilities.maximumLabelLength)
                 return DistributedLock(service: lock.service, name: lock.name, mode: lock.mode, options: options)
             }
         )
-    }
-
-    private static func digest(of name: LockName, on lock: DistributedLock) -> UInt64? {
-        lock.name == name ? nil : name.bytes.digest
     }
 
     /// As ``LockGroup/acquireForLater(timeout:onQueued:beforeWaiting:)``; also throws ``SupersededError``.
@@ -146,10 +142,8 @@ package struct SequencedRequest: Sendable {
     private func waiters() async throws -> [Waiter] {
         var found: [Waiter] = []
         for lock in group.locks {
-            let digest = Self.digest(of: main.name, on: lock)
-            found += try await lock.service.store.status(of: lock.name).waiters.compactMap { waiter in
-                SequenceLabel(of: waiter.holder).flatMap { $0.digest == digest ? ($0.number, waiter.owner) : nil }
-            }
+            let waiters = try await lock.service.waiters(of: lock.name, inSequenceOf: main.name)
+            found += waiters.map { ($0.number, $0.owner) }
         }
         return found
     }

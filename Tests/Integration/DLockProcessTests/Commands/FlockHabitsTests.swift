@@ -31,7 +31,7 @@ import Testing
     @Test func `A script locks the rest of itself`() async throws {
         let script = """
             #!/bin/sh
-            dlock status --inside backup || exec dlock run -n backup -- "$0" "$@"
+            dlock status --inside -x backup || exec dlock run -n backup -- sh "$0" "$@"
             echo "$DLOCK_NAME $1"
             dlock run -n backup -- true
             echo $?
@@ -44,6 +44,10 @@ import Testing
         let finished = try await tool.shell("'\(file)' 'an argument'")
         #expect(finished.errors.hasPrefix("dlock: \"backup\" is busy: held by "), "\(finished.errors)")
         #expect(finished.output == "backup an argument\n75\n")
+        for option in ["--shared", "--permits=2", "--one-of=0,1"] {
+            let inside = "dlock status --inside backup; echo $?; dlock status --inside -x backup; echo $?"
+            #expect(try await tool.shell("dlock run \(option) backup sh -c '\(inside)'").output == "0\n1\n")
+        }
     }
 
     @Test func `A mistake is named, and what would be right`() async throws {

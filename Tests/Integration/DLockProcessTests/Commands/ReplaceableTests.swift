@@ -73,4 +73,15 @@ import Testing
         let finished = try await start(CommandLineTool(), "true", option).finished()
         #expect(finished.exitCode == 64 && finished.errors.contains("--replaceable"), "\(finished)")
     }
+
+    @Test func `The history shows that a run was replaced, even if it exits with 0`() async throws {
+        let tool = CommandLineTool()
+        let former = try start(tool, "trap 'exit 0' TERM; echo up; while :; do sleep 0.2; done", "--record", "-knever")
+        try await former.waitForOutput("up")
+        _ = try await tool.run("run", "preview", "true")
+        #expect(try await former.finished().exitCode == 0)
+        #expect(try await tool.run("history", "preview").output.contains("exit code 0, replaced"))
+        let records = try await tool.run("history", "--json", "preview").json(as: [Finished.Members].self)
+        #expect(records.map { $0["replaced"] as? Bool } == [true])
+    }
 }
