@@ -70,7 +70,9 @@ struct SideNote: Sendable {
     private func lock() async throws -> Hold? {
         if let hold = try await lock(timeout: .zero) { return hold }
         let executor = service.configuration.taskExecutor
-        let request = Task.begun(on: executor) { try await lock(timeout: Self.longestWait) }
+        let request = Task.begun(on: executor) {
+            try await service.capabilities.writesCompete ? poll() : lock(timeout: Self.longestWait)
+        }
         let watch = Task.begun(on: executor) {
             defer { request.cancel() }
             try await WriterWatch(service: service, name: name).run()
@@ -85,6 +87,17 @@ struct SideNote: Sendable {
             try await watch.value
             return nil
         }
+    }
+
+    /// A try of a busy lock only reads. A crowd that queued would keep the holder from writing.
+    private func poll() async throws -> Hold? {
+        let end = service.clock.now.advanced(by: Self.longestWait)
+        var backoff = Backoff(random: service.configuration.random)
+        while service.clock.now < end {
+            try await service.clock.sleep(for: backoff.next() * 2)
+            if let hold = try await lock(timeout: .zero) { return hold }
+        }
+        return nil
     }
 
     private func lock(timeout: Duration) async throws -> Hold? {

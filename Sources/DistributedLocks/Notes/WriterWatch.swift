@@ -17,9 +17,12 @@ struct WriterWatch: Sendable {
         while true {
             try await service.clock.sleep(for: Self.interval)
             let asked = service.clock.now
-            let current = try await currentWriter()
+            let status = try await service.store.status(of: name)
+            let current = Self.writer(in: status)
+            // Writers that poll leave gaps.
+            let isBetweenWriters = status.isIdle && service.capabilities.writesCompete
             let allowedMisses = asked.duration(to: service.clock.now) < Self.slowAnswer ? 0 : 1
-            if current != writer {
+            if current != writer || isBetweenWriters {
                 writer = current
             } else if misses < allowedMisses {
                 misses += 1
@@ -37,7 +40,11 @@ struct WriterWatch: Sendable {
     }
 
     private func currentWriter() async throws -> OwnerID? {
-        try await service.store.status(of: name).holders.first { $0.holder.label == LockStatus.noteLabel }?.owner
+        Self.writer(in: try await service.store.status(of: name))
+    }
+
+    private static func writer(in status: LockStatus) -> OwnerID? {
+        status.holders.first { $0.holder.label == LockStatus.noteLabel }?.owner
     }
 
     private func remove(_ writer: OwnerID) async throws {

@@ -56,6 +56,8 @@ public struct StoreCapabilities: Hashable, Sendable {
     package var leaseLimit: LeaseLimit?
     /// Whether its queue honours ``Requester/goesNext``.
     package var supportsNext = false
+    /// Whether joining a queue can make a write of the holder fail, since both replace one record.
+    package var writesCompete = false
 
     /// Describes a store.
     public init(

@@ -70,6 +70,7 @@ public final class KubernetesStore: LockStore {
     init(_ api: APIClient, _ wallClock: WallClock) {
         var capabilities = StoreCapabilities.leasedQueue
         capabilities.lifetime = .expiring(.seconds(1) ... .seconds(30 * 86_400))
+        capabilities.writesCompete = true
         self.api = api
         self.capabilities = capabilities
         cache = LeaseCache(api)

@@ -60,6 +60,7 @@ import Testing
             #expect(holders == reported.map { _ in 1 })
             #expect(try await service.list().map { "\($0.name)" }.sorted() == names.sorted())
             #expect(leases.compactMap(\.loss) == [])
+            await LeaseGroup(leases: leases).release()
         }
     }
 

@@ -1,14 +1,16 @@
-import DistributedLocks
 import DistributedLocksTesting
 import TestSupport
 import Testing
 
+@testable import DistributedLocks
 @testable import KubernetesFake
 
 /// A round trip takes 150 ms.
 @Suite(.ownThread) struct DistantClusterTests {
-    private func makeSimulation(for time: Duration) -> KubernetesSimulation {
-        let simulation = KubernetesSimulation(script: KubernetesConditions(storm: time))
+    private func makeSimulation(for time: Duration, processes: Int = 2) -> KubernetesSimulation {
+        var conditions = KubernetesConditions(storm: time)
+        conditions.processes = processes
+        let simulation = KubernetesSimulation(script: conditions)
         simulation.latency = .milliseconds(75) ... .milliseconds(75)
         return simulation
     }
@@ -28,6 +30,26 @@ import Testing
         #expect(simulation.violation == nil)
         #expect(holds.completed == [0, 1])
         #expect(writers.count == 2)
+    }
+
+    @Test func `Thirty jobs that start together are all recorded`() {
+        let simulation = makeSimulation(for: .seconds(150), processes: 30)
+        let failures = Recorder<String?>()
+        for number in 0..<30 {
+            simulation.at(.zero, number) { process in
+                let service = process.service
+                Task(executorPreference: process.threads) {
+                    let lease = try await service.readWriteLock("jobs").read.acquire()
+                    let recorder = HoldRecorder(LeaseGroup(leases: [lease]), of: service)
+                    _ = await recorder.begin()
+                    await lease.release()
+                    failures.add(await recorder.end(.ended(code: 0)).map { "\($0)" })
+                }
+            }
+        }
+        simulation.run()
+        #expect(simulation.violation == nil)
+        #expect(failures.all == Array(repeating: nil, count: 30))
     }
 
     @Test func `One client takes 300 new locks in 12 s, and keeps them`() {
