@@ -155,7 +155,7 @@ struct CommandRunner {
         var loss = release.loss
         if loss == nil, held.isBorrowed { loss = await renew(borrowed) }
         // After the release, so that a loss during a slow write cannot fail the job.
-        warn(ofRecord: await recorder?.end(loss.map(HoldRecord.Outcome.init) ?? .ended(code: end.exit.exitCode)))
+        await endRecord(recorder, as: loss.map(HoldRecord.Outcome.init) ?? .ended(code: end.exit.exitCode))
         if release.isDeferred { _ = await signals.interrupting { await service.drain() } }
         guard loss == nil else { return (.exited(DLockExit.lost), .loss) }
         return (end.exit, end.exit.wasEndedAtTerminal ? .interrupted : .command)
