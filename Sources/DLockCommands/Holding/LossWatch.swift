@@ -24,7 +24,7 @@ final class LossWatch: Sendable {
 
     /// Adds an order that is not about a loss.
     func add(_ order: ChildOrder) {
-        if order == .makeWay { madeWay.store(true, ordering: .relaxed) }
+        if order == .makeWay, !hasOrdered { madeWay.store(true, ordering: .relaxed) }
         mailbox.yield(order)
     }
 

@@ -29,6 +29,6 @@ struct Blockers {
         // Waiters count only if the holders do not explain the refusal: a long queue that moves is no standstill.
         guard !isDraining, holders.allSatisfy({ $0.resource != nil }) else { return }
         guard wanted.count - holders.count >= pool.count ?? 1 else { return }
-        waiters = status.waiters
+        waiters = status.waiters.filter { $0.wantedResources.map { !wanted.isDisjoint(with: $0) } ?? true }
     }
 }

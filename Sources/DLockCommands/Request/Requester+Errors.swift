@@ -20,14 +20,14 @@ extension Requester {
         switch error {
         case .busy(let name, let contention), .timedOut(let name, _, let contention):
             // Also with --quiet: no later run would get the lock either.
-            if await isKeptOutByParent(of: name) {
-                Console.error("\(error); that is an enclosing dlock, so take the lock only once")
-                return request.alertAfter == nil ? request.conflictExitCode : DLockExit.conflict
+            let isNested = await isKeptOutByParent(of: name)
+            if isNested {
+                Console.error("\(error); an enclosing dlock holds it, so take the lock only once, in the stricter mode")
             }
             if await alerts(of: name, knownHolders: contention.holders, also: request.names) {
                 return DLockExit.conflict
             }
-            if !request.quiet || error.restartGrace != nil {
+            if !isNested, !request.quiet || error.restartGrace != nil {
                 Console.error(error.description + (await leaseEnd(of: name)))
             }
         case .denied:

@@ -19,9 +19,11 @@ struct SuccessorWatch: Sendable {
             let candidates = waiters.filter { waiter in waiter.holder.sequence.map { $0 >= number } ?? false }
             if !candidates.isEmpty {
                 try await service.clock.sleep(for: Self.confirmation)
-                if let owners = try? await successors(at: lock), !owners.isDisjoint(with: candidates.map(\.owner)) {
-                    return
+                guard let owners = try? await successors(at: lock) else {
+                    try await service.clock.sleep(for: .seconds(1))
+                    continue
                 }
+                if !owners.isDisjoint(with: candidates.map(\.owner)) { return }
             }
             try await follower.waitForChange()
         }

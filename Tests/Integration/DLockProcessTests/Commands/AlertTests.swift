@@ -80,9 +80,9 @@ import Testing
         _ = try await waiter.finished()
     }
 
-    @Test(arguments: [("", 0), ("--alert-after=1h", 75)] as [(String, Int32)])
-    func `A conflict with an enclosing dlock is always reported`(option: String, code: Int32) async throws {
+    @Test(arguments: ["", "--alert-after 1h"])
+    func `A conflict with an enclosing dlock is always reported`(option: String) async throws {
         let finished = try await CommandLineTool().shell("dlock run job dlock run -qnE0 \(option) job true")
-        #expect(finished.exitCode == code && finished.errors.contains("that is an enclosing dlock"), "\(finished)")
+        #expect(finished.exitCode == 0 && finished.errors.contains("an enclosing dlock holds it"), "\(finished)")
     }
 }

@@ -22,5 +22,8 @@ import Testing
         status.waiters[0].wantedCount = 1
         let request = Request(name: name, pool: PoolArguments(resources: [resource]))
         #expect(Blockers(of: request, in: status, isRefused: true).waiters.count == count)
+
+        status.waiters[0].wantedResources = ["c"]
+        #expect(Blockers(of: request, in: status, isRefused: true).waiters.isEmpty)
     }
 }
