@@ -146,7 +146,7 @@ import Testing
             changes: [("not grace_left and join() or ", ""), ("local head = found", "local head = false and found")]
         )
         #expect(usual.story == general.story)
-        if ttl == .seconds(30) { #expect(usual.steps == [11, 12] && general.steps[0] > 11) }
+        if ttl == .seconds(30) { #expect(usual.steps == [11, 11] && general.steps[0] > 11) }
     }
 
     @Test func `Heartbeats take a few steps of the server`() {
