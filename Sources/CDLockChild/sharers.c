@@ -97,6 +97,33 @@ static bool is_of_other_job(int proc, const struct survey *survey, struct proces
     return is_earlier;
 }
 
+/// A search for a child of the interactive shell in a process group.
+struct job_search {
+    pid_t shell;
+    pid_t group;
+    struct process_view member;
+    bool is_found;
+};
+
+static bool search_job(int proc, const char *number, void *context) {
+    struct job_search *search = context;
+    struct process_view *member = &search->member;
+    search->is_found =
+        dlock_view(proc, number, member) == LIVES && member->parent == search->shell && member->group == search->group;
+    return !search->is_found;
+}
+
+/// An orphan is still in the group of its job. The leader of that group may have ended, as in a pipeline.
+static bool is_in_group_of_other_job(int proc, const struct survey *survey, pid_t group) {
+    struct job_search search = {.shell = survey->sharers->script.number, .group = group};
+    if (dlock_view_number(proc, group, &search.member) == LIVES) {
+        search.is_found = search.member.parent == search.shell;
+    } else {
+        dlock_each_number("/proc", search_job, &search);
+    }
+    return search.is_found && is_of_other_job(proc, survey, search.member);
+}
+
 static bool is_bystander(int proc, const struct survey *survey, const struct process_view *view) {
     const struct sharers *sharers = survey->sharers;
     if (view->is_keeper || (is_older(view, &sharers->front) && dlock_shell_is_interactive(view))) {
@@ -108,10 +135,7 @@ static bool is_bystander(int proc, const struct survey *survey, const struct pro
     if (is_same(view, &sharers->script) || is_of_other_job(proc, survey, *view)) {
         return true;
     }
-    // An orphan is still in the group of its job.
-    struct process_view leader;
-    return view->group != sharers->front.group && dlock_view_number(proc, view->group, &leader) == LIVES &&
-        leader.parent == sharers->script.number && is_of_other_job(proc, survey, leader);
+    return view->group != sharers->front.group && is_in_group_of_other_job(proc, survey, view->group);
 }
 
 static void consider(int proc, struct survey *survey, const struct process_view *view, int depth) {

@@ -33,6 +33,9 @@ struct HoldArguments: Sendable {
         guard descriptor >= 0 else {
             throw ValidationError("--fd needs the number of a descriptor: exec 9>>FILE; dlock hold --fd 9 NAME")
         }
+        if printsEnvironment, descriptor == 1 {
+            throw ValidationError("--print-env would write into the file of --fd 1; use another descriptor")
+        }
         try request.validate()
         try limits.validate()
     }

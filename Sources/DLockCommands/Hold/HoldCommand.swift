@@ -16,6 +16,9 @@ struct HoldCommand: ParsableCommand {
             dlock returns when the lock is held. A keeper process renews it until the last copy of the descriptor is closed, \
             or until 'dlock release --fd'. The file is only a handle: it is never written, and flock(1) is not excluded.
 
+            A daemon that inherits the descriptor keeps the lock. End a subshell with 'exit': otherwise its last command \
+            replaces the shell, and one that closes its descriptors, such as ssh, ends the hold.
+
             If the lock is lost, the processes that share the descriptor, and their descendants, get TERM and then KILL. An \
             interactive shell only gets a message. This command needs Linux.
             """

@@ -76,12 +76,16 @@ struct Keeper {
         defer { watching.cancel() }
         var limit: Task<Void, any Error>?
         defer { limit?.cancel() }
+        var hasReported = false
         await work.supervise(orders: watch.orders) {
-            // First, since the readers of standard error may end with the script.
-            held.reportOrderToEnd()
             limit = Task { try await limitCleanup(watch) }
+            // A blocked stream must not delay the signals. It gets its report after the release.
+            guard !Console.errorIsBlocked else { return }
+            // Before the signals, since the readers of standard error may end with the script.
+            held.reportOrderToEnd()
+            hasReported = true
         }
-        return limit != nil
+        return hasReported
     }
 
     /// The watch orders no kill if the lease is renewed after all.

@@ -55,5 +55,4 @@ extension HeldLocks {
         default: ""
         }
     }
-
 }

@@ -14,6 +14,12 @@ enum Console {
     /// Whether standard output is a terminal on which this process's job is in the foreground.
     static var outputTerminalIsOurs: Bool { tcgetpgrp(STDOUT_FILENO) == getpgrp() }
 
+    /// Whether a write to standard error would have to wait, as after Ctrl-S.
+    static var errorIsBlocked: Bool {
+        var stream = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+        return poll(&stream, 1, 0) == 0
+    }
+
     /// Writes one line to standard error: `dlock: …`. Control characters are made visible: names, labels and paths come
     /// from elsewhere.
     static func error(_ message: String) {

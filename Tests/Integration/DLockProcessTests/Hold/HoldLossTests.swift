@@ -14,7 +14,7 @@ struct HoldLossTests {
             wait $rival
             exits 137 wait $script
             test ! -e continued
-            grep -q 'its keeper was killed' errors
+            await grep -q 'its keeper was killed' errors
             """#
         try await store.with(.patient) { tool in
             for shell in HoldScene.shells { try await HoldScene.play(scene, in: shell, with: tool) }
@@ -60,7 +60,7 @@ struct HoldLossTests {
                 dlock hold --fd 9 --hold-at-most 30s --kill-after 15s x || exit
                 sh step'
             exits 80 wait $script
-            grep -q hold-at-most errors
+            await grep -q hold-at-most errors
             dlock run -q x -- flock -n referee true
             """#
         try await HoldScene.play(scene, in: shell)
@@ -72,6 +72,22 @@ struct HoldLossTests {
             dlock release --force x
             wait $script
             grep -q lost log
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test func `A terminal that is stopped by Ctrl-S does not delay the end of the work`() async throws {
+        let scene = #"""
+            open_prompt
+            echo "$HOLD; read line; sh step; :" >job
+            enter "$SH job"
+            await keeper
+            enter $'\023'
+            await test -e working
+            dlock release --force x
+            flock referee true
+            enter $'\021'
+            await grep -q lost screen
             """#
         try await HoldScene.play(scene)
     }
@@ -94,7 +110,11 @@ struct HoldLossTests {
         let scene = #"""
             open_prompt
             enter 'exec 9>>handle'
-            enter "sh -c 'until [ -e working ]; do sleep 0.1; done; sleep 900 & echo \$! >child; wait' & echo \$! >earlier"
+            echo 'until [ -e working ]; do sleep 0.1; done
+                (sleep 900 & echo $! >orphan)
+                sleep 900 & echo $! >child
+                wait' >background
+            enter 'true | sh background & echo $! >earlier'
             for loss in 'dlock release --force x' 'kill -KILL $(keeper)'; do
                 rm -f working code
                 enter 'dlock hold --fd 9 x; sh step; dlock release --fd 9; echo $? >code'
@@ -104,7 +124,7 @@ struct HoldLossTests {
                 test $(<code) = 80
                 await all_ended
                 flock -n referee true
-                for process in $(cat earlier child); do lives $process; done
+                for process in $(cat earlier child orphan); do lives $process; done
             done
             await grep -q 'its keeper was killed' screen
             """#
@@ -136,7 +156,8 @@ struct HoldLossTests {
             begin 'exec 9>>handle; dlock hold --fd 9 --ttl 24s x || exit; sh step'
             kill -STOP -- -$script
             # Longer than the lease.
-            exits 75 dlock run -q --wait 25s x true
+            sleep 25
+            is_held
             kill -CONT -- -$script
             kill -STOP $(keeper)
             exits '143|137' wait $script
@@ -153,7 +174,7 @@ struct HoldLossTests {
             echo held
             exits '143|137' wait $script
             flock referee true
-            grep -q lost errors
+            await grep -q lost errors
             echo ended
             """#
         try await TestedStore.redis.withServer(.own) { server in

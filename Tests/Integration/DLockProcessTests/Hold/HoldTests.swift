@@ -23,6 +23,16 @@ struct HoldTests {
     }
 
     @Test(arguments: HoldScene.shells)
+    func `A block that ends with exit covers a last step that closes its descriptors`(shell: String) async throws {
+        let scene = #"""
+            begin '( dlock hold --fd 9 x || exit; sh -c "exec 9>&-; . ./step"; exit ) 9>>handle'
+            queue_rival
+            finish_step
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
     func `A step keeps the lock when its shell dies`(shell: String) async throws {
         let scene = #"""
             for signal in TERM KILL; do
@@ -43,6 +53,7 @@ struct HoldTests {
                 rm -f ready go working
                 start "$HOLD; trap 'sh step' EXIT; trap exit $signal; : >ready; while :; do sleep 0.1; done"
                 await test -e ready
+                await pgrep -r R,S,D -x lock-guard
                 queue_rival
                 kill -$signal -- -$script $(keeper) $(pgrep -x lock-guard)
                 await test -e working

@@ -5,7 +5,10 @@ import Testing
 @testable import TestSupport
 
 @Suite struct HoldArgumentsTests {
-    @Test(arguments: ["x", "--fd 9", "--fd -1 x", "--fd nine x", "--fd 9 x true", "--fd 9 -sx x", "--fd 9 --record x"])
+    @Test(arguments: [
+        "x", "--fd 9", "--fd -1 x", "--fd nine x", "--fd 9 x true", "--fd 9 -sx x", "--fd 9 --record x",
+        "--fd 1 --print-env x",
+    ])
     func `A wrong line is refused`(line: String) {
         let words = line.split(separator: " ").map { ByteString(String($0)) }
         #expect(throws: ValidationError.self) { try HoldArguments.read(words) }
