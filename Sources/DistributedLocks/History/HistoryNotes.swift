@@ -44,6 +44,7 @@ struct HistoryNotes: Sendable {
     private func reduced(_ changes: [HistoryChange]) async throws -> [HistoryChange] {
         // An earlier attempt may have added some of them, and moved them on into an archive.
         let stored = Set(try await allRecords().map(\.id))
+        service.noteQueueMoved()
         let (additions, others) = Self.split(changes.map { stored.contains($0.id) ? $0.asUpdate : $0 })
         // Earlier additions would be pushed out at once.
         return others + additions.suffix(archives.count * HistoryPage.capacity)

@@ -21,7 +21,7 @@ public final class LockService: Sendable {
     let isStoreInterruptible: Bool
     let turns = TaskTurns()
     let historyWrites = WriteBatcher<HistoryChange>()
-    /// When a writer of this service has last seen the queue for a note move.
+    /// When a writer of this service has last made progress, or seen the queue for a note move.
     let lastNoteQueueMove = Mutex<LeaseClock.Instant?>(nil)
 
     /// Makes a service on `store`.

@@ -53,6 +53,8 @@ struct SideNote: Sendable {
             var isDone = true
             if let bytes = try await change(store.note(of: name)) {
                 isDone = try await store.writeNote(bytes, under: hold.claim, keptFor: Self.lifetime)
+                // A history can need several writes.
+                if isDone { service.noteQueueMoved() }
             }
             if let lease = hold.lease {
                 await service.sendRelease(of: [lease])

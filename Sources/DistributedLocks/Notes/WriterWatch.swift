@@ -13,6 +13,7 @@ struct WriterWatch: Sendable {
     /// Returns when the queue stands still, and its holder cannot be removed.
     func run() async throws {
         var writer = try await currentWriter()
+        if writer != nil || service.capabilities.writesCompete { service.noteQueueMoved() }
         var misses = 0
         while true {
             try await service.clock.sleep(for: Self.interval)

@@ -58,9 +58,10 @@ struct PoolReader {
         }
         let needsQueue = isFirst || isLast || !hasReadQueue || isQueueVacant
         if needsQueue { try await readQueue(isFirst: isFirst) }
-        if isLast { request.evidence.wasAnsweredLate() }
+        // The first waiter knows the queue without a request.
+        if isLast, !isFirst { request.evidence.wasAnsweredLate() }
         try await readEntries(&search)
-        if isLast { return }
+        if isLast { return request.evidence.wasAnsweredLate() }
         offers = try await readOffers()
         if !needsQueue, isQueueDue(search) {
             try await readQueue(isFirst: false)

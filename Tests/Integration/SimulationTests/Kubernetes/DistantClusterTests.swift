@@ -52,23 +52,27 @@ import Testing
         #expect(failures.all == Array(repeating: nil, count: 30))
     }
 
-    @Test func `One client takes 300 new locks in 12 s, and keeps them`() {
+    /// With four requests in flight they would take at least 33 s.
+    @Test func `One client takes 300 new locks in 20 s, and keeps them`() {
         let simulation = makeSimulation(for: .seconds(45))
-        let kept = Recorder<Void>()
+        let errors = Recorder<LockError?>()
         simulation.at(.zero, 0) { process in
             let service = process.service
             for number in 0..<300 {
                 Task(executorPreference: process.threads) {
                     let start = service.clock.now
-                    try await service.withLock("many-\(number)", timeout: .seconds(12)) {
-                        try await service.clock.sleep(until: start.advanced(by: .seconds(40)))
+                    let error = await LockError.thrown {
+                        try await service.withLock("many-\(number)", timeout: .seconds(20)) {
+                            try await service.clock.sleep(until: start.advanced(by: .seconds(40)))
+                        }
                     }
-                    kept.add(())
+                    errors.add(error)
                 }
             }
         }
         simulation.run()
         #expect(simulation.violation == nil)
-        #expect(kept.count == 300)
+        #expect(errors.count == 300)
+        #expect(errors.all.compactMap(\.self) == [])
     }
 }

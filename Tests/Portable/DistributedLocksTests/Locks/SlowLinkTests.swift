@@ -172,11 +172,14 @@ import Testing
 
     @Test func `A held pool times out in time, although its last reads are slow`() async throws {
         let held = try await pool(1, on: near).acquire(.none)
+        let first = start { try await pool(2, on: near).acquire(count: 2, .unlimited) }
+        await scene.clock.advance(by: .seconds(1))
         let request = start { try await pool(1, on: far).acquire(far.waitLimit(timeout: .seconds(2))) }
         await scene.clock.advance(by: .milliseconds(1_999))
         try inject(.delayedRequest(.seconds(1)))
         #expect(await error(of: request, after: .milliseconds(1_251))?.isConflict == true)
-        try await end(releasing: held)
+        await held.release()
+        try await end(releasing: value(of: first, after: .seconds(5)))
     }
 
     @Test func `A held pool times out in time, although the clean-up is slow`() async throws {
