@@ -5,7 +5,8 @@ struct PEMBlock {
     private static let header = Array("-----BEGIN CERTIFICATE-----\n".utf8)
     private static let footer = Array("-----END CERTIFICATE-----\n".utf8)
     private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-    private static let digits = (UInt8.min...UInt8.max).map { alphabet.firstIndex(of: $0) }
+    private static let digits = (UInt8.min...UInt8.max).map { alphabet.firstIndex(of: $0) ?? 0 }
+    private static let lineLength = 64
 
     let text: String
     private let base64: ArraySlice<UInt8>
@@ -35,23 +36,16 @@ struct PEMBlock {
         return bytes.prefix(count)
     }
 
-    /// The start of the certificate in DER.
-    func firstBytes(_ count: Int) -> ArraySlice<UInt8> {
-        let digits = Self.digits
-        var bytes = [UInt8](repeating: 0, count: count)
-        var length = 0
-        var bits = 0
-        var bitCount = 0
-        for character in base64 {
-            guard let digit = digits[Int(character)] else { continue }
-            bits = bits << 6 | digit
-            bitCount += 6
-            guard bitCount >= 8 else { continue }
-            bitCount -= 8
-            bytes[length] = UInt8(truncatingIfNeeded: bits &>> bitCount)
-            length += 1
-            if length == count { break }
-        }
-        return bytes[..<length]
+    /// A byte of the certificate in DER; 0 past its end. It is wrong unless the lines have their usual length.
+    subscript(index: Int) -> UInt8 {
+        let (number, skippedBits) = (index * 8).quotientAndRemainder(dividingBy: 6)
+        let bits = digit(number) << 6 | digit(number + 1)
+        return UInt8(truncatingIfNeeded: bits &>> (4 - skippedBits))
+    }
+
+    private func digit(_ number: Int) -> Int {
+        let lineEnds = number / Self.lineLength
+        let position = base64.startIndex + number + lineEnds
+        return position < base64.endIndex ? Self.digits[Int(base64[position])] : 0
     }
 }

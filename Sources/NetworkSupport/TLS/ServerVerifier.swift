@@ -34,7 +34,9 @@ final class ServerVerifier: ChannelInboundHandler {
     }
 
     private func explanation(of error: any Error) -> CertificateRefusal? {
-        guard error is NIOSSLError else { return nil }
+        guard let error = error as? NIOSSLError else { return nil }
+        // Many connections end like this, and the first text of an error is costly.
+        if case .uncleanShutdown = error { return nil }
         let text = "\(error)"
         if text.contains("KEY_USAGE_BIT_INCORRECT") { return .unfit(.notForServers("key usage")) }
         guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return nil }

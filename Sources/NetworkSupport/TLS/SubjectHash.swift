@@ -7,10 +7,10 @@
 /// Parsing whole certificates is the cost to avoid, so this knows only usual subjects. For others, such as those with
 /// double spaces, it predicts no name or one that no folder has.
 enum SubjectHash {
-    /// A value in DER, whose end may be cut off.
+    /// The place of a value in DER.
     private struct Element {
         let tagIndex: Int
-        let content: ArraySlice<UInt8>
+        let content: Range<Int>
     }
 
     /// A usual subject ends within so many bytes.
@@ -19,26 +19,28 @@ enum SubjectHash {
     private static let utf8StringTag: UInt8 = 0x0C
 
     static func of(_ block: PEMBlock) -> String? {
-        subject(in: block.firstBytes(searchedLength)).flatMap(canonicalForm).flatMap(hash)
+        guard let subject = subject(of: block) else { return nil }
+        return canonicalForm(of: subject, block).flatMap(hash)
     }
 
-    private static func subject(in bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
-        guard let certificate = element(0, of: bytes) else { return nil }
-        guard let body = element(0, of: certificate.content)?.content else { return nil }
+    private static func subject(of block: PEMBlock) -> Range<Int>? {
+        guard let certificate = element(0, in: 0..<searchedLength, block) else { return nil }
+        guard let body = element(0, in: certificate.content, block)?.content else { return nil }
         // It follows the optional version, the serial number, signature algorithm, issuer and validity.
-        return element(body.first == versionTag ? 5 : 4, of: body)?.content
+        return element(block[body.lowerBound] == versionTag ? 5 : 4, in: body, block)?.content
     }
 
     /// Turns each value into a UTF8String whose ASCII letters are in lower case.
-    private static func canonicalForm(of subject: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
-        var result = subject
+    private static func canonicalForm(of subject: Range<Int>, _ block: PEMBlock) -> [UInt8]? {
+        let start = subject.lowerBound
+        var result = subject.map { block[$0] }
         var rest = subject
-        while let part = takeElement(from: &rest) {
-            guard let attribute = element(0, of: part.content) else { return nil }
-            guard let value = element(1, of: attribute.content) else { return nil }
-            result[value.tagIndex] = utf8StringTag
-            for index in value.content.indices where isUpperCase(subject[index]) {
-                result[index] |= 0x20
+        while let part = takeElement(from: &rest, block) {
+            guard let attribute = element(0, in: part.content, block) else { return nil }
+            guard let value = element(1, in: attribute.content, block) else { return nil }
+            result[value.tagIndex - start] = utf8StringTag
+            for index in value.content where isUpperCase(result[index - start]) {
+                result[index - start] |= 0x20
             }
         }
         return result
@@ -46,27 +48,28 @@ enum SubjectHash {
 
     private static func isUpperCase(_ byte: UInt8) -> Bool { byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z") }
 
-    private static func element(_ number: Int, of bytes: ArraySlice<UInt8>) -> Element? {
-        var rest = bytes
-        for _ in 0..<number { _ = takeElement(from: &rest) }
-        return takeElement(from: &rest)
+    private static func element(_ number: Int, in range: Range<Int>, _ block: PEMBlock) -> Element? {
+        var rest = range
+        for _ in 0..<number { _ = takeElement(from: &rest, block) }
+        return takeElement(from: &rest, block)
     }
 
-    private static func takeElement(from rest: inout ArraySlice<UInt8>) -> Element? {
-        let start = rest.startIndex
-        guard rest.popFirst() != nil, let first = rest.popFirst(), first <= 0x82 else { return nil }
-        var length = Int(first)
-        if first >= 0x80 {
-            let digitCount = Int(first - 0x80)
-            length = rest.prefix(digitCount).reduce(0) { $0 << 8 | Int($1) }
+    /// The content is cut off at the end of `rest`.
+    private static func takeElement(from rest: inout Range<Int>, _ block: PEMBlock) -> Element? {
+        guard let tagIndex = rest.popFirst(), let lengthIndex = rest.popFirst() else { return nil }
+        var length = Int(block[lengthIndex])
+        guard length <= 0x82 else { return nil }
+        if length >= 0x80 {
+            let digitCount = length - 0x80
+            length = rest.prefix(digitCount).reduce(0) { $0 << 8 | Int(block[$1]) }
             rest = rest.dropFirst(digitCount)
         }
         let content = rest.prefix(length)
         rest = rest.dropFirst(length)
-        return Element(tagIndex: start, content: content)
+        return Element(tagIndex: tagIndex, content: content)
     }
 
-    private static func hash(_ subject: ArraySlice<UInt8>) -> String? {
+    private static func hash(_ subject: [UInt8]) -> String? {
         #if Fingerprints
             var hash = Insecure.SHA1()
             subject.withUnsafeBytes { hash.update(bufferPointer: $0) }
