@@ -76,18 +76,17 @@ struct HoldLossTests {
         try await HoldScene.play(scene)
     }
 
-    @Test func `A terminal that is stopped by Ctrl-S does not delay the end of the work`() async throws {
+    @Test func `A terminal that is stopped by Ctrl-S does not keep the lock past its limit`() async throws {
         let scene = #"""
             open_prompt
-            echo "$HOLD; read line; sh step; :" >job
+            echo 'read line; exec 9>>handle; dlock hold --fd 9 --hold-at-most 20s x && sh step; :' >job
             enter "$SH job"
-            await keeper
+            await pgrep -f "^$SH job"
             enter $'\023'
             await test -e working
-            dlock release --force x
-            flock referee true
+            dlock run -q x -- flock -n referee true
             enter $'\021'
-            await grep -q lost screen
+            await grep -q hold-at-most screen
             """#
         try await HoldScene.play(scene)
     }

@@ -33,13 +33,16 @@ import Testing
     }
 
     @Test func `Thirty jobs that start together are all recorded`() {
-        let simulation = makeSimulation(for: .seconds(150), processes: 30)
+        let simulation = makeSimulation(for: .seconds(180), processes: 30)
         let failures = Recorder<String?>()
         for number in 0..<30 {
             simulation.at(.zero, number) { process in
                 let service = process.service
                 Task(executorPreference: process.threads) {
-                    let lease = try await service.readWriteLock("jobs").read.acquire()
+                    let start = service.clock.now.advanced(by: .seconds(30))
+                    let lease = try await service.readWriteLock("jobs", options: LockOptions(ttl: longLease)).read
+                        .acquire()
+                    try await service.clock.sleep(until: start)
                     let recorder = HoldRecorder(LeaseGroup(leases: [lease]), of: service)
                     _ = await recorder.begin()
                     await lease.release()

@@ -174,9 +174,11 @@ import Testing
         let held = try await pool(1, on: near).acquire(.none)
         let first = start { try await pool(2, on: near).acquire(count: 2, .unlimited) }
         await scene.clock.advance(by: .seconds(1))
+        // So it reads before it learns that its ticket has timed out.
+        try clients[1].line.keepInjecting(.delayedReply(Self.trip), into: [.acquire])
         let request = start { try await pool(1, on: far).acquire(far.waitLimit(timeout: .seconds(2))) }
         await scene.clock.advance(by: .milliseconds(1_999))
-        try inject(.delayedRequest(.seconds(1)))
+        try clients[1].line.keepInjecting(.delayedRequest(.seconds(1)), into: [.status])
         #expect(await error(of: request, after: .milliseconds(1_251))?.isConflict == true)
         await held.release()
         try await end(releasing: value(of: first, after: .seconds(5)))
