@@ -35,6 +35,7 @@ import Testing
     @Test func `Thirty jobs that start together are all recorded`() {
         let simulation = makeSimulation(for: .seconds(180), processes: 30)
         let failures = Recorder<String?>()
+        let queuedWriters = Recorder<Int>()
         for number in 0..<30 {
             simulation.at(.zero, number) { process in
                 let service = process.service
@@ -45,6 +46,7 @@ import Testing
                     try await service.clock.sleep(until: start)
                     let recorder = HoldRecorder(LeaseGroup(leases: [lease]), of: service)
                     _ = await recorder.begin()
+                    queuedWriters.add(try await service.status(of: "jobs:dlock-history").waiters.count)
                     await lease.release()
                     failures.add(await recorder.end(.ended(code: 0)).map { "\($0)" })
                 }
@@ -53,6 +55,7 @@ import Testing
         simulation.run()
         #expect(simulation.violation == nil)
         #expect(failures.all == Array(repeating: nil, count: 30))
+        #expect(queuedWriters.all.max() == 0)
     }
 
     /// With four requests in flight they would take at least 33 s.
