@@ -59,9 +59,15 @@ import Testing
         #expect(finished.errors.contains("\"env\" is taken as the name of the lock"), "\(finished)")
     }
 
+    @Test func `A folder in place of the name is taken for a path, and not for a program`() async throws {
+        let finished = try await tool.shell("dlock run -- /tmp true")
+        #expect(finished.exitCode == 0 && finished.errors.contains("is only a name"), "\(finished)")
+        #expect(!finished.errors.contains("is taken as the name"), "\(finished)")
+    }
+
     @Test(arguments: [
         "env -c true", "-- deploy -c true", "sh -- sh -c true", "-c true sh", "--label=--ttl deploy -- true",
-        "--label --other deploy -- true", "-- /tmp true", "--quiet -- env true", "--quiet -- env -c true",
+        "--label --other deploy -- true", "--quiet -- env true", "--quiet -- env -c true",
     ])
     func `Similar lines that are meant as written get none`(_ words: String) async throws {
         let finished = try await tool.shell("dlock run \(words)")
