@@ -169,22 +169,31 @@ struct kept_descriptors {
     int count;
 };
 
-static void close_unless_lock(int descriptor, const void *context) {
+static void close_unless_kept(int descriptor, const void *context) {
     const struct kept_descriptors *kept = context;
     for (int i = 0; i < kept->count; i++) {
         if (kept->list[i] == descriptor) {
             return;
         }
     }
+    close(descriptor);
+}
+
+static void close_unless_lock(int descriptor, const void *context) {
     struct stat info;
     if (!was_inherited(descriptor) && fstat(descriptor, &info) == 0 &&
         (S_ISREG(info.st_mode) || S_ISDIR(info.st_mode) || S_ISFIFO(info.st_mode))) {
         return;
     }
-    close(descriptor);
+    close_unless_kept(descriptor, context);
 }
 
 void dlock_descriptors_keep_locks(const int *kept, int count) {
     struct kept_descriptors context = {kept, count};
     for_each(close_unless_lock, &context);
+}
+
+void dlock_descriptors_keep_only(const int *kept, int count) {
+    struct kept_descriptors context = {kept, count};
+    for_each(close_unless_kept, &context);
 }

@@ -32,4 +32,7 @@ void dlock_descriptors_close_streams(void);
 /// @param count how many those are.
 void dlock_descriptors_keep_locks(const int *kept, int count);
 
+/// Closes every descriptor above the standard streams but the ones given. For a forked child; async-signal-safe.
+void dlock_descriptors_keep_only(const int *kept, int count);
+
 #endif

@@ -10,25 +10,30 @@
 #include "CDLockChild.h"
 #include "descriptors.h"
 #include "guard.h"
+#include "heir.h"
 #include "pipes.h"
 #include "program.h"
 #include "system.h"
 
+struct return_program {
+    const char *const *arguments;
+    const char *const *environment;
+};
+
 /// Waits for the death of the parent, and becomes the program that gives the locks back.
 ///
-/// Like the guard it leaves the session, and closes every socket: a server must not believe that the parent lives.
-static _Noreturn void heir_main(struct pipe_ends lifeline, const char *const *arguments, const char *const *environment) {
-    close(lifeline.writing);
-    setsid();
+/// Like the guard it closes every socket: a server must not believe that the parent lives.
+static void return_locks(int lifeline, const void *context) {
+    const struct return_program *program = context;
     dlock_descriptors_close_streams();
-    int kept[] = {lifeline.reading, dlock_program_descriptor()};
+    int kept[] = {lifeline, dlock_program_descriptor()};
     dlock_descriptors_keep_locks(kept, sizeof kept / sizeof kept[0]);
     dlock_guard_take_name();
     char news;
-    if (read_message(lifeline.reading, &news, sizeof news)) {
-        _exit(0);
+    if (read_message(lifeline, &news, sizeof news)) {
+        return;
     }
-    dlock_program_execute(arguments, environment);
+    dlock_program_execute(program->arguments, program->environment);
     _exit(1);
 }
 
@@ -36,6 +41,11 @@ int dlock_heir_start(const char *const *arguments, const char *const *environmen
     if (!dlock_program_is_known()) {
         return ENOSYS;
     }
+    struct return_program program = {arguments, environment};
+    return dlock_heir_fork(return_locks, &program, heir);
+}
+
+int dlock_heir_fork(void (*life)(int lifeline, const void *context), const void *context, struct dlock_heir *heir) {
     struct pipe_ends lifeline;
     int error = open_pipe(&lifeline, false);
     if (error != 0) {
@@ -47,7 +57,10 @@ int dlock_heir_start(const char *const *arguments, const char *const *environmen
     pthread_sigmask(SIG_SETMASK, &all, &before);
     heir->pid = fork();
     if (heir->pid == 0) {
-        heir_main(lifeline, arguments, environment);
+        close(lifeline.writing);
+        setsid();
+        life(lifeline.reading, context);
+        _exit(0);
     }
     error = heir->pid < 0 ? errno : 0;
     pthread_sigmask(SIG_SETMASK, &before, NULL);

@@ -37,7 +37,7 @@ public struct DLock: AsyncParsableCommand {
         groupedSubcommands: [
             CommandGroup(
                 name: "Locking",
-                subcommands: [RunCommand.self, LeadCommand.self, HoldCommand.self, WaitCommand.self]
+                subcommands: [RunCommand.self, LeadCommand.self, HoldCommand.self, WaitCommand.self, ServeCommand.self]
             ),
             CommandGroup(
                 name: "Pipeline",

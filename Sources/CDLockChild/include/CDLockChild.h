@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include "CDLockHold.h"
+#include "CDLockServe.h"
 
 /// The part of child-process supervision that has to be written in C: everything between `fork` and `exec`, where
 /// only async-signal-safe calls are allowed, and the guard process, which never executes another program.

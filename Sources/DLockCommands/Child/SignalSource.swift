@@ -139,6 +139,12 @@ extension SignalSource {
         }
     }
 
+    /// Throws the error of ``blockAll()``.
+    static func checkPreparation() throws(ChildLaunchError) {
+        let error = preparation.withLock(\.self)
+        guard error == 0 else { throw .system(errno: error) }
+    }
+
     /// Dies of a signal, as the child did, but without a core dump.
     ///
     /// - Parameter signal: The number of a signal whose default action is to end the process.
@@ -153,8 +159,7 @@ extension SignalSource {
     ///
     /// - Throws: ``ChildLaunchError`` if the system has no free thread or descriptor.
     static func started() throws(ChildLaunchError) -> SignalSource {
-        let preparation = Self.preparation.withLock(\.self)
-        guard preparation == 0 else { throw .system(errno: preparation) }
+        try checkPreparation()
         let source = SignalSource()
         let error = BlockingThread.start { source.receive() }
         guard error == 0 else { throw .thread(errno: error) }

@@ -43,16 +43,8 @@ extension HeldLocks {
         if reason == .heldTooLong, let limit = limits.holdAtMost {
             Console.error("ended the command: it held \"\(name)\" for --hold-at-most (\(limit.shortText))")
         } else {
-            Console.error(LockError.lost(name, reason).description + cause(of: reason, lease))
+            Console.error(lease.lossMessage(reason))
         }
         return reason
-    }
-
-    private func cause(of reason: LossReason, _ lease: Lease) -> String {
-        switch reason {
-        case .expired: lease.renewalFailure.map { ": \($0)" } ?? ""
-        case .removed: lease.removalHint.map { "; \($0)" } ?? ""
-        default: ""
-        }
     }
 }

@@ -75,6 +75,12 @@ struct LossPlan: Sendable {
         return kill.map { Deadlines(terminate: hasOrdered ? nil : terminate, kill: $0) }
     }
 
+    /// When to check whether the lease has been renewed, well before the deadlines; `nil` if it does not expire.
+    static func nextUpdate(validUntil: LeaseClock.Instant?, at now: LeaseClock.Instant) -> LeaseClock.Instant? {
+        guard let validUntil, now < validUntil else { return nil }
+        return now.advanced(by: max(.milliseconds(10), now.duration(to: validUntil) / 4))
+    }
+
     /// When a command has to end.
     struct Deadlines: Hashable, Sendable {
         /// When it is asked to end; `nil` if it has been asked already.

@@ -88,14 +88,7 @@ final class LossWatch: Sendable {
         for order in due { mailbox.yield(order) }
         if due.contains(.kill) { complainIfNeeded() }
         work.withLock(\.self)?.setDeadlines(deadlines)
-        return [next, nextUpdate(at: now)].compactMap(\.self).min()
-    }
-
-    /// When to look whether the lease has been renewed, well before the guard's deadlines; `nil` if leases do not
-    /// expire.
-    private func nextUpdate(at now: LeaseClock.Instant) -> LeaseClock.Instant? {
-        guard let end = leases.validUntil, now < end else { return nil }
-        return now.advanced(by: max(.milliseconds(10), now.duration(to: end) / 4))
+        return [next, LossPlan.nextUpdate(validUntil: leases.validUntil, at: now)].compactMap(\.self).min()
     }
 
     /// Prints a message about a command that cannot be killed (of another user, or stuck in the kernel) and so keeps

@@ -33,6 +33,7 @@ extension StoreNaming {
         configure(&configuration)
         let store = try choice.store.open(quiet ? .silent : .console)
         return OpenedStore(
+            store: store,
             service: LockService(store, configuration: configuration),
             pinnedURL: store.pinnedURL ?? choice.store.url,
             storeForRelease: store.pinnedURL.map { ByteString($0) } ?? writtenStore

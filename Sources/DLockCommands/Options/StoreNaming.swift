@@ -31,6 +31,12 @@ struct StoreChoice {
     /// Whether no store was named.
     var isDefault: Bool { if case .none = source { true } else { false } }
 
+    /// Refuses a store in which locks would exclude no other process.
+    func checkIsShared() throws(LockError) {
+        guard kind?.isWithinProcess == true else { return }
+        throw .invalid("locks in memory: end with this process; name a folder (--store or DLOCK_STORE)")
+    }
+
     /// The warning for a service of systemd whose default folder is in `/tmp`. The service cannot tell whether its
     /// user's other processes see the same `/tmp`, or a home.
     func serviceWarning(_ environment: (String) -> String?) -> String? {

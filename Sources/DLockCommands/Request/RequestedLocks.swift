@@ -36,8 +36,8 @@ enum RequestedLocks: Sendable {
     /// `beforeWaiting` gets the locks that are held while others are awaited.
     func acquire(
         timeout: Duration?,
-        onQueued: @escaping @Sendable (LockName, Contention) -> Void,
-        beforeWaiting: @escaping @Sendable (LeaseGroup) async -> Void
+        onQueued: (@Sendable (LockName, Contention) -> Void)? = nil,
+        beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
     ) async throws -> LeaseGroup {
         switch self {
         case .group(let group):
@@ -48,7 +48,7 @@ enum RequestedLocks: Sendable {
             try await pool.acquire(
                 count: count,
                 service.waitLimit(timeout: timeout),
-                onQueued: { onQueued(name, $0) },
+                onQueued: { onQueued?(name, $0) },
                 beforeWaiting: beforeWaiting
             )
         }

@@ -29,9 +29,7 @@ struct Requester: Sendable {
     init(_ request: Request, detaches: Bool = false, describe: (inout Holder) -> Void = { _ in }) throws {
         self.request = request
         choice = try request.choice
-        if !detaches, choice.kind?.isWithinProcess == true {
-            throw LockError.invalid("locks in memory: end with this process; name a folder (--store or DLOCK_STORE)")
-        }
+        if !detaches { try choice.checkIsShared() }
         let outerHolds = surroundings.locks(in: choice.store.url)
         let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: request.pool.isGiven, quiet: request.quiet)
         self.nesting = nesting

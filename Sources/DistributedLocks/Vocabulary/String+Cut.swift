@@ -1,6 +1,6 @@
 extension String {
     /// The longest prefix of at most `limit` bytes.
-    func cut(to limit: Int) -> String {
+    package func cut(to limit: Int) -> String {
         var text = self
         while text.utf8.count > limit { text.unicodeScalars.removeLast() }
         return text

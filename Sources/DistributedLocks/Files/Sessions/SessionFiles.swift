@@ -1,3 +1,4 @@
+import Synchronization
 import SystemCLibrary
 
 /// The two files of a session: one whose lock shows that the session lives, and a named pipe that wakes it.
@@ -13,6 +14,7 @@ final class SessionFiles: Sendable {
     private let wake: Descriptor
     private let aliveIdentity: FileIdentity
     private let wakeIdentity: FileIdentity
+    private let closeCopies = Mutex<(@Sendable () -> Void)?>(nil)
     /// How many bytes the pipe takes before messages are dropped.
     let pipeCapacity: Int
 
@@ -60,6 +62,17 @@ final class SessionFiles: Sendable {
         #endif
     }
 
+    /// Shares both descriptors until ``remove()``. Removes the files if that fails.
+    func share(_ sharing: SessionSharing) throws(LockError) {
+        do {
+            let close = try sharing(alive.withNumber { $0 }, wake.withNumber { $0 })
+            closeCopies.withLock { $0 = close }
+        } catch {
+            remove()
+            throw error
+        }
+    }
+
     /// Whether both files still exist; without them, other sessions count the session as dead.
     var areInPlace: Bool {
         holds(SessionFileName.alive, aliveIdentity) && holds(SessionFileName.wake, wakeIdentity)
@@ -80,6 +93,8 @@ final class SessionFiles: Sendable {
     func remove() {
         SessionFileName.removeFiles(of: id, in: directory)
         alive.unlock()
+        let close = closeCopies.withLock { $0.take() }
+        close?()
     }
 
     /// Closes the pipe, which reports the end of this session to others although the process goes on.

@@ -1,6 +1,11 @@
 import Synchronization
 
 extension FileStore {
+    /// Applies to all later sessions, so call it before the first use.
+    package func shareSessions(_ sharing: @escaping SessionSharing) {
+        self.sharing.withLock { $0 = sharing }
+    }
+
     /// The session of this store, made on the first use, or when the last session has lost its files.
     ///
     /// - Throws: `LockError.closed(store:)`, or why the directory cannot be used.
@@ -11,6 +16,7 @@ extension FileStore {
                 return session
             case .unused, .open:
                 let session = try FileSession(settings, label: label, timers: timers)
+                if let sharing = sharing.withLock({ $0 }) { try session.files.share(sharing) }
                 state = .open(session)
                 return session
             case .closing, .closed:

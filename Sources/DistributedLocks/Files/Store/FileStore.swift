@@ -41,6 +41,7 @@ public final class FileStore: LockStore {
     let settings: SessionSettings
     let timers: TimerQueue<SessionTimer>
     let state = Mutex(State.unused)
+    let sharing = Mutex<SessionSharing?>(nil)
 
     /// Locks in `directory`, with the system's clocks.
     ///

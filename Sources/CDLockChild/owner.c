@@ -1,0 +1,105 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "CDLockChild.h"
+#include "descriptors.h"
+#include "group.h"
+#include "guard.h"
+#include "heir.h"
+#include "pipes.h"
+#include "shell.h"
+
+enum { pause_milliseconds = 100, no_timeout = -1 };
+
+enum news { NO_NEWS, INPUT_CHANGED, OWNER_DIED };
+
+struct dlock_owner dlock_owner_watch(pid_t number) {
+    // This process must survive a KILL to the owner's group, to release the locks.
+    if (!isatty(STDIN_FILENO)) {
+        setsid();
+    }
+    dlock_descriptors_close_inherited();
+    return (struct dlock_owner){number, dlock_process_open(number), number == getppid()};
+}
+
+void dlock_owner_name(struct dlock_owner owner, char *name, size_t size) {
+    dlock_shell_script_name(owner.number, name, size);
+}
+
+static bool needs_probes(struct dlock_owner owner) {
+    return owner.descriptor < 0 && owner.number > 0;
+}
+
+static bool is_gone(struct dlock_owner owner) {
+    // kill(2) also finds a zombie.
+    if (owner.is_parent) {
+        return getppid() != owner.number;
+    }
+    return kill(owner.number, 0) != 0 && errno == ESRCH;
+}
+
+static enum news await_news(struct dlock_owner owner, short input_events, int timeout) {
+    struct pollfd watched[] = {{STDIN_FILENO, input_events, 0}, {owner.descriptor, POLLIN, 0}};
+    poll(watched, sizeof watched / sizeof watched[0], timeout);
+    if (watched[1].revents != 0 || (needs_probes(owner) && is_gone(owner))) {
+        return OWNER_DIED;
+    }
+    return watched[0].revents != 0 ? INPUT_CHANGED : NO_NEWS;
+}
+
+size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size) {
+    for (;;) {
+        enum news news = await_news(owner, POLLIN, needs_probes(owner) ? pause_milliseconds : no_timeout);
+        if (news == OWNER_DIED) {
+            return 0;
+        }
+        if (news == NO_NEWS) {
+            continue;
+        }
+        ssize_t count = read(STDIN_FILENO, buffer, size);
+        if (count >= 0) {
+            return (size_t)count;
+        }
+        if (errno != EINTR && errno != EAGAIN) {
+            return 0;
+        }
+    }
+}
+
+bool dlock_owner_pause(struct dlock_owner owner) {
+    // poll(2) reports a hang-up in any case.
+    return await_news(owner, 0, pause_milliseconds) == NO_NEWS;
+}
+
+struct guarded_session {
+    struct dlock_owner owner;
+    int lock;
+    int pipe;
+};
+
+static void guard_session(int lifeline, const void *context) {
+    const struct guarded_session *session = context;
+    // The end of the output tells the owner of the loss.
+    close(STDOUT_FILENO);
+    close(STDERR_FILENO);
+    // Not the lock files: the parent may die in the middle of a change, with one of them locked.
+    int kept[] = {lifeline, session->owner.descriptor, session->lock, session->pipe};
+    dlock_descriptors_keep_only(kept, sizeof kept / sizeof kept[0]);
+    dlock_guard_take_name();
+    char ignored[4096];
+    read_message(lifeline, ignored, 1);
+    while (dlock_owner_read(session->owner, ignored, sizeof ignored) > 0) {
+    }
+}
+
+int dlock_owner_guard(struct dlock_owner owner, int lock, int pipe, struct dlock_heir *guard) {
+    owner.is_parent = false;
+    struct guarded_session session = {owner, lock, pipe};
+    return dlock_heir_fork(guard_session, &session, guard);
+}

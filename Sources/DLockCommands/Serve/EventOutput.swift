@@ -1,0 +1,72 @@
+import DistributedLocks
+import Synchronization
+import SystemCLibrary
+
+/// Writes events without blocking the caller. While the pipe is full, a thread writes them.
+///
+/// The descriptor is not made non-blocking, since other processes may share it. If it has no reader, events are dropped.
+final class EventOutput: Sendable {
+    private let descriptor: Int32
+    /// `nil` while no thread writes.
+    private let backlog = Mutex<EventBacklog?>(nil)
+    private let writers = BackgroundTasks()
+
+    init(to descriptor: Int32) {
+        self.descriptor = descriptor
+    }
+
+    var isFull: Bool { backlog.withLock { $0?.byteCount ?? 0 } > ServeLimits.unreadBytes }
+
+    func send(_ event: ServeEvent) {
+        let line = event.line
+        backlog.withLock { backlog in
+            if backlog == nil {
+                // A pipe that has any room takes this much at once.
+                if line.utf8.count <= PIPE_BUF, hasRoom(withinMilliseconds: 0) { return write(line) }
+                backlog = EventBacklog()
+                writers.start { await BlockingThread.perform(self.writeBacklog) }
+            }
+            backlog?.append(event)
+        }
+    }
+
+    /// Waits until all events are written, for at most a second.
+    func flush(on clock: LeaseClock) async {
+        await writers.idle.wait(until: clock.now.advanced(by: .seconds(1)), on: clock)
+    }
+
+    private func writeBacklog() {
+        while true {
+            // Events stay in the backlog for as long as possible, so that newer renewals replace them.
+            _ = hasRoom(withinMilliseconds: -1)
+            guard let events = takeBacklog() else { return }
+            write(events.text)
+        }
+    }
+
+    private func takeBacklog() -> EventBacklog? {
+        backlog.withLock { backlog in
+            guard let events = backlog.take(), events.byteCount > 0 else { return nil }
+            backlog = EventBacklog()
+            return events
+        }
+    }
+
+    private func hasRoom(withinMilliseconds timeout: Int32) -> Bool {
+        var output = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+        return poll(&output, 1, timeout) > 0
+    }
+
+    private func write(_ text: String) {
+        var bytes = Array(text.utf8)[...]
+        while !bytes.isEmpty {
+            let written = bytes.withUnsafeBytes { SystemCLibrary.write(descriptor, $0.baseAddress, $0.count) }
+            if written >= 0 {
+                bytes = bytes.dropFirst(written)
+                continue
+            }
+            guard errno == EINTR || errno == EAGAIN else { return }
+            _ = hasRoom(withinMilliseconds: -1)
+        }
+    }
+}

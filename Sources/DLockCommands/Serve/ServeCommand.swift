@@ -1,0 +1,73 @@
+import ArgumentParser
+import DistributedLocks
+import SystemCLibrary
+
+/// `dlock serve`. It starts no ``SignalSource``, so the signals stay blocked.
+struct ServeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "serve",
+        abstract: "Hold locks for a program in another language.",
+        usage: "dlock serve [<options>]",
+        discussion: """
+            Example:
+              dlock serve --label worker.py
+
+            The clients for JavaScript and Python start this command. It reads requests from standard input and writes \
+            events to standard output, one JSON object a line. It opens no port. docs/reference/serve.md has the protocol.
+
+            It releases its locks and exits when its input closes (Ctrl-D) or its owner dies. It ignores INT, TERM, HUP, \
+            QUIT and TSTP.
+            """
+    )
+
+    /// In bytes. Every store takes a label of this length.
+    private static let labelLimit = 80
+
+    @OptionGroup var store: StoreOptions
+
+    @Option(help: ArgumentHelp("The process that owns the locks (default: the parent).", valueName: "pid"))
+    var owner: Int32?
+
+    @Option(help: ArgumentHelp("What 'dlock status' shows (default: the owner's program).", valueName: "text"))
+    var label: String?
+
+    func run() async throws {
+        let output = EventOutput(to: STDOUT_FILENO)
+        do {
+            try await serve(to: output)
+        } catch let error as any ExitingError {
+            output.send(.error(ServeFailure(error)))
+            await output.flush(on: .continuous)
+            throw ExitCode(error.exitCode)
+        }
+    }
+
+    private func serve(to output: EventOutput) async throws {
+        try SignalSource.checkPreparation()
+        let owner = try ServeOwner(processID: owner)
+        let opened = try openStore(for: owner)
+        let session = ServeSession(opened.service, executor: opened.store.executor, send: output.send)
+        let inputEnded = Latch<Void>()
+        let error = BlockingThread.start {
+            output.send(.hello)
+            owner.readRequests(pausingWhile: { output.isFull }, session.receive)
+            inputEnded.open(())
+        }
+        guard error == 0 else { throw ChildLaunchError.thread(errno: error) }
+        try await inputEnded.value()
+        await session.close()
+        await output.flush(on: opened.service.clock)
+    }
+
+    private func openStore(for owner: ServeOwner) throws -> OpenedStore {
+        let choice = try store.choice
+        try choice.checkIsShared()
+        let label = label.map { ByteString(ForeignText.decode($0)).text } ?? owner.programName
+        let opened = try store.openStore(choice, quiet: false) { configuration in
+            configuration.holder.processID = owner.processID
+            configuration.holder.label = label.isEmpty ? nil : label.cut(to: Self.labelLimit)
+        }
+        if let files = opened.store as? FileStore { owner.guardSessions(of: files) }
+        return opened
+    }
+}

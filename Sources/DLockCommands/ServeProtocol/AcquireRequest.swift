@@ -1,0 +1,46 @@
+import DistributedLocks
+
+/// The fields of an `acquire`. The library checks what depends on the store.
+struct AcquireRequest: Sendable {
+    private(set) var request: Request
+    let holdAtMost: Duration?
+    let clock: Double
+
+    init(_ fields: inout RequestFields) throws(LockError) {
+        var names: [LockName] = []
+        for bytes in try fields.names() { names.append(try LockName(bytes: bytes)) }
+        request = Request(name: names[0], also: Array(names.dropFirst()))
+        request.wait = try fields.duration("timeout_seconds")
+        request.ttl = try fields.duration("ttl_seconds")
+        request.shared = try fields.flag("shared") ?? false
+        request.permits = try fields.count("permits")
+        request.label = try fields.string("label")
+        request.pool = try Self.readPool(&fields)
+        holdAtMost = try fields.duration("hold_at_most_seconds")
+        clock = try fields.clock()
+        try fields.refuseOthers()
+        try validate()
+    }
+
+    private static func readPool(_ fields: inout RequestFields) throws(LockError) -> PoolArguments {
+        let count = try fields.count("count")
+        let pickName = try fields.string("pick")
+        guard let resources = try fields.strings("one_of") else {
+            guard count == nil, pickName == nil else { throw .invalid(#""count" and "pick" need "one_of""#) }
+            return PoolArguments()
+        }
+        guard !resources.isEmpty else { throw .invalid(#""one_of" needs at least one resource"#) }
+        guard let pick = ResourcePick(rawValue: pickName ?? "first") else {
+            throw .invalid(#""pick" must be first or random"#)
+        }
+        return PoolArguments(resources: resources, count: count, pick: pick)
+    }
+
+    private func validate() throws(LockError) {
+        let kinds = [request.shared, request.permits != nil, request.pool.isGiven]
+        if kinds.count(where: { $0 }) > 1 { throw .invalid(#""shared", "permits" and "one_of" exclude each other"#) }
+        if request.pool.isGiven, !request.also.isEmpty { throw .invalid("a pool has exactly one name") }
+        if request.ttl == .zero { throw .invalid(#""ttl_seconds" must be more than 0"#) }
+        if holdAtMost == .zero { throw .invalid(#""hold_at_most_seconds" must be more than 0"#) }
+    }
+}
