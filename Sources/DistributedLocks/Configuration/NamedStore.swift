@@ -13,6 +13,8 @@ public struct NamedStore: Sendable {
     public let open: @Sendable (Logger) throws(LockError) -> any LockStore
     /// The checks that this kind of store has for ``diagnose(_:)``; `nil` if it has none of its own.
     public var checks: (@Sendable (Checkup) async -> [Finding])?
+    /// Opens the store with a closure in place of its ``StoreKind/passwordVariable``; `nil` if it takes none.
+    package var openWithPassword: (@Sendable (PasswordProvider, Logger) throws(LockError) -> any LockStore)?
     /// Likely mistakes in the URL.
     package var warnings: [String] = []
 

@@ -4,7 +4,7 @@ package final class PasswordProvider: Hashable, Sendable {
     package let timeout: Duration
     package let password: @Sendable () async throws -> String
 
-    init(timeout: Duration, _ password: @escaping @Sendable () async throws -> String) {
+    package init(timeout: Duration, _ password: @escaping @Sendable () async throws -> String) {
         self.timeout = timeout
         self.password = password
     }

@@ -30,11 +30,31 @@ extension StoreKind {
             var store = NamedStore(url: read.publicURL, hasWrittenPassword: read.hasWrittenPassword) {
                 (logger) throws(LockError) in try open(read, logger)
             }
+            store.openWithPassword = { (provider, logger) throws(LockError) in
+                try open(read.withPassword(from: provider), logger)
+            }
             store.checks = { await checks(read, $0) }
             store.warnings = Configuration.warnings(url: url, environment: environment)
             return store
         }
         kind.isOtherNotation = { Configuration.isOtherNotation($0) }
         return kind
+    }
+}
+
+extension ServerConfiguration {
+    /// The configuration of a URL that names no password, with that of a closure.
+    fileprivate func withPassword(from provider: PasswordProvider) throws(LockError) -> Self {
+        switch credentials?.secret.source {
+        case nil, .fallback: break
+        case .given, .file, .variable, .provider:
+            throw .invalid("give one password: by the closure, in the URL, by password-file, or by password-env")
+        }
+        let password = Password("", source: .provider(provider))
+        let credentials = ServerCredentials(user: credentials?.user, secret: password)
+        try credentials.validate(service: Self.service, needsUser: Self.needsUser)
+        var configuration = self
+        configuration.credentials = credentials
+        return configuration
     }
 }
