@@ -40,4 +40,21 @@ public enum CalendarPeriod: String, Hashable, Sendable, CaseIterable {
         }
         return midnight - span.offset
     }
+
+    /// When the next period after `time` begins. It is found by bisection, so that both ends follow one rule.
+    func end(around time: Int64, in zone: ZoneRules) -> Int64 {
+        let present = start(around: time, in: zone)
+        var inside = time
+        // Two offsets of a zone differ by less than four days.
+        var beyond = time + length.components.seconds + 4 * CivilDate.secondsPerDay
+        while beyond - inside > 1 {
+            let middle = inside + (beyond - inside) / 2
+            if start(around: middle, in: zone) > present {
+                beyond = middle
+            } else {
+                inside = middle
+            }
+        }
+        return beyond
+    }
 }

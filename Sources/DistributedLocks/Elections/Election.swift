@@ -15,11 +15,7 @@ import ServiceLifecycle
 /// began to campaign. If a leader dies, the next one follows when its lease ends. A candidate also waits for programs
 /// that lock the same name.
 public struct Election: Sendable {
-    private let lock: DistributedLock
-
-    init(lock: DistributedLock) {
-        self.lock = lock
-    }
+    let lock: DistributedLock
 
     /// The name of the election, which is also that of its lock.
     public var name: LockName { lock.name }
@@ -33,7 +29,8 @@ public struct Election: Sendable {
     /// to a second.
     ///
     /// Graceful shutdown (swift-service-lifecycle) ends a campaign with `CancellationError`. It does not cancel a
-    /// leader's body, which sees `Task.isShuttingDownGracefully`, and can finish its work.
+    /// leader's body, which sees `Task.isShuttingDownGracefully`, and can finish its work. For a service group
+    /// there is ``LeaderService``.
     ///
     /// - Parameter body: Runs while this process leads, more than once if the leadership is lost.
     /// - Returns: The result of a body that has ended while this process was leading; the next candidate leads then.
@@ -44,14 +41,16 @@ public struct Election: Sendable {
         _ body: @escaping @isolated(any) @Sendable (Leadership) async throws -> Result
     ) async throws -> Result {
         while true {
-            let lease = try await lock.service.untilShutdown { try await campaign() }
-            // The grant may have crossed the shutdown.
-            guard !Task.isShuttingDownGracefully else {
-                await lease.release()
-                throw CancellationError()
-            }
+            let lease = try await awaitTerm()
             if let result = try await run(body, under: lease) { return result }
         }
+    }
+
+    /// Campaigns until this process leads, or graceful shutdown begins.
+    func awaitTerm() async throws -> Lease {
+        let lease = try await lock.service.untilShutdown { try await campaign() }
+        try await lease.declineIfShuttingDown()
+        return lease
     }
 
     private func campaign() async throws -> Lease {
@@ -85,7 +84,7 @@ public struct Election: Sendable {
     /// Runs `body` as long as the lease is held.
     ///
     /// - Returns: Its result; `nil` if the leadership has ended before the body did.
-    private func run<Result: Sendable>(
+    func run<Result: Sendable>(
         _ body: @escaping @isolated(any) @Sendable (Leadership) async throws -> Result,
         under lease: Lease
     ) async throws -> Result? {

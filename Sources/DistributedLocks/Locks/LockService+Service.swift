@@ -6,6 +6,16 @@ extension LockService: Service {
     ///
     /// List it in the service group before the services that use its locks: a group shuts down in reverse order.
     public func run() async throws {
+        await awaitShutdown()
+        await close()
+        // A group that runs inside a body would wait for itself.
+        guard !HeldLeases.current.hasBody(in: keeper.usage) else { return }
+        let end = keeper.usage.end
+        _ = await end.value(for: end.enter())
+    }
+
+    /// Returns when graceful shutdown begins, or the task is cancelled.
+    func awaitShutdown() async {
         // Not `gracefulShutdown()`: its cancellation starts a task on the default executor, outside a simulation.
         let shutdown = Latch<Void>()
         await withGracefulShutdownHandler {
@@ -13,11 +23,6 @@ extension LockService: Service {
         } onGracefulShutdown: {
             shutdown.open(())
         }
-        await close()
-        // A group that runs inside a body would wait for itself.
-        guard !HeldLeases.current.hasBody(in: keeper.usage) else { return }
-        let end = keeper.usage.end
-        _ = await end.value(for: end.enter())
     }
 
     /// Runs a wait that graceful shutdown cancels, and that closing ends.
@@ -35,5 +40,14 @@ extension LockService: Service {
         } catch is CancellationError where keeper.isClosed && !Task.isCancelled && !Task.isShuttingDownGracefully {
             throw LockError.closed(store: store.label)
         }
+    }
+}
+
+extension Lease {
+    /// Releases a lease whose grant has crossed the graceful shutdown, and throws `CancellationError` then.
+    func declineIfShuttingDown() async throws {
+        guard Task.isShuttingDownGracefully else { return }
+        await release()
+        throw CancellationError()
     }
 }

@@ -106,16 +106,9 @@ extension DistributedLock {
         _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
     ) async throws -> OnceResult<Value> {
         let marker = try OnceMarker(self, schedule, guarantee)
-        // The usual case, for which no lock is needed.
-        if let run = try await marker.earlierRun() { return .alreadyDone(run) }
         let lease: Lease
         do {
-            // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
-            let limit = service.waitLimit(timeout: timeout)
-            let outcome = try await marker.wait {
-                LeaseGroup(leases: [try await service.acquire(self, waitLimit: limit, isHandedOut: false)])
-            }
-            switch outcome {
+            switch try await awaitTurn(marker, timeout: timeout) {
             case .granted(let held): lease = held.leases[0]
             case .obsolete(let run): return .alreadyDone(run)
             }
@@ -124,7 +117,27 @@ extension DistributedLock {
         } catch LockError.timedOut(_, _, let contention) {
             return .busy(contention)
         }
-        return try await ScopedHold(lease, form: .job).run { lease in
+        return try await runIfDue(marker, under: lease, body)
+    }
+
+    /// Acquires the lock, unless the present slot has had its run.
+    func awaitTurn(_ marker: OnceMarker, timeout: Duration?) async throws -> CheckedWait<OnceRun> {
+        // The usual case, for which no lock is needed.
+        if let run = try await marker.earlierRun() { return .obsolete(run) }
+        // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
+        let limit = service.waitLimit(timeout: timeout)
+        return try await marker.wait {
+            LeaseGroup(leases: [try await service.acquire(self, waitLimit: limit, isHandedOut: false)])
+        }
+    }
+
+    /// Runs `body` and records the run, if the present slot still needs one. Releases the lease in every case.
+    func runIfDue<Value: Sendable>(
+        _ marker: OnceMarker,
+        under lease: Lease,
+        _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
+    ) async throws -> OnceResult<Value> {
+        try await ScopedHold(lease, form: .job).run { lease in
             let due: OnceMarker.DueRun
             switch try await marker.look(under: lease) {
             case .done(let earlier): return .alreadyDone(earlier)

@@ -77,16 +77,41 @@ package struct OnceSchedule: Hashable, Sendable {
         switch slots {
         case .named(let name): return .named(name)
         case .periods(let length, let start):
-            // More bits than those of a time: neither the difference nor the beginning overflows.
-            let counted = Int128(time.microseconds) + Int128(min(length / 100, Self.longestLead))
-            let elapsed = counted - Int128(start.microseconds)
-            let sinceBeginning = (elapsed % Int128(length) + Int128(length)) % Int128(length)
-            return .period(UnixTime(microseconds: Int64(clamping: counted - sinceBeginning)))
+            let beginning = Self.beginning(at: time, every: length, from: start)
+            return .period(UnixTime(microseconds: Int64(clamping: beginning)))
         case .calendar(let period, let zone):
-            let counted = time.microseconds.floored(by: 1_000_000) + Self.longestLead / 1_000_000
-            let start = Int128(period.start(around: counted, in: zone)) * 1_000_000
+            let start = Int128(period.start(around: Self.countedSecond(time), in: zone)) * 1_000_000
             return .period(UnixTime(microseconds: Int64(clamping: start)))
         }
+    }
+
+    /// How long after `time` its ``slot(at:)`` begins and ends. The start is negative once the slot has begun. A named
+    /// slot lasts while it is remembered.
+    func bounds(at time: UnixTime) -> (start: Duration, end: Duration) {
+        switch slots {
+        case .named: return (.zero, noteLifetime)
+        case .periods(let length, let start):
+            let beginning = Self.beginning(at: time, every: length, from: start)
+            let distance = Int64(beginning - Int128(time.microseconds))
+            return (.microseconds(distance), .microseconds(distance + length))
+        case .calendar(let period, let zone):
+            let start = period.start(around: Self.countedSecond(time), in: zone)
+            let end = period.end(around: Self.countedSecond(time), in: zone)
+            let now = Duration.microseconds(time.microseconds)
+            return (.seconds(start) - now, .seconds(end) - now)
+        }
+    }
+
+    private static func beginning(at time: UnixTime, every length: Int64, from start: UnixTime) -> Int128 {
+        // More bits than those of a time: neither the difference nor the beginning overflows.
+        let counted = Int128(time.microseconds) + Int128(min(length / 100, longestLead))
+        let elapsed = counted - Int128(start.microseconds)
+        let sinceBeginning = (elapsed % Int128(length) + Int128(length)) % Int128(length)
+        return counted - sinceBeginning
+    }
+
+    private static func countedSecond(_ time: UnixTime) -> Int64 {
+        time.microseconds.floored(by: 1_000_000) + longestLead / 1_000_000
     }
 
     /// Whether the slot at the time of the store needs a run.

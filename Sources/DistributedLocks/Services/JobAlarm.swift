@@ -1,0 +1,28 @@
+/// When a job has to ask the store again: once a time has passed on either clock of this machine.
+///
+/// The monotonic clock can stand still while a virtual machine is paused, and the wall clock can be set back. An early
+/// alarm is harmless, since the store's clock decides.
+struct JobAlarm {
+    /// No timer reports a step of the wall clock, so it is read this often.
+    private static let longestSleep = Duration.seconds(60)
+
+    private let locks: LockService
+    private let delay: Duration
+    private let start: LeaseClock.Instant
+    private let wallStart: UnixTime
+
+    init(after delay: Duration, on locks: LockService) {
+        self.locks = locks
+        self.delay = delay
+        start = locks.clock.now
+        wallStart = locks.configuration.wallClock.now
+    }
+
+    /// How long to sleep before asking again; `nil` if the time has passed.
+    var nextSleep: Duration? {
+        let elapsed = start.duration(to: locks.clock.now)
+        let wallElapsed = locks.configuration.wallClock.now.age(of: wallStart) ?? .zero
+        let rest = delay - max(elapsed, wallElapsed)
+        return rest > .zero ? min(rest, Self.longestSleep) : nil
+    }
+}
