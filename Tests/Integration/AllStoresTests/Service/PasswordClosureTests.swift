@@ -1,4 +1,5 @@
 import DistributedLocks
+import LockStores
 import PostgresLocks
 import RedisLocks
 import Synchronization
@@ -17,6 +18,8 @@ import ZooKeeperLocks
     private struct Account {
         let open: (ServerCredentials) throws -> any LockStore
         let user: String
+        /// Without the user.
+        let url: String
         /// Changes the password to `second`, and ends the user's connections.
         let rotate: () async throws -> Void
         /// Returns when the server has seen so many logins with `second`, unless it would have refused others anyway.
@@ -50,7 +53,7 @@ import ZooKeeperLocks
                 configuration.requestTimeout = .seconds(20)
                 return try RedisStore(configuration)
             }
-            let account = Account(open: open, user: "alice") {
+            let account = Account(open: open, user: "alice", url: "redis://\(server.address)?timeout=20s") {
                 try await server.command(["ACL", "SETUSER", "alice", "resetpass", ">second"])
                 try await server.command(["CLIENT", "KILL", "USER", "alice"])
             }
@@ -62,13 +65,13 @@ import ZooKeeperLocks
         let schema = try await TestSchema.new()
         let role = schema.name
         try await schema.sql("CREATE USER \(role) PASSWORD 'first' IN ROLE app")
+        let url = "postgres://\(schema.server.address)/shop?lock-schema=\(role)&timeout=20s&connect_timeout=30"
         func open(_ credentials: ServerCredentials) throws -> any LockStore {
-            let url = "postgres://\(schema.server.address)/shop?lock-schema=\(role)&timeout=20s&connect_timeout=30"
             var configuration = try PostgresConfiguration(url: url)
             configuration.credentials = credentials
             return try PostgresStore(configuration)
         }
-        let account = Account(open: open, user: role) {
+        let account = Account(open: open, user: role, url: url) {
             try await schema.sql("ALTER USER \(role) PASSWORD 'second'")
             try await schema.sql(
                 "SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_activity WHERE usename = '\(role)'"
@@ -86,7 +89,7 @@ import ZooKeeperLocks
                 configuration.credentials = credentials
                 return try ZooKeeperStore(configuration)
             }
-            var account = Account(open: open, user: "alice") { proxy.cut() }
+            var account = Account(open: open, user: "alice", url: url) { proxy.cut() }
             account.confirm = { count in
                 try await waitUntil("the new password") {
                     proxy.requests.count { $0.operation == .auth && $0.contains("alice:second") } >= count
@@ -114,6 +117,21 @@ import ZooKeeperLocks
                 try await account.confirm(2)
             }
         }
+    }
+
+    @Test(arguments: stores)
+    func `A service from a URL logs in with its closure`(_ store: TestedStore) async throws {
+        let calls = Shared(0)
+        try await withAccount(on: store) { account in
+            let url = account.url.replacing("://", with: "://\(account.user)@")
+            let locks = try LockService(url: url, passwordTimeout: waitTimeout) {
+                calls.withLock { $0 += 1 }
+                return "first"
+            }
+            try await closing(locks) { locks in _ = try await locks.lock("job").acquire(timeout: waitTimeout).release()
+            }
+        }
+        #expect(calls.withLock { $0 } > 0)
     }
 
     @Test(arguments: stores)
