@@ -99,6 +99,8 @@ package final class Workload: Sendable {
     package func close() async {
         state.withLock { $0.isClosing = true }
         await service.close()
+        // As in a group that lists the locks last.
+        for running in state.withLock({ $0.calls }) where running.call.isService { running.call.shutDown() }
     }
 
     /// Runs the service and its calls in a service group in which another service fails. That cancels all of them.

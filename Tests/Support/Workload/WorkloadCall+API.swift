@@ -10,6 +10,7 @@ extension WorkloadCall {
     func perform() async throws {
         guard draw(6) > 0 else { return try await operate() }
         if idEnds(in: "26"), canCheckNext { return try await checkNext() }
+        if isService { return try await serve() }
         switch kind {
         case .readWrite where hasReaders: try await readAndWrite()
         case .semaphore where capabilities.modes.contains(.permit):
