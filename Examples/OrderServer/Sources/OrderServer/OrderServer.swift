@@ -16,7 +16,7 @@ import Logging
         }
     }
 
-    /// Serves until TERM or INT. The two closures stand for your work: they log, and take their time.
+    /// Serves until TERM or INT. The three closures stand for your work.
     private static func run(_ reader: ConfigReader, _ logger: Logger) async throws {
         var configuration = LockConfiguration()
         configuration.logger = logger
@@ -26,15 +26,14 @@ import Logging
             logger.info("shipping order \(order) with token \(token)")
             try await Task.sleep(for: .seconds(3))
         }
-        let report = ScheduledJob(name: "report", period: .seconds(3_600), locks: locks, logger: logger) { token in
-            logger.info("sending the report with token \(token)")
-        }
+        let report = try makeReport(locks) { token in logger.info("sending the report with token \(token)") }
+        let relay = try makeRelay(locks) { term in logger.info("forwarding the outbox in term \(term)") }
 
-        // Shutdown goes backwards: the server answers its last requests, the job ends, and only then the locks close.
+        // Shutdown goes backwards: the server answers its last requests, the services end, and then the locks close.
         let application = Application(
             router: router,
             configuration: ApplicationConfiguration(reader: reader.scoped(to: "http")),
-            services: [locks, report],
+            services: [locks, report, relay],
             logger: logger
         )
         try await application.runService()

@@ -2,7 +2,6 @@ import DistributedLocks
 import DistributedLocksTesting
 import Hummingbird
 import HummingbirdTesting
-import Logging
 import Synchronization
 import Testing
 
@@ -65,31 +64,38 @@ import Testing
         #expect(try await post("x").status == .badRequest)
     }
 
-    @Test func `Three servers run a job once an hour`() async throws {
+    @Test func `Three servers send one report a day`() async throws {
         let runs = Counter()
-        let wallClock = WallClock {
-            UnixTime(microseconds: (1_800_000_000 + clock.now.offset.components.seconds) * 1_000_000)
-        }
-        let plain = MemoryStore(clock: clock.leaseClock, wallClock: wallClock)
-        let job = { @Sendable in
-            ScheduledJob(
-                name: "report",
-                period: .seconds(3_600),
-                locks: LockService(plain),
-                logger: Logger(label: "test")
-            ) { _ in
-                runs.value.withLock { $0 += 1 }
+        let plain = MemoryStore(clock: clock.leaseClock)
+        for day in 1...3 {
+            try await withThrowingTaskGroup(of: Void.self) { servers in
+                defer { servers.cancelAll() }
+                for _ in 0..<3 {
+                    let report = try makeReport(LockService(plain)) { _ in runs.value.withLock { $0 += 1 } }
+                    servers.addTask { try await report.run() }
+                }
+                try await wait { runs.value.withLock { $0 >= day } && clock.sleeperCount >= 3 }
             }
+            #expect(runs.value.withLock { $0 } == day)
+            clock.jump(by: .seconds(86_400))
         }
-        try await withThrowingTaskGroup(of: Void.self) { servers in
-            defer { servers.cancelAll() }
-            for _ in 0..<3 { servers.addTask { try await job().run() } }
-            for halfHours in 0..<6 {
-                try await wait { clock.sleeperCount == 3 }
-                #expect(runs.value.withLock { $0 } == halfHours / 2 + 1)
-                clock.jump(by: .seconds(1_800))
-            }
-        }
+    }
+
+    @Test func `A standby forwards the outbox when the leader has stopped`() async throws {
+        let rounds = Counter()
+        let locks = LockService(store)
+        let relay = try makeRelay(locks) { _ in rounds.value.withLock { $0 += 1 } }
+        let leader = Task { try await relay.run() }
+        try await wait { rounds.value.withLock { $0 == 1 } }
+        let standby = Task { try await relay.run() }
+        try await wait { try await locks.status(of: "outbox").waiters.count == 1 }
+        #expect(rounds.value.withLock { $0 } == 1)
+
+        leader.cancel()
+        try await leader.value
+        try await wait { rounds.value.withLock { $0 == 2 } }
+        standby.cancel()
+        try await standby.value
     }
 }
 

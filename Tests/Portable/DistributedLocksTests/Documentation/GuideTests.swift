@@ -73,16 +73,6 @@ import Testing
             #expect(leader == nil)
             break
         }
-        try await testGracefulShutdown { trigger in
-            trigger.triggerGracefulShutdown()
-            do {
-                try await scheduler.lead { leadership in
-                    while !Task.isShuttingDownGracefully { try await runScheduler(term: leadership.term) }
-                }
-            } catch is CancellationError {
-                // A service that throws would cancel the rest of its group.
-            }
-        }
     }
 
     @Test func `Work runs once in its period`() async throws {
@@ -151,6 +141,16 @@ import Testing
         let order = 42
         try await locks.lock("orders/\(order)").withLock(timeout: .seconds(2)) { lease in
             try await ship(order, lease.fencingToken)
+        }
+    }
+
+    @Test func `A job and a leader are services`() async throws {
+        let report = try JobService(locks.lock("report"), each: .day) { _ in try await sendReport() }
+        let scheduler = try LeaderService(locks.election("scheduler")) { try await runScheduler(term: $0.term) }
+        let services: [any Service] = [locks, report, scheduler]
+        try await testGracefulShutdown { trigger in
+            trigger.triggerGracefulShutdown()
+            for service in services.reversed() { try await service.run() }
         }
     }
 
