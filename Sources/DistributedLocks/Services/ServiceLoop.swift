@@ -1,7 +1,7 @@
 import Logging
 import ServiceLifecycle
 
-/// How ``LeaderService`` and ``JobService`` pause, report failures, and end.
+/// How ``LeaderService`` and ``PeriodicJobService`` pause, report failures, and end.
 struct ServiceLoop: Sendable {
     /// The pause after a failure doubles within these limits.
     static let pauses = Duration.seconds(1)...Duration.seconds(60)

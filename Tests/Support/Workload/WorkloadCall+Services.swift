@@ -33,10 +33,10 @@ extension WorkloadCall {
     }
 
     /// On a lock of its own: its periods would displace the named slots of the other jobs.
-    private func makeJob() throws -> JobService {
+    private func makeJob() throws -> PeriodicJobService {
         let lock = try service.lock(kind.names[1], options: options)
         let guarantee: OnceGuarantee = draw(3) == 0 ? .atLeastOnce : .atMostOnce
-        return try JobService(lock, per: workload.settings.lease, guarantee: guarantee) { [self] lease in
+        return try PeriodicJobService(lock, per: workload.settings.lease, guarantee: guarantee) { [self] lease in
             try await body([lease])
             if guarantee == .atMostOnce { try await reportRun(of: lock, under: lease) }
         }

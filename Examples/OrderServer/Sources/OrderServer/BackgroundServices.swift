@@ -4,9 +4,9 @@ import DistributedLocks
 ///
 /// A report that fails is not repeated that day, unless this says `guarantee: .atLeastOnce`.
 func makeReport(_ locks: LockService, send: @escaping @Sendable (FencingToken) async throws -> Void) throws
-    -> JobService
+    -> PeriodicJobService
 {
-    try JobService(locks.lock("jobs/report"), each: .day) { lease in try await send(lease.fencingToken) }
+    try PeriodicJobService(locks.lock("jobs/report"), each: .day) { lease in try await send(lease.fencingToken) }
 }
 
 /// One server at a time forwards the outbox. A shutdown or a lost leadership cancels the loop.

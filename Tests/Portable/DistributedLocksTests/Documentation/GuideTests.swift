@@ -145,7 +145,7 @@ import Testing
     }
 
     @Test func `A job and a leader are services`() async throws {
-        let report = try JobService(locks.lock("report"), each: .day) { _ in try await sendReport() }
+        let report = try PeriodicJobService(locks.lock("report"), each: .day) { _ in try await sendReport() }
         let scheduler = try LeaderService(locks.election("scheduler")) { try await runScheduler(term: $0.term) }
         let services: [any Service] = [locks, report, scheduler]
         try await testGracefulShutdown { trigger in

@@ -102,7 +102,7 @@ import Testing
             starts.add(0)
             try await clock.sleep(for: .seconds(100_000))
         }
-        let job = try JobService(locks.lock("job"), each: .day) { _ in starts.add(0) }
+        let job = try PeriodicJobService(locks.lock("job"), each: .day) { _ in starts.add(0) }
         let services: [any Service] = areLocksFirst ? [locks, leader, leader, job] : [leader, leader, job, locks]
         let group = ServiceGroup(services: services, logger: locks.configuration.logger)
         let run = Task { try await group.run() }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import DistributedLocks
 
-@Suite struct JobServiceTests {
+@Suite struct PeriodicJobServiceTests {
     private let scene = OnceScene()
     private let clients: [OnceScene.Client]
     /// When the bodies began, in seconds of the manual clock.
@@ -24,7 +24,7 @@ import Testing
         _ guarantee: OnceGuarantee = .atMostOnce,
         _ work: @escaping @Sendable () async throws -> Void = {}
     ) async throws -> RunningService {
-        let job = try JobService(clients[client].lock, per: .seconds(300), guarantee: guarantee) { _ in
+        let job = try PeriodicJobService(clients[client].lock, per: .seconds(300), guarantee: guarantee) { _ in
             starts.add(clock.now.offset.components.seconds)
             try await work()
         }
@@ -80,7 +80,7 @@ import Testing
     {
         let clock = ManualClock(startingAt: try #require(UnixTime(civil: [2_027] + date + [0, 0])))
         let store = FaultyStore(MemoryStore(clock: clock.leaseClock))
-        let service = try JobService(LockService(store).lock("job"), each: period, zone: "Europe/Berlin") { _ in
+        let service = try PeriodicJobService(LockService(store).lock("job"), each: period, zone: "Europe/Berlin") { _ in
             starts.add(clock.now.offset.components.seconds)
         }
         let job = try await RunningService(service, on: clock)
@@ -157,12 +157,15 @@ import Testing
 
     @Test func `Wrong settings fail at the start, even if the job is not due`() async throws {
         let locks = clients[0].service
-        #expect(throws: LockError.self) { try JobService(locks.lock("job"), per: .zero) { _ in } }
-        #expect(throws: LockError.self) { try JobService(locks.lock("job"), each: .day, zone: "Nowhere") { _ in } }
-        #expect(throws: LockError.self) { try JobService(locks.readWriteLock("job").read, each: .day) { _ in } }
+        #expect(throws: LockError.self) { try PeriodicJobService(locks.lock("job"), per: .zero) { _ in } }
+        #expect(throws: LockError.self) {
+            try PeriodicJobService(locks.lock("job"), each: .day, zone: "Nowhere") { _ in }
+        }
+        #expect(throws: LockError.self) { try PeriodicJobService(locks.readWriteLock("job").read, each: .day) { _ in } }
 
         try await locks.lock("job").once(each: .day) { _ in }
-        let job = try JobService(locks.lock("job", options: LockOptions(holdAtMost: .zero)), each: .day) { _ in }
+        let job = try PeriodicJobService(locks.lock("job", options: LockOptions(holdAtMost: .zero)), each: .day) { _ in
+        }
         let end = try await RunningService(job, on: clock).end
         #expect(end == .threw(.invalid("holdAtMost must be longer than zero")))
     }

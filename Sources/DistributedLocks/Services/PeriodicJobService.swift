@@ -4,7 +4,7 @@ public import ServiceLifecycle
 /// A service that runs its body once in each period, over all processes that have it.
 ///
 /// ```swift
-/// let report = try JobService(locks.lock("report"), each: .day, zone: "Europe/Berlin") { lease in
+/// let report = try PeriodicJobService(locks.lock("report"), each: .day, zone: "Europe/Berlin") { lease in
 ///     try await sendReport()
 /// }
 /// try await ServiceGroup(services: [locks, report], logger: logger).run()
@@ -19,7 +19,7 @@ public import ServiceLifecycle
 ///
 /// Graceful shutdown ends a wait, and lets a running body finish. A body that stops early has to throw, since a return
 /// counts as success.
-public struct JobService: Service {
+public struct PeriodicJobService: Service {
     /// Tells the body's errors, which may be about other locks, from those of the job's own lock.
     private struct BodyFailure: Error {
         let error: any Error
