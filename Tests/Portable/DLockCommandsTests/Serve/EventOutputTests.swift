@@ -1,0 +1,49 @@
+import DistributedLocks
+import Synchronization
+import SystemCLibrary
+import Testing
+
+@testable import DLockCommands
+
+struct EventOutputTests {
+    private func renewal(_ id: Int64, _ seconds: Int) -> ServeEvent {
+        .renewed(id: id, ServeEvent.Deadline(seconds: Double(seconds), reason: .expired))
+    }
+
+    @Test func `A renewal replaces only one of the same request`() {
+        var backlog = EventBacklog()
+        for event in [renewal(1, 1), renewal(2, 1), renewal(1, 20), .ended(id: 1, nil), renewal(1, 3)] {
+            backlog.append(event)
+        }
+        let kept = [renewal(1, 20), renewal(2, 1), .ended(id: 1, nil), renewal(1, 3)]
+        #expect(backlog.text == kept.map(\.line).joined())
+        #expect(backlog.byteCount == backlog.text.utf8.count)
+    }
+
+    @Test func `A full pipe blocks no sender, and the latest events arrive in order`() async throws {
+        var ends: [Int32] = [0, 0]
+        try #require(pipe(&ends) == 0)
+        defer { for end in ends { close(end) } }
+        let output = EventOutput(to: ends[1])
+        for second in 1...20_000 { output.send(renewal(1, second)) }
+        let last = ServeEvent.ended(id: 1, nil)
+        output.send(last)
+
+        let received = Mutex("")
+        await BlockingThread.perform { [input = ends[0]] in
+            var buffer = [UInt8](repeating: 0, count: 65_536)
+            var text = ""
+            while !text.hasSuffix(last.line) {
+                let count = read(input, &buffer, buffer.count)
+                guard count > 0 else { return }
+                text += String(decoding: buffer[..<count], as: UTF8.self)
+            }
+            received.withLock { $0 = text }
+        }
+        await output.flush(on: .continuous)
+        let text = received.withLock { $0 }
+        #expect(text.hasPrefix(renewal(1, 1).line))
+        #expect(text.hasSuffix(renewal(1, 20_000).line + last.line))
+        #expect(!text.contains(renewal(1, 19_999).line))
+    }
+}

@@ -1,0 +1,77 @@
+import DistributedLocks
+import Testing
+
+@testable import DLockCommands
+
+struct ServeRequestTests {
+    private func read(_ text: String) -> ServeRequest? { ServeRequest(.complete(Array(text.utf8))) }
+
+    private func refusal(_ request: ServeRequest?) -> (id: Int64?, message: String)? {
+        if case .bad(let id, let message) = request { (id, message) } else { nil }
+    }
+
+    @Test func `An acquire has all its fields`() throws {
+        let line = """
+            {"op":"acquire","id":7,"names":["[[[[[[[[[\\"",{"hex":"fF01"}],"permits":3,"timeout_seconds":0.25,\
+            "ttl_seconds":4,"hold_at_most_seconds":9,"label":"x","shared":null,"clock":12.5}\r
+            """
+        guard case .acquire(7, let acquire) = read(line) else { throw LockError.invalid("not read") }
+        #expect(acquire.request.names == [try LockName("[[[[[[[[[\""), try LockName(bytes: [0xFF, 1])])
+        #expect(acquire.request.permits == 3)
+        #expect(acquire.request.timeout == .milliseconds(250))
+        #expect(acquire.request.ttl == .seconds(4))
+        #expect(acquire.request.label == "x")
+        #expect(acquire.holdAtMost == .seconds(9))
+        #expect(acquire.clock == 12.5)
+    }
+
+    @Test(arguments: [
+        (#""names":[]"#, "names"),
+        (#""names":"a""#, "names"),
+        (#""names":[{"hex":"f"}]"#, "names"),
+        (#""names":[{"hex":"ａａ"}]"#, "names"),
+        (#""names":["\ud800"]"#, "names"),
+        (#""names":["a"],"timeout":1"#, #""timeout" is unknown"#),
+        (#""names":["a"],"timeout_seconds":-1"#, "timeout_seconds"),
+        (#""names":["a"],"timeout_seconds":1e300"#, "timeout_seconds"),
+        (#""names":["a"],"ttl_seconds":0"#, "ttl_seconds"),
+        (#""names":["a"],"hold_at_most_seconds":0"#, "hold_at_most_seconds"),
+        (#""names":["a"],"permits":1.5"#, "permits"),
+        (#""names":["a"],"permits":2,"shared":true"#, "exclude each other"),
+        (#""names":["a"],"one_of":[]"#, "at least one"),
+        (#""names":["a"],"count":1"#, "one_of"),
+        (#""names":["a","b"],"one_of":["0"]"#, "one name"),
+    ])
+    func `A bad acquire is refused under its id`(fields: String, words: String) throws {
+        let refusal = try #require(refusal(read(#"{"op":"acquire","id":1,"clock":0,\#(fields)}"#)))
+        #expect(refusal.id == 1)
+        #expect(refusal.message.contains(words))
+    }
+
+    @Test(arguments: [
+        ("release 1", "JSON object"),
+        ("[]", "JSON object"),
+        ("{\0}\0", "UTF-8"),
+        (#"{"op":"renew","id":1}"#, "op"),
+        (#"{"op":"acquire","id":-1}"#, "id"),
+        (#"{"op":"release","id":1,"force":true}"#, "force"),
+        (#"{"op":"clock"}"#, "missing"),
+        (#"{"op":[[[[[[[[1]]]]]]]]}"#, "8 levels"),
+    ])
+    func `Other bad lines have no id`(line: String, words: String) throws {
+        let refusal = try #require(refusal(read(line)))
+        #expect(refusal.id == nil)
+        #expect(refusal.message.contains(words))
+    }
+
+    @Test func `An empty line is no request`() {
+        #expect(read(" \r") == nil)
+    }
+
+    @Test func `A long line is reported once, and the next one is read`() {
+        var splitter = LineSplitter(limit: 2)
+        #expect(splitter.split(ArraySlice("ab\nabc".utf8)) == [.complete([97, 98]), .tooLong])
+        #expect(splitter.split(ArraySlice("defg\na".utf8)) == [])
+        #expect(splitter.split(ArraySlice("\n".utf8)) == [.complete([97])])
+    }
+}

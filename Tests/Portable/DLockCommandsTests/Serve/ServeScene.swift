@@ -1,0 +1,81 @@
+import DistributedLocks
+import DistributedLocksTesting
+import Synchronization
+
+@testable import DLockCommands
+
+/// A session of `dlock serve` under a manual clock, and another client of its store.
+final class ServeScene: Sendable {
+    private final class Log: Sendable {
+        let events = Mutex<[ServeEvent]>([])
+    }
+
+    static let expiring = StoreCapabilities.Lifetime.expiring(.seconds(1) ... .seconds(60))
+
+    let clock = ManualClock()
+    let store: FaultyStore
+    let session: ServeSession
+    let rival: LockService
+    private let log = Log()
+
+    init(lifetime: StoreCapabilities.Lifetime = ServeScene.expiring, limit: Int = 100, tokenOffset: UInt64 = 0) {
+        let memory = MemoryStore(clock: clock.leaseClock, lifetime: lifetime)
+        store = FaultyStore(memory)
+        var configuration = LockConfiguration()
+        configuration.logger = .silent
+        configuration.tokenOffset = tokenOffset
+        rival = LockService(memory, configuration: configuration)
+        let service = LockService(store, configuration: configuration)
+        session = ServeSession(service, executor: nil, limit: limit) { [log] event in
+            log.events.withLock { $0.append(event) }
+        }
+    }
+
+    var events: [ServeEvent] { log.events.withLock { $0 } }
+    var ownerTime: Double { 1_000 + clock.now.offset.seconds }
+
+    func send(_ line: String) {
+        if let request = ServeRequest(.complete(Array(line.utf8))) { session.receive(request) }
+    }
+
+    func acquire(_ id: Int64, _ fields: String = #""names":["a"]"#) {
+        send(#"{"op":"acquire","id":\#(id),"clock":\#(ownerTime),\#(fields)}"#)
+    }
+
+    func release(_ id: Int64) { send(#"{"op":"release","id":\#(id)}"#) }
+
+    /// The events of an id in words, without renewals.
+    func story(of id: Int64?) -> [String] {
+        events.filter { $0.id == id }.compactMap { event in
+            switch event {
+            case .held: "held"
+            case .lost(_, let failure): "lost \(failure.reason?.protocolWord ?? "")"
+            case .ended(_, let failure, let isPending): failure?.kind ?? (isPending ? "pending" : "ended")
+            case .error(let failure): failure.kind
+            case .hello, .renewed: nil
+            }
+        }
+    }
+
+    func reaches(_ words: String..., for id: Int64?) async -> Bool {
+        await clock.settle { self.story(of: id) == words }
+    }
+
+    func grant(of id: Int64) -> ServeEvent.Grant? {
+        for case .held(id, let grant, _) in events { return grant }
+        return nil
+    }
+
+    /// The latest one.
+    func deadline(of id: Int64) -> ServeEvent.Deadline? {
+        for event in events.reversed() {
+            if case .renewed(id, let deadline) = event { return deadline }
+            if case .held(id, _, let deadline) = event { return deadline }
+        }
+        return nil
+    }
+
+    func holders(of name: String = "a") async throws -> [LockStatus.Participant] {
+        try await rival.status(of: LockName(name)).holders
+    }
+}

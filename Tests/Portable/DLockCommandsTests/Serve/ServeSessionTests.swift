@@ -1,0 +1,175 @@
+import DistributedLocks
+import DistributedLocksTesting
+import Testing
+
+@testable import DLockCommands
+
+struct ServeSessionTests {
+    @Test func `Two ids exclude each other, and a release withdraws a waiter`() async throws {
+        let scene = ServeScene()
+        scene.acquire(1)
+        #expect(await scene.reaches("held", for: 1))
+        scene.acquire(2)
+        scene.acquire(3)
+        scene.acquire(4, #""names":["a"],"timeout_seconds":0"#)
+        scene.acquire(5, #""names":["a"],"timeout_seconds":1"#)
+        await scene.clock.advance(by: .seconds(2))
+        #expect(await scene.reaches("busy", for: 4))
+        #expect(await scene.reaches("timed_out", for: 5))
+        scene.release(2)
+        #expect(await scene.reaches("ended", for: 2))
+        #expect(scene.story(of: 3) == [])
+        scene.release(1)
+        #expect(await scene.reaches("held", for: 3))
+        await scene.session.close()
+        #expect(scene.story(of: 3) == ["held", "ended"])
+    }
+
+    @Test func `Tokens are in the order of the request, with and without the offset`() async throws {
+        let scene = ServeScene(tokenOffset: 500)
+        try await scene.rival.lock("b").acquire().release()
+        scene.acquire(1, #""names":["b","a","b"]"#)
+        #expect(await scene.reaches("held", for: 1))
+        let grant = try #require(scene.grant(of: 1))
+        let first = try #require(try await scene.holders(of: "a").first?.token)
+        let second = try #require(try await scene.holders(of: "b").first?.token)
+        #expect(first != second)
+        #expect(grant.tokens == [second, first, second])
+        #expect(grant.guardTokens.map { $0.rawValue + 500 } == grant.tokens.map(\.rawValue))
+        await scene.session.close()
+    }
+
+    @Test func `The deadline stays ahead of the owner, and 5 s before the end of the lease`() async throws {
+        let scene = ServeScene()
+        scene.acquire(1)
+        for _ in 0..<100 {
+            await scene.clock.advance(by: .seconds(1))
+            let promised = try #require(scene.deadline(of: 1)).seconds - scene.ownerTime
+            let remaining = try #require(try await scene.holders().first?.remaining)
+            #expect(promised > 5)
+            #expect(promised < remaining.seconds - 5)
+        }
+        await scene.session.close()
+    }
+
+    @Test func `A loss comes seconds before the lease ends, and a late renewal keeps the lock`() async throws {
+        let scene = ServeScene()
+        scene.acquire(1)
+        #expect(await scene.reaches("held", for: 1))
+        try scene.store.keepInjecting(.stalledRequest, into: [.renew])
+        await scene.clock.advance(by: .seconds(24))
+        #expect(scene.story(of: 1) == ["held"])
+        await scene.clock.advance(by: .seconds(4))
+        #expect(scene.story(of: 1) == ["held", "lost expired"])
+        scene.store.heal()
+        scene.store.resume()
+        await scene.clock.advance(by: .seconds(60))
+        #expect(try await scene.holders().count == 1)
+        scene.release(1)
+        #expect(await scene.reaches("held", "lost expired", "lost", for: 1))
+        #expect(try await scene.holders().isEmpty)
+        await scene.session.close()
+    }
+
+    @Test(arguments: [StoreCapabilities.Lifetime.process, ServeScene.expiring])
+    func `A hung owner is warned before hold-at-most releases its lock`(lifetime: StoreCapabilities.Lifetime)
+        async throws
+    {
+        let scene = ServeScene(lifetime: lifetime)
+        scene.acquire(1, #""names":["a"],"hold_at_most_seconds":60"#)
+        await scene.clock.advance(by: .seconds(54))
+        #expect(scene.deadline(of: 1) == ServeEvent.Deadline(seconds: 1_055, reason: .heldTooLong))
+        await scene.clock.advance(by: .seconds(5))
+        #expect(scene.story(of: 1) == ["held", "lost held_too_long"])
+        #expect(try await scene.holders().count == 1)
+        await scene.clock.advance(by: .seconds(1))
+        #expect(try await scene.holders().isEmpty)
+        await scene.session.close()
+        #expect(scene.story(of: 1).last == "lost")
+    }
+
+    @Test func `A forced release is reported at once, and the other names stay held`() async throws {
+        let scene = ServeScene(lifetime: .process)
+        scene.acquire(1, #""names":["a","b"]"#)
+        #expect(await scene.reaches("held", for: 1))
+        #expect(scene.deadline(of: 1) == nil)
+        _ = try await scene.rival.forceRelease("b")
+        #expect(await scene.reaches("held", "lost revoked", for: 1))
+        #expect(try await scene.holders().count == 1)
+        await scene.session.close()
+    }
+
+    @Test func `Bad requests end no hold, and open requests are limited`() async throws {
+        let scene = ServeScene(limit: 1)
+        scene.acquire(1)
+        scene.acquire(1, #""names":["b"]"#)
+        scene.acquire(1, #""names":[]"#)
+        scene.send(#"{"op":"release","id":1,"x":1}"#)
+        scene.release(9)
+        scene.acquire(2, #""names":["b"]"#)
+        await scene.clock.advance(by: .seconds(1))
+        #expect(scene.story(of: nil) == ["invalid", "invalid", "invalid"])
+        #expect(scene.story(of: 2) == ["invalid"])
+        #expect(scene.story(of: 1) == ["held"])
+        scene.release(1)
+        #expect(await scene.reaches("held", "ended", for: 1))
+        scene.acquire(1)
+        #expect(await scene.reaches("held", "ended", "held", for: 1))
+        await scene.session.close()
+    }
+
+    @Test func `A release without an answer is pending`() async throws {
+        let scene = ServeScene()
+        scene.acquire(1)
+        #expect(await scene.reaches("held", for: 1))
+        try scene.store.inject(.stalledRequest, into: .release)
+        scene.release(1)
+        await scene.clock.advance(by: .seconds(6))
+        #expect(scene.story(of: 1) == ["held", "pending"])
+        scene.store.resume()
+        await scene.session.close()
+    }
+
+    @Test(arguments: 0..<UInt64(12))
+    func `Under random requests and faults, a lease that counts is held, and each id ends once`(seed: UInt64)
+        async throws
+    {
+        let kinds = [
+            (name: "a", fields: #""names":["a"]"#),
+            (name: "a", fields: #""names":["a"],"shared":true"#),
+            (name: "b", fields: #""names":["b","a"]"#),
+            (name: "c", fields: #""names":["c"],"permits":2"#),
+            (name: "p", fields: #""names":["p"],"one_of":["0","1"]"#),
+        ]
+        let options = ["", #","timeout_seconds":0"#, #","timeout_seconds":2"#, #","hold_at_most_seconds":2"#]
+        var random = SeededGenerator(seed: seed)
+        let scene = ServeScene()
+        var rates = FaultRates()
+        rates.lostRequests = 50
+        rates.lostReplies = 50
+        rates.delayedReplies = 100
+        scene.store.injectAtRandom(rates, seed: seed)
+        var open: [(id: Int64, name: String)] = []
+        let ids: Range<Int64> = 0..<40
+        for id in ids {
+            let kind = try #require(kinds.randomElement(using: &random))
+            scene.acquire(id, kind.fields + #","ttl_seconds":3"# + options[.random(in: 0..<4, using: &random)])
+            open.append((id, kind.name))
+            if open.count > 5 { scene.release(open.remove(at: .random(in: open.indices, using: &random)).id) }
+            await scene.clock.advance(by: .milliseconds(Int.random(in: 0...800, using: &random)))
+            for (id, name) in open where (scene.deadline(of: id)?.seconds ?? 0) > scene.ownerTime {
+                #expect(try await scene.holders(of: name).map(\.token).contains(scene.grant(of: id)?.tokens.first))
+            }
+        }
+        async let closed: Void = scene.session.close()
+        await scene.clock.advance(by: .seconds(30))
+        await closed
+        var ended: [Int64] = []
+        for event in scene.events {
+            #expect(!ended.contains(try #require(event.id)))
+            if case .ended(let id, _, _) = event { ended.append(id) }
+        }
+        #expect(ended.sorted() == Array(ids))
+        #expect(ids.contains { scene.grant(of: $0) != nil })
+    }
+}

@@ -1,0 +1,31 @@
+import DistributedLocks
+
+@testable import DLockCommands
+
+extension FuzzTarget {
+    /// The input of `dlock serve`.
+    static let serve = FuzzTarget(name: "serve") { bytes in
+        let input = bytes + [UInt8(ascii: "\n")]
+        var whole = LineSplitter(limit: 400)
+        var bytewise = whole
+        let lines = whole.split(input[...])
+        try require(input.flatMap { bytewise.split([$0]) } == lines, "lines do not depend on the size of reads")
+        for line in lines {
+            switch ServeRequest(line) {
+            case .acquire(let id, let acquire):
+                try require(ServeLimits.ids.contains(id), "an id is within its limits")
+                try require(acquire.clock.isFinite, "a clock is a number")
+                var request = acquire.request
+                // The library checks these later.
+                request.label = nil
+                request.pool = PoolArguments()
+                try require((try? request.validate()) != nil, "the command line would take the same request")
+            case .bad(_, let message):
+                let answer = ServeEvent.error(ServeFailure(LockError.invalid(message))).line
+                try require(answer.utf8.count { $0 < 0x20 } == 1, "an error is one line without control characters")
+            case .release, .clock, nil:
+                break
+            }
+        }
+    }
+}
