@@ -1,0 +1,181 @@
+"""The requests of one child process.
+
+Whoever needs an event reads the channel, under the mutex, and wakes the others whose events it finds. So an answer
+usually needs no switch of threads. Each step can be repeated after a KeyboardInterrupt.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import sys
+import threading
+import time
+from functools import partial
+from queue import SimpleQueue
+from typing import Any
+
+from . import _fork
+from ._channel import Channel
+from ._errors import DlockError, LockError, LocksClosedError, error_from
+from ._program import Program
+from ._request import Request
+
+# Both count a suspension of the machine: the first on Linux, the second on macOS.
+clock = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
+
+# With this many unread bytes the channel may have been full. Newer renewals then get some time to follow.
+_BACKLOG_BYTES = 4096
+_BACKLOG_SECONDS = 1.0
+RECHECK_SECONDS = 0.005
+_MAX_UNSENT_LINES = 30_000
+
+
+class Connection:
+    def __init__(self, program: Program) -> None:
+        self.program = program
+        self.mutex = threading.RLock()
+        self.channel = Channel()
+        self.requests: dict[int, Request] = {}
+        self.greeted = False
+        self.ready = False  # The keeper has sent the requests that waited for the greeting.
+        self.closing = False
+        self.output_ended = False
+        self.failure: LockError | None = None  # Why it takes no more requests.
+        self.keeper_calls: SimpleQueue[None] = SimpleQueue()
+        self.keeper_wakes_at = math.inf
+        self._generation = _fork.generation
+        self._backlog_read_at = -math.inf
+        self._clock_sent_at = -math.inf
+
+    @property
+    def inherited(self) -> bool:
+        return self._generation != _fork.generation
+
+    def can_lock(self) -> bool:
+        """False in a fork, at the interpreter's end, and in a signal handler or finalizer that has interrupted a step."""
+        return not (self.inherited or sys.is_finalizing() or self.mutex._is_owned())  # type: ignore[attr-defined]
+
+    def call_keeper(self) -> None:
+        if not self.inherited:
+            self.keeper_calls.put(None)
+
+    # The caller of all further methods holds the mutex.
+
+    def submit(self, request: Request) -> None:
+        if self.closing:
+            request.fail(LocksClosedError())
+        elif self.failure is not None:
+            request.fail(self.failure)
+        elif self.channel.unsent_lines > _MAX_UNSENT_LINES:
+            request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
+        else:
+            self.requests[request.id] = request
+            self._send(request.acquire_line(clock()))
+
+    def become_ready(self) -> None:
+        self.ready = True
+        for request in self.requests.values():
+            self._send(request.acquire_line(clock()))
+
+    def release(self, request: Request) -> None:
+        self.verify(request)  # If that cannot decide, the answer to the release does.
+        request.begin_release()
+        if request.error is None:
+            self._send(request.release_line())
+        else:
+            self.withdraw(request)
+
+    def withdraw(self, request: Request) -> None:
+        """Ends a request in any state, and ignores the answer."""
+        request.released = True
+        if request.id in self.requests:
+            self._send(request.release_line())
+            self._forget(request)
+
+    def fail_waits(self, error: LockError) -> None:
+        for request in list(self.requests.values()):
+            if not request.grant:
+                request.fail(error)
+                self.withdraw(request)
+
+    def fail(self, error: LockError) -> None:
+        """Gives up the child. Leases in use stay in `requests`, which keeps the input open."""
+        if self.failure is None:
+            self.failure = error
+        self.fail_waits(self.failure)
+        for request in list(self.requests.values()):
+            request.lose("dlock_ended", "the dlock process has ended")
+            if request.released:
+                self._forget(request)
+        self.call_keeper()
+
+    def verify(self, request: Request) -> bool:
+        """Brings `request.error` up to date. Returns False if the caller must ask again in a moment."""
+        now = clock()
+        self.read()
+        self.enforce_deadline(request, now)
+        return request.error is not None or clock() < request.deadline
+
+    def enforce_deadline(self, request: Request, now: float) -> None:
+        """`now` is from before the latest `read`, or a pause in between would look like a loss."""
+        if now < request.deadline or request.error is not None:
+            return
+        renewal_may_follow = request.deadline <= self._backlog_read_at and now < self._backlog_read_at + _BACKLOG_SECONDS
+        if not renewal_may_follow:
+            request.expire()
+
+    def read(self) -> None:
+        if self.output_ended:
+            return
+        before = self.channel.bytes_read
+        try:
+            is_open = self.channel.receive(self._handle)
+        except (ValueError, LookupError, TypeError):
+            self.fail(self.program.unusable("does not speak version 1 of the protocol"))
+            is_open = False
+        if self.channel.bytes_read - before >= _BACKLOG_BYTES:
+            self._backlog_read_at = clock()
+        if not is_open:
+            if self.greeted:  # Otherwise the keeper reports the exit code.
+                self.fail(DlockError("The dlock process has ended. Try again: the next request starts a new one."))
+            self.output_ended = True
+            self.call_keeper()
+
+    def _handle(self, line: bytes) -> None:
+        event = json.loads(line.decode())
+        kind = event["event"]
+        if not self.greeted:
+            self._handle_greeting(event)
+            return
+        request = self.requests.get(event.get("id"))
+        if request is None:
+            return
+        request.apply(event)
+        if request.ended:
+            self._forget(request)
+        elif request.deadline < self.keeper_wakes_at:
+            self.call_keeper()
+        if kind == "renewed" and clock() >= self._clock_sent_at + 1:
+            self._clock_sent_at = clock()
+            self._send(b'{"op":"clock","clock":%.6f}\n' % self._clock_sent_at)
+
+    def _handle_greeting(self, event: dict[str, Any]) -> None:
+        if event["event"] == "error":
+            self.fail(error_from(event["error"], event))
+        elif event["event"] == "hello" and event["protocol"] == 1:
+            self.greeted = True
+            self.call_keeper()
+        else:
+            raise ValueError("The greeting is unknown.")
+
+    def _send(self, line: bytes) -> None:
+        if self.ready and self.failure is None:
+            self.channel.send(line)
+            if self.channel.unsent_lines:
+                self.call_keeper()
+
+    def _forget(self, request: Request) -> None:
+        self.requests.pop(request.id, None)
+        if self.closing or self.failure is not None:
+            self.call_keeper()

@@ -1,0 +1,92 @@
+"""The errors, and their words in the protocol."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+class LockError(Exception):
+    """The base of all errors of this package. `kind` is stable; the message may change."""
+
+    kind = "unknown"
+
+
+class LockBusyError(LockError):
+    """Others have the lock, and the timeout was 0."""
+
+    kind = "busy"
+
+
+class LockTimeoutError(LockError):
+    """Others had the lock until the timeout."""
+
+    kind = "timed_out"
+
+
+class LockLostError(LockError):
+    """The lock no longer protects the work. `reason` says why."""
+
+    kind = "lost"
+
+    def __init__(self, message: str, reason: str = "unknown") -> None:
+        super().__init__(message)
+        self.reason = reason
+
+
+class LockReleasedError(LockError):
+    """The lease was used after its release."""
+
+    kind = "released"
+
+
+class StoreError(LockError):
+    """The store does not answer (`unreachable`), or answers with an error (`store_failed`)."""
+
+    kind = "store_failed"
+
+
+class AccessDeniedError(LockError):
+    """The store denies access."""
+
+    kind = "denied"
+
+
+class InvalidRequestError(LockError):
+    """The request or the URL is wrong (`invalid`), or the store cannot do it (`unsupported`)."""
+
+    kind = "invalid"
+
+
+class DlockError(LockError):
+    """`dlock` is missing, is too old, has died during a wait, or does not answer."""
+
+    kind = "dlock"
+
+
+class LocksClosedError(LockError):
+    """`Locks.close()` was called."""
+
+    kind = "closed"
+
+    def __init__(self, message: str = "This Locks object is closed. Create a new one.") -> None:
+        super().__init__(message)
+
+
+_CLASSES: dict[str, type[LockError]] = {
+    "busy": LockBusyError,
+    "timed_out": LockTimeoutError,
+    "unreachable": StoreError,
+    "store_failed": StoreError,
+    "denied": AccessDeniedError,
+    "invalid": InvalidRequestError,
+    "unsupported": InvalidRequestError,
+}
+
+
+def error_from(kind: str, event: dict[str, Any]) -> LockError:
+    message = event.get("message", kind)
+    if kind == "lost":
+        return LockLostError(message, event.get("reason", "unknown"))
+    error = _CLASSES.get(kind, LockError)(message)
+    error.kind = kind
+    return error

@@ -1,0 +1,133 @@
+"""A held lock, and what happens at the end of its block."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from functools import partial
+
+from ._child import Child
+from ._errors import InvalidRequestError, LockError, LockLostError
+from ._request import Request
+from ._waiting import call_in_loop
+
+
+class Lease:
+    """Locks that are held until `release()`, or the end of a `with` block. Dropping the object does not release them."""
+
+    def __init__(self, child: Child, request: Request) -> None:
+        self._child = child
+        self._request = request
+        self._canceller: _Canceller | None = None
+
+    @property
+    def token(self) -> int:
+        """The fencing token of the first name or resource. Send it with each write."""
+        return int(self._request.grant["tokens"][0])
+
+    @property
+    def tokens(self) -> tuple[int, ...]:
+        """The fencing tokens, in the order of the names, or of `resources`."""
+        return tuple(map(int, self._request.grant["tokens"]))
+
+    @property
+    def guard_token(self) -> int:
+        """`token` without DLOCK_TOKEN_OFFSET, for a guarded write in the store itself."""
+        return int(self._request.grant["guard_tokens"][0])
+
+    @property
+    def resource(self) -> str | None:
+        """The first of `resources`."""
+        return next(iter(self.resources), None)
+
+    @property
+    def resources(self) -> tuple[str, ...]:
+        """What was picked from `one_of`. Empty for other locks."""
+        return tuple(self._request.grant.get("resources") or ())
+
+    def check(self) -> None:
+        """Raises LockLostError or LockReleasedError unless the locks are held. It does not ask the store."""
+        self._child.check(self._request)
+
+    def release(self) -> None:
+        """Releases the locks. The first call raises LockLostError if they were lost; later calls do nothing."""
+        self._child.release(self._request)
+
+    async def release_async(self) -> None:
+        """Like `release`. A cancellation ends the wait for the answer, but not the release."""
+        await self._child.release_async(self._request)
+
+    def __repr__(self) -> str:
+        return f"<Lease {self._request.names!r} token={self.token}>"
+
+    def __enter__(self) -> Lease:
+        try:
+            self.check()
+        except BaseException:
+            self._child.abandon(self._request)
+            raise
+        return self
+
+    def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
+        try:
+            self.release()
+        except LockError as error:
+            if _replaces(error, raised):
+                raise
+
+    async def __aenter__(self) -> Lease:
+        self.__enter__()
+        self._cancel_task_on_loss()
+        return self
+
+    def _cancel_task_on_loss(self) -> None:
+        if self._canceller is not None:
+            raise InvalidRequestError("This lease is already in an 'async with' block. Use check() in other tasks.")
+        task = asyncio.current_task()
+        if task is not None:
+            self._canceller = _Canceller(task, self._request)
+
+    async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
+        if isinstance(raised, GeneratorExit):  # A coroutine that is being closed cannot wait.
+            self._child.abandon(self._request)
+            return
+        cancelled_by_loss = self._canceller is not None and self._canceller.undo()
+        try:
+            await self.release_async()
+        except LockError as error:
+            if _replaces(error, raised):
+                raise
+        if cancelled_by_loss and isinstance(raised, asyncio.CancelledError):
+            self._request.raise_error()
+
+
+def _replaces(error: LockError, raised: BaseException | None) -> bool:
+    """Whether the error of a release matters more than the block's. Exits, interrupts and cancellations always pass."""
+    if raised is None:
+        return True
+    return isinstance(error, LockLostError) and isinstance(raised, Exception) and not isinstance(raised, LockLostError)
+
+
+class _Canceller:
+    """Cancels a task once, if its lease is lost before the release."""
+
+    def __init__(self, task: asyncio.Task[object], request: Request) -> None:
+        self._task = task
+        self._request = request
+        self._cancelled = False
+        if sys.version_info >= (3, 11):
+            self._earlier_cancellations = task.cancelling()
+        # A callback runs while the task is suspended, so the cancellation arrives inside the block.
+        request.wake = partial(call_in_loop, task.get_loop(), self._cancel_if_lost)
+        if request.error is not None:
+            request.wake()
+
+    def _cancel_if_lost(self) -> None:
+        if self._request.error is not None and self._request.in_use and not self._cancelled:
+            self._cancelled = self._task.cancel()
+
+    def undo(self) -> bool:
+        """Returns whether the loss, and nothing else, has cancelled the task."""
+        if sys.version_info >= (3, 11) and self._cancelled:
+            return self._task.uncancel() <= self._earlier_cancellations
+        return self._cancelled

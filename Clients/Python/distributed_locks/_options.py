@@ -1,0 +1,110 @@
+"""Turns names and options into the fields of `acquire`.
+
+dlock judges the values. This only refuses what could make a line unreadable, since that error would come without an id.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from typing import Literal, TypedDict, Union
+
+from ._errors import InvalidRequestError
+
+Names = Union[str, bytes, Sequence[Union[str, bytes]]]
+
+_MAX_BYTES = 2**20 - 128  # The rest of the line is for `op`, `id` and `clock`.
+_MAX_NUMBER = 2**53
+_ENCODER = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
+
+
+class TryOptions(TypedDict, total=False):
+    ttl: float | None
+    hold_at_most: float | None
+    shared: bool | None
+    permits: int | None
+    one_of: Sequence[str] | None
+    count: int | None
+    pick: Literal["first", "random"] | None
+    label: str | None
+
+
+class Options(TryOptions, total=False):
+    timeout: float | None
+
+
+def _seconds(option: str, value: object) -> float:
+    if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 <= value <= _MAX_NUMBER:
+        raise InvalidRequestError(f"{option} must be a finite number of seconds, and not negative.")
+    return value
+
+
+def _count(option: str, value: object) -> int:
+    if isinstance(value, bool) or not isinstance(value, int) or not 0 < value <= _MAX_NUMBER:
+        raise InvalidRequestError(f"{option} must be a positive integer.")
+    return value
+
+
+def _flag(option: str, value: object) -> bool:
+    if not isinstance(value, bool):
+        raise InvalidRequestError(f"{option} must be True or False.")
+    return value
+
+
+def _text(option: str, value: object) -> str:
+    if not isinstance(value, str):
+        raise InvalidRequestError(f"{option} must be a string.")
+    return value
+
+
+def _texts(option: str, value: object) -> list[str]:
+    if isinstance(value, str) or not isinstance(value, Sequence):
+        raise InvalidRequestError(f"{option} must be a list of strings.")
+    return [_text(f"Each item of {option}", item) for item in value]
+
+
+def _name(name: object) -> object:
+    if isinstance(name, str):
+        return name
+    if isinstance(name, bytes):
+        return {"hex": name.hex()}
+    raise InvalidRequestError(f"A name must be str or bytes, not {type(name).__name__}. Put several names in a list.")
+
+
+_FIELDS: dict[str, tuple[str, Callable[[str, object], object]]] = {
+    "timeout": ("timeout_seconds", _seconds),
+    "ttl": ("ttl_seconds", _seconds),
+    "hold_at_most": ("hold_at_most_seconds", _seconds),
+    "shared": ("shared", _flag),
+    "permits": ("permits", _count),
+    "one_of": ("one_of", _texts),
+    "count": ("count", _count),
+    "pick": ("pick", _text),
+    "label": ("label", _text),
+}
+
+
+def encode_fields(names: Names, options: Mapping[str, object]) -> bytes:
+    """Returns the members of a JSON object, without its braces."""
+    if isinstance(names, (str, bytes)) or not isinstance(names, Sequence):
+        names = [names]
+    fields: dict[str, object] = {"names": [_name(name) for name in names]}
+    for option, value in options.items():
+        if option not in _FIELDS:
+            raise InvalidRequestError(f"There is no option {option!r}. The options are {', '.join(_FIELDS)}.")
+        if value is not None:
+            field, convert = _FIELDS[option]
+            fields[field] = convert(option, value)
+    try:
+        encoded = _ENCODER.encode(fields).encode()
+    except UnicodeEncodeError:
+        raise InvalidRequestError("A string has a lone surrogate. Pass such a name as bytes.") from None
+    if len(encoded) > _MAX_BYTES:
+        raise InvalidRequestError("The request is larger than 1 MiB. Use fewer or shorter names.")
+    return encoded[1:-1]
+
+
+def without_waiting(options: TryOptions) -> Options:
+    if options.get("timeout") is not None:
+        raise InvalidRequestError("A try does not wait. Use acquire() with a timeout.")
+    return {**options, "timeout": 0}
