@@ -33,11 +33,6 @@ class Channel:
         self._unsent: deque[tuple[bytes, list[int]]] = deque()  # Each line, with the sizes of its sent parts.
         self._received: list[bytes] = []
         self.bytes_read = 0
-        self._readable = select.poll()
-        self._readable.register(self._output, select.POLLIN)
-        self._readable.register(self._bell, select.POLLIN)
-        self._writable = select.poll()
-        self._writable.register(self._input, select.POLLOUT)
 
     def _pair(self) -> tuple[socket.socket, socket.socket]:
         near, far = socket.socketpair()
@@ -89,18 +84,18 @@ class Channel:
             self.bytes_read += len(self._received[-1])
 
     def wait_for_output(self, seconds: float) -> None:
-        """Also returns after `ring`. One thread at a time may call it."""
-        self._readable.poll(seconds * 1000)
+        """Also returns after `ring`."""
+        _wait([self._output, self._bell], select.POLLIN, seconds)
 
     def wait_for_room(self, seconds: float) -> None:
-        self._writable.poll(seconds * 1000)
+        _wait([self._input], select.POLLOUT, seconds)
 
     def ring(self) -> None:
-        with suppress(OSError):
+        with suppress(BlockingIOError):
             self._bell_button.send(b"!")
 
     def silence_bell(self) -> None:
-        with suppress(OSError):
+        with suppress(BlockingIOError):
             self._bell.recv(4096)
 
     def copy_output(self) -> socket.socket:
@@ -113,3 +108,13 @@ class Channel:
             with suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)
         self._sockets.close()
+
+
+def _wait(ends: list[socket.socket], event: int, seconds: float) -> None:
+    poll = select.poll()
+    for end in ends:
+        descriptor = end.fileno()
+        if descriptor < 0:  # The keeper has closed the channel.
+            return
+        poll.register(descriptor, event)
+    poll.poll(seconds * 1000)

@@ -89,6 +89,7 @@ class Connection:
     def withdraw(self, request: Request) -> None:
         """Ends a request in any state, and ignores the answer."""
         request.released = True
+        request.end()
         if request.id in self.requests:
             self._send(request.release_line())
             self._forget(request)
@@ -152,7 +153,7 @@ class Connection:
         if request is None:
             return
         request.apply(event)
-        if request.ended:
+        if kind == "ended":
             self._forget(request)
         elif request.deadline < self.keeper_wakes_at:
             self.call_keeper()

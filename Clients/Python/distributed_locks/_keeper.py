@@ -45,9 +45,6 @@ class Keeper(threading.Thread):
             with connection.mutex:
                 connection.fail(error)
             return None
-        finally:
-            connection.channel.child_input.close()
-            connection.channel.child_output.close()
 
     def _tick(self, process: subprocess.Popen[bytes]) -> bool:
         """Returns whether the child is still needed."""

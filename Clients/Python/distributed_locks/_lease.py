@@ -5,11 +5,15 @@ from __future__ import annotations
 import asyncio
 import sys
 from functools import partial
+from typing import TYPE_CHECKING
 
 from ._child import Child
 from ._errors import InvalidRequestError, LockError, LockLostError
 from ._request import Request
 from ._waiting import call_in_loop
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
 
 
 class Lease:
@@ -60,7 +64,7 @@ class Lease:
     def __repr__(self) -> str:
         return f"<Lease {self._request.names!r} token={self.token}>"
 
-    def __enter__(self) -> Lease:
+    def __enter__(self) -> Self:
         try:
             self.check()
         except BaseException:
@@ -75,7 +79,7 @@ class Lease:
             if _replaces(error, raised):
                 raise
 
-    async def __aenter__(self) -> Lease:
+    async def __aenter__(self) -> Self:
         self.__enter__()
         self._cancel_task_on_loss()
         return self

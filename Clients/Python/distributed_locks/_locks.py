@@ -15,7 +15,7 @@ from ._program import Program
 from ._request import Request
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing_extensions import Self, Unpack
 
 
 class Locks:
@@ -80,13 +80,13 @@ class Locks:
         if child is not None and child.close():
             child.join()
 
-    def __enter__(self) -> Locks:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *exception: object) -> None:
         self.close()
 
-    async def __aenter__(self) -> Locks:
+    async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *exception: object) -> None:

@@ -30,7 +30,7 @@ class Program:
             environment["DLOCK_STORE"] = self._url
         try:
             # A fork would inherit the pipe whose end Popen waits for.
-            with _fork.spawning:
+            with _fork.spawning, channel.child_input, channel.child_output:
                 return subprocess.Popen(
                     [self._path, "serve", f"--owner={os.getpid()}", f"--label={_label()}"],
                     stdin=channel.child_input.fileno(),

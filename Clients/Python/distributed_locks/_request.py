@@ -70,8 +70,11 @@ class Request:
         elif kind == "ended":
             if event.get("error"):
                 self.fail(error_from(event["error"], event))
-            self.ended = True
-            self.wake()
+            self.end()
+
+    def end(self) -> None:
+        self.ended = True
+        self.wake()
 
     def begin_release(self) -> None:
         self.patience = ANSWER_PATIENCE

@@ -64,8 +64,9 @@ class WaitingThreads:
         return self._connection.channel.wait_for_output
 
     def _ring(self) -> None:
-        self._rung = True
-        self._connection.channel.ring()
+        if not self._connection.output_ended:
+            self._rung = True
+            self._connection.channel.ring()
 
 
 def _wait_for_call(calls: SimpleQueue[None], seconds: float) -> None:

@@ -1,0 +1,112 @@
+"""A store in a temporary folder, and a dlock that records its process id."""
+
+import faulthandler
+import json
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import textwrap
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+from unittest import mock
+
+from distributed_locks import Locks
+
+DLOCK = os.environ.get("DLOCK", "dlock")
+WAIT = 120
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + WAIT
+    while not condition():
+        if time.monotonic() > deadline:
+            raise AssertionError("The condition did not come true.")
+        time.sleep(0.01)
+
+
+def exists(pid):
+    """A process that was not reaped still exists."""
+    try:
+        os.kill(pid, 0)
+    except ProcessLookupError:
+        return False
+    return True
+
+
+class LocksTest(unittest.TestCase):
+    def setUp(self):
+        faulthandler.dump_traceback_later(2 * WAIT, exit=True)
+        self.addCleanup(faulthandler.cancel_dump_traceback_later)
+        self.folder = Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.store = str(self.folder / "store")
+        self.dlock = self.script("dlock", f'echo $$ >"$0.pid"; echo "$@" >"$0.arguments"; exec {shlex.quote(DLOCK)} "$@"')
+        self.threads = ThreadPoolExecutor(16)
+        self.addCleanup(self.threads.shutdown)
+        self.locks = self.open(self.dlock)
+        self.rival = self.open(DLOCK)
+
+    def open(self, dlock, store=None):
+        locks = Locks(store or self.store, dlock=dlock)
+        self.addCleanup(locks.close)
+        return locks
+
+    def script(self, name, text):
+        path = self.folder / name
+        path.write_text(f"#!/bin/sh\n{text}\n")
+        path.chmod(0o755)
+        return path
+
+    def patch(self, name, value):
+        patch = mock.patch(f"distributed_locks.{name}", value)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def stop_ticks(self):
+        """A missed wake-up then hangs the test, where a tick would hide it."""
+        self.patch("_keeper.TICK_SECONDS", 10 * WAIT)
+        self.patch("_waiting.TICK_SECONDS", 10 * WAIT)
+
+    def child(self):
+        return int((self.folder / "dlock.pid").read_text())
+
+    def kill_child(self):
+        os.kill(self.child(), signal.SIGKILL)
+
+    @contextmanager
+    def stopped_child(self):
+        os.kill(self.child(), signal.SIGSTOP)
+        os.waitpid(self.child(), os.WUNTRACED)
+        try:
+            yield
+        finally:
+            os.kill(self.child(), signal.SIGCONT)
+
+    def status(self, name):
+        return json.loads(subprocess.check_output([DLOCK, "status", "--json", "--store", self.store, name]))
+
+    def wait_for_waiters(self, name, count):
+        wait_until(lambda: len(self.status(name)["waiters"]) == count)
+
+    def assert_held(self, name):
+        self.assertIsNone(self.rival.try_acquire(name))
+
+    def assert_becomes_free(self, name):
+        self.rival.acquire(name, timeout=WAIT).release()
+
+    def run_program(self, text):
+        """Runs `text` in a new interpreter that has `locks`, and returns the words that it prints."""
+        start = "import os, signal, sys, threading\nfrom distributed_locks import *\n"
+        start += f"locks = Locks({self.store!r}, dlock={DLOCK!r})\n"
+        command = [sys.executable, "-B", "-W", "ignore::DeprecationWarning", "-c", start + textwrap.dedent(text)]
+        result = subprocess.run(command, cwd=Path(__file__).parents[1], capture_output=True, text=True, timeout=WAIT, check=False)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertNotIn("Traceback", result.stderr)
+        return result.stdout.split()

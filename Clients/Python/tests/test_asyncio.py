@@ -1,0 +1,121 @@
+import asyncio
+import functools
+import subprocess
+import sys
+import threading
+import unittest
+from contextlib import suppress
+
+from distributed_locks import LockLostError
+
+from .support import DLOCK, WAIT, LocksTest
+
+
+def in_loop(test):
+    @functools.wraps(test)
+    def run(self):
+        self.stop_ticks()
+        asyncio.run(test(self))
+
+    return run
+
+
+async def for_ever():
+    await asyncio.Event().wait()
+
+
+class AsyncioTests(LocksTest):
+    @in_loop
+    async def test_the_explicit_forms(self):
+        async with self.locks as locks:
+            lease = await locks.try_acquire_async("a")
+            self.assertIsNone(await locks.try_acquire_async("a"))
+            await lease.release_async()
+            await lease.release_async()
+            async with await locks.acquire_async("a") as later:
+                self.assertGreater(later.token, lease.token)
+
+    @in_loop
+    async def test_the_loop_runs_while_the_program_starts(self):
+        gate = threading.Event()
+        popen = subprocess.Popen
+
+        def slow_popen(*arguments, **options):
+            gate.wait()
+            return popen(*arguments, **options)
+
+        self.patch("_program.subprocess.Popen", slow_popen)
+        asyncio.get_running_loop().call_soon(gate.set)
+        async with self.locks.lock("a"):
+            pass
+
+    @in_loop
+    async def test_a_cancellation_at_any_step_leaks_no_lock(self):
+        async def work():
+            async with self.locks.lock("a"):
+                await asyncio.sleep(0)
+
+        for answered in (False, True):
+            for steps in range(1, 8):
+                task = asyncio.create_task(work())
+                for _ in range(steps):
+                    await asyncio.sleep(0)
+                    if answered:  # Blocks the loop, so that an answer can arrive before the task runs.
+                        self.locks.acquire("b").release()
+                task.cancel()
+                with suppress(asyncio.CancelledError):
+                    await task
+                self.locks.acquire("a", timeout=WAIT).release()
+
+    @in_loop
+    async def test_a_cancelled_waiter_leaves_the_queue(self):
+        async with self.locks.lock("a"):
+            task = asyncio.create_task(self.locks.acquire_async("a"))
+            await asyncio.to_thread(self.wait_for_waiters, "a", 1)
+            task.cancel()
+            await asyncio.to_thread(self.wait_for_waiters, "a", 0)
+
+    @in_loop
+    async def test_a_forced_release_cancels_the_block(self):
+        force = [DLOCK, "release", "--force", "--store", self.store, "a"]
+        with self.assertRaises(LockLostError) as caught:
+            async with self.locks.lock("a"):
+                await asyncio.to_thread(subprocess.check_output, force, stderr=subprocess.STDOUT)
+                await for_ever()
+        self.assertEqual(caught.exception.reason, "revoked")
+
+    @in_loop
+    async def test_no_cancellation_outlives_the_blocks(self):
+        for waits in (True, False):
+            with self.assertRaises(LockLostError):
+                async with self.locks.lock("a"), self.locks.lock("b"):
+                    self.kill_child()
+                    if waits:
+                        await for_ever()
+            await asyncio.sleep(0)
+            if sys.version_info >= (3, 11):
+                self.assertEqual(asyncio.current_task().cancelling(), 0)
+
+    @unittest.skipIf(sys.version_info < (3, 11), "Tasks do not count their cancellations.")
+    @in_loop
+    async def test_a_loss_does_not_swallow_another_cancellation(self):
+        async def work():
+            async with self.locks.lock("a"):
+                self.kill_child()
+                with suppress(asyncio.CancelledError):
+                    await for_ever()
+                asyncio.current_task().cancel()
+                await for_ever()
+
+        with self.assertRaises(asyncio.CancelledError):
+            await asyncio.create_task(work())
+
+    @in_loop
+    async def test_a_deadline_cancels_the_block_without_the_child(self):
+        self.patch("_keeper.TICK_SECONDS", 0.01)
+        with self.assertRaises(LockLostError) as caught:
+            async with self.locks.lock("a", hold_at_most=3600):
+                with self.stopped_child():
+                    self.patch("_keeper.clock", lambda: 1e12)
+                    await for_ever()
+        self.assertEqual(caught.exception.reason, "held_too_long")

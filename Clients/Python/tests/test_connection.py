@@ -1,0 +1,90 @@
+"""The test plays the child, on a clock that it moves."""
+
+import json
+import unittest
+from unittest import mock
+
+from distributed_locks import AccessDeniedError, InvalidRequestError, LockError, StoreError
+from distributed_locks._connection import Connection
+from distributed_locks._keeper import Keeper
+from distributed_locks._program import Program
+from distributed_locks._request import Request
+
+
+class ConnectionTests(unittest.TestCase):
+    def setUp(self):
+        self.now = 0
+        for module in ("_connection", "_keeper"):
+            patch = mock.patch(f"distributed_locks.{module}.clock", lambda: self.now)
+            patch.start()
+            self.addCleanup(patch.stop)
+        self.connection = Connection(Program(None, None))
+        self.addCleanup(self.connection.channel.close)
+        self.keeper = Keeper(self.connection)
+        self.submit()
+        self.emit("hello", protocol=1)
+        self.tick()
+        self.emit("held", tokens=["1"], deadline=10)
+        self.connection.read()
+
+    def submit(self):
+        self.request = Request("a", {})
+        self.connection.submit(self.request)
+
+    def tick(self):
+        self.keeper._tick(process=None)
+
+    def emit(self, event, times=1, **fields):
+        line = json.dumps({"event": event, "id": self.request.id, **fields}) + "\n"
+        self.connection.channel.child_output.sendall(line.encode() * times)
+
+    def state_at(self, now):
+        self.now = now
+        if not self.connection.verify(self.request):
+            return "undecided"
+        return self.request.error.reason if self.request.error else "held"
+
+    def test_a_deadline_is_final(self):
+        self.assertEqual(self.state_at(9.9), "held")
+        self.tick()
+        self.assertEqual(self.connection.keeper_wakes_at, 10)
+        self.assertEqual(self.state_at(10), "expired")
+        self.emit("renewed", deadline=20)
+        self.assertEqual(self.state_at(10), "expired")
+
+    def test_unread_renewals_count_and_get_one_clock(self):
+        self.emit("renewed", deadline=20)
+        self.emit("of_a_later_release")
+        self.emit("renewed", deadline=30)
+        self.assertEqual(self.state_at(25), "held")
+        sent = self.connection.channel.child_input.recv(4096).splitlines()
+        self.assertEqual([json.loads(line) for line in sent[1:]], [{"op": "clock", "clock": 25}])
+
+    def test_a_renewal_may_follow_a_full_channel(self):
+        self.emit("renewed", times=100, deadline=20)
+        self.assertEqual(self.state_at(50), "undecided")
+        self.emit("renewed", deadline=60)
+        self.assertEqual(self.state_at(50), "held")
+
+    def test_silence_after_a_full_channel_is_a_loss(self):
+        self.emit("renewed", times=100, deadline=20)
+        self.assertEqual(self.state_at(50), "undecided")
+        self.assertEqual(self.state_at(51), "expired")
+
+    def test_a_blocked_owner_does_not_use_up_the_time_for_a_release(self):
+        self.connection.release(self.request)
+        for self.now in range(1000, 1015):
+            self.assertIsNone(self.request.error)
+            self.tick()
+        self.assertEqual(self.request.error.kind, "dlock")
+
+    def test_errors_keep_their_kinds(self):
+        classes = {"unreachable": StoreError, "denied": AccessDeniedError, "unsupported": InvalidRequestError, "new": LockError}
+        for kind, expected in classes.items():
+            self.submit()
+            self.emit("ended", error=kind, message="text")
+            self.connection.read()
+            with self.assertRaisesRegex(expected, "text") as caught:
+                self.request.raise_error()
+            self.assertEqual(caught.exception.kind, kind)
+            self.assertNotIn(self.request.id, self.connection.requests)

@@ -1,0 +1,120 @@
+import asyncio
+import itertools
+import sys
+import time
+from contextlib import contextmanager, suppress
+
+from .support import WAIT, LocksTest
+
+
+@contextmanager
+def at_step(step, action):
+    """Runs `action` where a signal handler could: at the start of a function, or after a call into C."""
+    steps = itertools.count()
+    reached = []
+
+    def profile(frame, event, argument):
+        is_ours = frame.f_globals.get("__package__") == "distributed_locks" and frame.f_code.co_name != "__del__"
+        if is_ours and event in ("call", "c_return") and next(steps) == step:
+            reached.append(step)
+            action()
+
+    sys.setprofile(profile)
+    try:
+        yield reached
+    finally:
+        sys.setprofile(None)
+
+
+def interrupt():
+    raise KeyboardInterrupt
+
+
+class ThreadTests(LocksTest):
+    def test_threads_and_event_loops_take_turns(self):
+        self.stop_ticks()
+        tokens = []
+
+        def in_thread():
+            for _ in range(15):
+                with self.locks.lock("a") as lease:
+                    tokens.append(lease.token)
+                    time.sleep(0)
+                    tokens.append(lease.token)
+
+        async def in_task():
+            for _ in range(15):
+                async with self.locks.lock("a") as lease:
+                    tokens.append(lease.token)
+                    await asyncio.sleep(0)
+                    tokens.append(lease.token)
+
+        for loops in (0, 2):
+            workers = [self.threads.submit(in_thread) for _ in range(4)]
+            workers += [self.threads.submit(asyncio.run, in_task()) for _ in range(loops)]
+            for worker in workers:
+                worker.result()
+        self.assertEqual(tokens, sorted(tokens))
+        self.assertEqual(len(set(tokens)), 150)
+
+    def test_the_next_thread_reads_when_the_first_has_its_answer(self):
+        self.stop_ticks()
+        turns = []
+        for name in "ab":
+            turns.append((self.rival.acquire(name), self.threads.submit(self.locks.acquire, name)))
+            self.wait_for_waiters(name, 1)
+        for lease, waiter in turns:
+            lease.release()
+            self.addCleanup(waiter.result(WAIT).release)
+
+    def test_an_interrupt_at_any_step_leaks_no_lock_and_ends_no_other(self):
+        self.patch("_keeper.TICK_SECONDS", 0.05)
+        with self.locks.lock("other"):
+            for step in itertools.count():
+                with at_step(step, interrupt) as reached, suppress(KeyboardInterrupt), self.locks.lock("a"):
+                    pass
+                self.locks.acquire("a", timeout=WAIT).release()
+                if not reached:
+                    break
+        self.assertGreater(step, 50)
+
+    def test_a_signal_handler_can_release_at_any_step(self):
+        self.patch("_waiting.TICK_SECONDS", 0.01)
+        for step in itertools.count():
+            with self.locks.lock("b", timeout=WAIT) as lease, at_step(step, lease.release) as reached:
+                self.locks.acquire("a").release()
+            if not reached:
+                break
+
+    def test_a_fork_in_a_block_neither_uses_nor_ends_the_lease(self):
+        words = self.run_program("""
+            with locks.lock("a") as lease:
+                if os.fork() == 0:
+                    try:
+                        lease.check()
+                    except LockLostError as error:
+                        print(error.reason, locks.try_acquire("a"), flush=True)
+                    locks.close()
+                    sys.exit()
+                print(os.wait()[1], locks.try_acquire("a"))
+        """)
+        self.assertEqual(words, ["forked", "None", "0", "None"])
+
+    def test_a_fork_needs_no_mutex_of_another_thread(self):
+        words = self.run_program("""
+            lease = locks.acquire("a")
+            barrier = threading.Barrier(2)
+            def hold_mutex():
+                with locks._child._connection.mutex:
+                    barrier.wait()
+                    barrier.wait()
+            threading.Thread(target=hold_mutex).start()
+            barrier.wait()
+            if os.fork() == 0:
+                lease.release()
+                locks.acquire("b").release()
+                os._exit(0)
+            barrier.wait()
+            print(os.wait()[1], locks.try_acquire("a"))
+        """)
+        self.assertEqual(words, ["0", "None"])
