@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Measures the clients for Python and JavaScript on Redis, and prints Markdown tables.
+
+    run.py DLOCK all|cycle|handoff|parallel|memory SECONDS ROUNDS LOCKS
+"""
+
+import json
+import os
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
+from functools import partial
+from statistics import median
+from typing import NamedTuple, TypeVar
+
+from Benchmarks.markdown import print_header, print_row
+from Benchmarks.servers import redis
+from Benchmarks.servers.processes import TIMEOUT_SECONDS
+
+from .referee import Hold, Verdict, judge
+
+PROCESSES = 16
+WORK_MS = (0, 2)
+TITLES = {
+    "dlock": "**dlock**, Python",
+    "node": "**dlock**, Node",
+    "deno": "**dlock**, Deno",
+    "renewing": "python-redis-lock, renewing",
+    "expiring": "python-redis-lock, not renewing",
+    "asyncio": "redis-py, asyncio",
+}
+RUNTIMES = {"node": ["node"], "deno": [".venv/bin/deno", "run", "--allow-all", "--no-config"]}
+
+Result = TypeVar("Result")
+
+
+def output_of(worker: subprocess.Popen[str], timeout: float | None) -> str:
+    output, _ = worker.communicate(timeout=timeout)
+    if worker.returncode != 0:
+        sys.exit(f"a worker has failed with status {worker.returncode}")
+    return output
+
+
+class Bench(NamedTuple):
+    server: redis.Server
+    dlock: str
+    seconds: float
+    rounds: int
+    locks: int
+
+    @property
+    def warm_up(self) -> float:
+        return min(1, self.seconds)
+
+    @property
+    def timeout(self) -> float:
+        return self.seconds + TIMEOUT_SECONDS
+
+    def start(self, stack: ExitStack, scenario: str, client: str, *numbers: float) -> subprocess.Popen[str]:
+        if client in RUNTIMES:
+            program = [*RUNTIMES[client], "Benchmarks/clients/cycle.mjs"]
+        else:
+            program = [".venv/bin/python", "-B", "-m", "Benchmarks.clients.worker", scenario, client]
+        command = ["setpriv", "--pdeathsig", "SIGKILL", *program, self.server.url, self.dlock, *map(str, numbers)]
+        environment = {**os.environ, "PYTHONPATH": "Clients/Python", "DENO_NO_UPDATE_CHECK": "1"}
+        worker = subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        stack.enter_context(worker)
+        stack.callback(worker.kill)
+        return worker
+
+    def in_turn(self, clients: Sequence[str], measure: Callable[[str], Result]) -> dict[str, list[Result]]:
+        """Each client's result of each round. The order rotates, so that no client is always the first."""
+        results: dict[str, list[Result]] = {client: [] for client in clients}
+        for number in range(self.rounds):
+            first = number % len(clients)
+            for client in [*clients[first:], *clients[:first]]:
+                results[client].append(measure(client))
+        return results
+
+    def uncontended(self, scenario: str, client: str) -> float:
+        with ExitStack() as stack:
+            worker = self.start(stack, scenario, client, self.warm_up, self.seconds)
+            return float(output_of(worker, self.timeout))
+
+    def contended(self, work_ms: int, client: str) -> Verdict:
+        with ExitStack() as stack:
+            workers = [self.start(stack, "handoff", client, work_ms / 1000) for _ in range(PROCESSES)]
+            for worker in workers:
+                if not worker.stdout or worker.stdout.readline() != "ready\n":
+                    sys.exit(f"{TITLES[client]}: a worker did not start")
+            start = time.monotonic() + self.warm_up
+            end = start + self.seconds
+            for worker in workers:
+                print(end, file=worker.stdin, flush=True)
+            holds = []
+            for worker in workers:
+                log = json.loads(output_of(worker, self.timeout))
+                holds += [Hold(worker.pid, *times) for times in log]
+        verdict = judge(holds, start, end)
+        if verdict.overlaps:
+            sys.exit(f"{TITLES[client]}: {verdict.overlaps} holds have overlapped")
+        if not verdict.hand_overs:
+            sys.exit(f"{TITLES[client]}: a round had no hand-over. Measure for longer.")
+        return verdict
+
+
+def compare(figures: dict[str, list[float]], client: str, peer: str) -> list[str]:
+    """Two cells: the client's median, and the median and range of its ratios to the peer within a round."""
+    figure = f"{median(figures[client]):,.0f}"
+    if client == peer:
+        return [figure, "1"]
+    ratios = [own / other for own, other in zip(figures[client], figures[peer], strict=True)]
+    return [figure, f"{median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"]
+
+
+def print_cycle(bench: Bench) -> None:
+    times = bench.in_turn(["dlock", "renewing", "expiring", "node", "deno"], partial(bench.uncontended, "cycle"))
+    print_header("A free lock", ["client"], ["cycle p50, µs", "relative time"])
+    for client in times:
+        print_row([TITLES[client], *compare(times, client, "renewing")])
+
+
+def fairness(verdicts: list[Verdict]) -> list[str]:
+    """Cells for all rounds together: a median would hide a rare overtake."""
+    holds = sum(verdict.holds for verdict in verdicts)
+    overtakes = sum(verdict.overtakes for verdict in verdicts)
+    out_of_order = sum(verdict.out_of_order for verdict in verdicts)
+    longest_wait = max(verdict.longest_wait for verdict in verdicts)
+    return [f"{figure:,.0f}" for figure in (holds, overtakes, out_of_order, longest_wait * 1000)]
+
+
+def print_handoff(bench: Bench) -> None:
+    columns = ["work, ms", "hand-overs per second", "relative rate", "holds", "overtakes", "out of order", "longest wait, ms"]
+    print_header(f"{PROCESSES} processes on one name", ["client"], columns)
+    for work_ms in WORK_MS:
+        verdicts = bench.in_turn(["dlock", "renewing", "expiring"], partial(bench.contended, work_ms))
+        rates = {client: [one.hand_overs / bench.seconds for one in rounds] for client, rounds in verdicts.items()}
+        for client, rounds in verdicts.items():
+            print_row([TITLES[client], work_ms, *compare(rates, client, "renewing"), *fairness(rounds)])
+
+
+def print_parallel(bench: Bench) -> None:
+    rates = bench.in_turn(["dlock", "asyncio"], partial(bench.uncontended, "parallel"))
+    print_header("64 names from asyncio", ["client"], ["locks per second", "relative rate"])
+    for client in rates:
+        print_row([TITLES[client], *compare(rates, client, "asyncio")])
+
+
+def print_memory(bench: Bench) -> None:
+    # The sample in the middle tells a steady leak from one step.
+    totals = [bench.locks // 10, bench.locks // 2, bench.locks]
+    with ExitStack() as stack:
+        worker = bench.start(stack, "memory", "dlock", *totals)
+        samples = json.loads(output_of(worker, timeout=None))
+    print_header("Memory of `dlock serve`", [], ["after locks", "resident, KiB", "of that anonymous, KiB"])
+    for total, sample in zip(totals, samples, strict=True):
+        print_row(f"{figure:,}" for figure in (total, sample["Rss"], sample["Anonymous"]))
+
+
+PARTS = {"cycle": print_cycle, "handoff": print_handoff, "parallel": print_parallel, "memory": print_memory}
+
+
+def main(dlock: str, wanted: str, seconds: float, rounds: int, locks: int) -> None:
+    if min(seconds, rounds, locks) <= 0:
+        sys.exit("SECONDS, ROUNDS and LOCKS must be positive")
+    for name, print_part in PARTS.items():
+        if wanted in ("all", name):
+            with ExitStack() as stack:
+                print_part(Bench(redis.Server(stack), dlock, seconds, rounds, locks))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], sys.argv[2], float(sys.argv[3]), int(sys.argv[4]), int(sys.argv[5]))
