@@ -1,0 +1,47 @@
+// @ts-check
+// How to start dlock, and what to say if that fails.
+
+import { existsSync } from "node:fs";
+import { basename } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { DlockError } from "./errors.js";
+import { VERSION } from "./protocol.js";
+
+const INSTALL = "Install dlock 0.5.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
+const USAGE_EXIT_CODE = 64;
+
+function findDlock() {
+    try {
+        const bundled = fileURLToPath(new URL("../bin/dlock", import.meta.url));
+        if (existsSync(bundled)) return bundled;
+    } catch {
+        // The runtime does not allow reading there.
+    }
+    return "dlock";
+}
+
+/** @param {string | undefined} url @returns {import("./spawn.js").Command} */
+export function serveCommand(url, program = findDlock()) {
+    const args = ["serve", `--owner=${process.pid}`];
+    // With `node -e`, this is an argument of the program, and may be the URL.
+    const script = process.argv[1] ?? "";
+    if (script.startsWith("/") && basename(script)) args.push(`--label=${basename(script)}`);
+    return { program, args, env: url === undefined ? {} : { DLOCK_STORE: url } };
+}
+
+/** @param {string} program @param {string} cause */
+export function cannotStart(program, cause) {
+    return new DlockError(`Cannot start ${program} (${cause}). ${INSTALL}`);
+}
+
+/** @param {string} program @param {number | string} status */
+export function earlyExit(program, status) {
+    if (status === USAGE_EXIT_CODE) return new DlockError(`${program} is too old. ${INSTALL}`);
+    return new DlockError(`${program} ended with status ${status} while it started. See its standard error.`);
+}
+
+/** @param {string} program */
+export function wrongProtocol(program) {
+    return new DlockError(`${program} does not speak version ${VERSION} of the protocol of dlock serve. ${INSTALL}`);
+}

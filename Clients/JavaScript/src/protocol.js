@@ -1,0 +1,99 @@
+// @ts-check
+// The messages of `dlock serve`. dlock judges the values; this file refuses what dlock could not read, and so not answer.
+
+import { Buffer } from "node:buffer";
+import { InvalidRequestError } from "./errors.js";
+
+/**
+ * @typedef {{deadline?: number, reason: string}} Deadline
+ * @typedef {{tokens: string[], guard_tokens: string[], resources?: string[]}} Grant
+ * @typedef {({event: "held", id: number} & Grant & Deadline)
+ *   | ({event: "renewed", id: number} & Deadline)
+ *   | {event: "lost", id: number, reason: string, message: string}
+ *   | {event: "ended", id: number, error?: string, reason?: string, message?: string}} RequestEvent
+ * @typedef {{event: "hello", protocol: number} | {event: "error", error: string, message: string}} Greeting
+ */
+
+export const VERSION = 1;
+
+/** The limit of a line, less room for `op`, `id` and `clock`. */
+const MAX_FIELDS_BYTES = 2 ** 20 - 100;
+
+/** @param {string} message */
+export function invalid(message) {
+    return new InvalidRequestError("invalid", message);
+}
+
+/** @param {unknown} value @param {string} name */
+export function text(value, name) {
+    if (typeof value !== "string") throw invalid(`${name} must be a string.`);
+    if (/\p{Surrogate}/u.test(value)) throw invalid(`${name} must not have a lone surrogate.`);
+    return value;
+}
+
+/** @param {unknown} value @param {string} name */
+function texts(value, name) {
+    if (!Array.isArray(value)) throw invalid(`${name} must be an array of strings.`);
+    return Array.from(value, (item) => text(item, `Each item of ${name}`));
+}
+
+/** @param {unknown} value @param {string} name */
+function seconds(value, name) {
+    if (typeof value === "number" && Number.isFinite(value) && value >= 0) return value / 1000;
+    throw invalid(`${name} must be a finite number of milliseconds, 0 or more.`);
+}
+
+/** @param {unknown} value @param {string} name */
+function integer(value, name) {
+    if (!Number.isSafeInteger(value)) throw invalid(`${name} must be an integer.`);
+    return value;
+}
+
+/** @param {unknown} value @param {string} name */
+function flag(value, name) {
+    if (typeof value !== "boolean") throw invalid(`${name} must be true or false.`);
+    return value;
+}
+
+/** @param {unknown} value */
+function lockName(value) {
+    if (value instanceof Uint8Array) return { hex: Buffer.from(value).toString("hex") };
+    return text(value, "A lock's name");
+}
+
+const OPTIONS = {
+    timeoutMs: { field: "timeout_seconds", encode: seconds },
+    ttlMs: { field: "ttl_seconds", encode: seconds },
+    holdAtMostMs: { field: "hold_at_most_seconds", encode: seconds },
+    shared: { field: "shared", encode: flag },
+    permits: { field: "permits", encode: integer },
+    oneOf: { field: "one_of", encode: texts },
+    count: { field: "count", encode: integer },
+    pick: { field: "pick", encode: text },
+    label: { field: "label", encode: text },
+};
+
+export const OPTION_NAMES = [...Object.keys(OPTIONS), "signal"];
+
+/** @param {unknown} options @param {string[]} known */
+export function checkOptions(options, known) {
+    const isPlain = Object.prototype.toString.call(options) === "[object Object]";
+    if (!options || !isPlain) throw invalid("The options must be a plain object.");
+    for (const name of Object.keys(options)) {
+        if (!known.includes(name)) throw invalid(`Unknown option ${name}. The options are: ${known.join(", ")}.`);
+    }
+}
+
+/** @param {unknown} names @param {Record<string, unknown>} options */
+export function acquireFields(names, options) {
+    const list = Array.isArray(names) ? names : [names];
+    /** @type {Record<string, unknown>} */
+    const fields = { names: Array.from(list, lockName) };
+    for (const [name, { field, encode }] of Object.entries(OPTIONS)) {
+        if (options[name] !== undefined) fields[field] = encode(options[name], name);
+    }
+    if (Buffer.byteLength(JSON.stringify(fields)) > MAX_FIELDS_BYTES) {
+        throw invalid("The request is larger than 1 MiB. Use fewer or shorter names.");
+    }
+    return fields;
+}
