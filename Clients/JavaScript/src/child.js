@@ -1,5 +1,3 @@
-// @ts-check
-
 import { MessageChannel, receiveMessageOnPort, Worker } from "node:worker_threads";
 
 /**

@@ -1,5 +1,3 @@
-// @ts-check
-
 /** Smaller differences between the two clocks come from rounding. */
 const SMALLEST_GAP_MS = 10;
 

@@ -1,4 +1,3 @@
-// @ts-check
 // How to start dlock, and what to say if that fails.
 
 import { existsSync } from "node:fs";

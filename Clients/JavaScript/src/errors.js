@@ -1,5 +1,3 @@
-// @ts-check
-
 export class LockError extends Error {
     /** @param {string} kind @param {string} message */
     constructor(kind, message) {

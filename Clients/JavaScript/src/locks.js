@@ -1,5 +1,3 @@
-// @ts-check
-
 import { serveCommand } from "./command.js";
 import { LockBusyError, LockLostError, LocksClosedError } from "./errors.js";
 import { patience } from "./patience.js";

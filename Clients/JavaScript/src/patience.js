@@ -1,5 +1,3 @@
-// @ts-check
-
 import { clearInterval, setInterval } from "node:timers";
 
 const STEP_MS = 1000;

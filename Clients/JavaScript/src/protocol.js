@@ -1,4 +1,3 @@
-// @ts-check
 // The messages of `dlock serve`. dlock judges the values; this file refuses what dlock could not read, and so not answer.
 
 import { Buffer } from "node:buffer";

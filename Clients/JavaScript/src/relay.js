@@ -1,4 +1,3 @@
-// @ts-check
 // The worker thread of a Child. It relays the pipes of dlock, also while the owner's event loop is blocked.
 
 import { setTimeout as pause } from "node:timers/promises";

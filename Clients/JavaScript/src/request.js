@@ -1,5 +1,3 @@
-// @ts-check
-
 import { clearTimeout, setTimeout } from "node:timers";
 import { DlockError, errorOf, LockLostError, LockReleasedError } from "./errors.js";
 

@@ -1,5 +1,3 @@
-// @ts-check
-
 import { clearInterval, setInterval } from "node:timers";
 import { Child } from "./child.js";
 import { Clock } from "./clock.js";

@@ -1,4 +1,3 @@
-// @ts-check
 // Starts a process in a new session. The runtime never kills it, and its input stays open after its death.
 
 import { spawn as spawnChild } from "node:child_process";

@@ -1,0 +1,142 @@
+// @ts-nocheck: tests pass wrong types on purpose.
+
+import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { inspect } from "node:util";
+import * as api from "../mod.js";
+import { isGone, storeTest, until } from "./support.js";
+
+test("the declarations name what the module exports", () => {
+    const source = readFileSync(new URL("../mod.d.ts", import.meta.url), "utf8");
+    const declared = Array.from(source.matchAll(/^export class (\w+)/gm), (match) => match[1]);
+    assert.deepEqual(declared.sort(), Object.keys(api).sort());
+});
+
+storeTest("a lock excludes others until its release", async (store) => {
+    const locks = store.client();
+    const { token, guardToken, signal, check, release } = await locks.acquire("a");
+    assert.equal(typeof token, "bigint");
+    assert.equal(guardToken, token);
+    check();
+    assert.equal(await locks.tryAcquire("a"), null);
+    await assert.rejects(locks.acquire("a", { timeoutMs: 0 }), { name: "LockBusyError", kind: "busy" });
+    await assert.rejects(locks.acquire("a", { timeoutMs: 50 }), { name: "LockTimeoutError", kind: "timed_out" });
+    const next = locks.withLock("a", { timeoutMs: 2 ** 33, holdAtMostMs: 2 ** 33 }, (lease) => lease.token);
+    await Promise.all([release(), release()]);
+    assert.throws(check, api.LockReleasedError);
+    assert.equal(signal.aborted, false);
+    assert.ok(await next > token);
+});
+
+storeTest("a failing body and disposal release the lock", async (store) => {
+    const locks = store.client();
+    await assert.rejects(locks.withLock("a", () => Promise.reject(new RangeError())), RangeError);
+    const lease = await locks.acquire("a");
+    await lease[Symbol.asyncDispose]();
+    await locks.withLock("a", () => {});
+});
+
+storeTest("readers, permits, pools, several names and bytes", async (store) => {
+    const locks = store.client();
+    const leases = [];
+    for (const [name, options] of Object.entries({ readers: { shared: true }, permits: { permits: 2 } })) {
+        leases.push(await locks.acquire(name, options), await locks.acquire(name, options));
+    }
+    assert.equal(await locks.tryAcquire("readers"), null);
+    assert.equal(await locks.tryAcquire("permits", { permits: 2 }), null);
+    for (const lease of leases) await lease.release();
+    await locks.withLock("pool", { oneOf: ["x", "y", "z"], count: 2, pick: "first" }, (lease) => {
+        assert.deepEqual(lease.resources, ["x", "y"]);
+        assert.equal(lease.resource, "x");
+    });
+    await locks.withLock(["é🔒", Uint8Array.of(0xff)], async ({ tokens }) => {
+        assert.equal(tokens.length, 2);
+        assert.equal(await locks.tryAcquire(new TextEncoder().encode("é🔒")), null);
+    });
+});
+
+storeTest("a wrong request fails, and ends no hold", async (store) => {
+    const locks = store.client();
+    const names = [undefined, 1, "", [], [["a"]], "\ud800", "é".repeat(2 ** 19)];
+    const options = [
+        5,
+        null,
+        new AbortController().signal,
+        { timeout: 5 },
+        { timeoutMs: NaN },
+        { timeoutMs: -1 },
+        { timeoutMs: 1e300 },
+        { ttlMs: "5" },
+        { permits: 2n },
+        { shared: true, permits: 2 },
+        { oneOf: "x" },
+        { label: "\udc00" },
+        { signal: {} },
+    ];
+    await locks.withLock("held", async () => {
+        for (const name of names) await assert.rejects(locks.acquire(name), api.InvalidRequestError);
+        for (const option of options) await assert.rejects(locks.acquire("a", option), api.InvalidRequestError);
+        await assert.rejects(locks.tryAcquire("a", { timeoutMs: 5 }), api.InvalidRequestError);
+        await assert.rejects(locks.withLock("a", {}), api.InvalidRequestError);
+    });
+});
+
+storeTest("a wrong URL fails, and is not shown", async (store) => {
+    for (const url of ["", null, "a\0b"]) assert.throws(() => new api.Locks(url), api.InvalidRequestError);
+    const locks = store.client(undefined, "unknown://user:secret@localhost");
+    const error = await locks.acquire("a").catch((error) => error);
+    assert.ok(error instanceof api.InvalidRequestError);
+    assert.doesNotMatch(inspect([error, locks], { showHidden: true }), /secret/);
+});
+
+storeTest("a cancellation at any moment leaks no lock", async (store) => {
+    const locks = store.client();
+    await assert.rejects(locks.acquire("a", { signal: AbortSignal.abort() }), { name: "AbortError" });
+    // The first round cancels during the start.
+    for (const turns of [0, 0, 1, 4, 16, 64, 256]) {
+        const controller = new AbortController();
+        const { signal } = controller;
+        const attempt = locks.withLock("a", { signal }, () => {}).catch((error) => assert.equal(error, signal.reason));
+        for (let turn = 0; turn < turns; turn++) await nextTurn();
+        controller.abort();
+        await attempt;
+        assert.equal(getEventListeners(signal, "abort").length, 0);
+        await locks.withLock("a", () => {});
+    }
+});
+
+storeTest("a signal ends a wait, but not a hold", async (store) => {
+    const locks = store.client();
+    const controller = new AbortController();
+    const { signal } = controller;
+    await locks.withLock("a", { signal }, async () => {
+        const wait = locks.acquire("a", { signal, label: "second-in-line" });
+        await store.untilStatusShows("a", "second-in-line");
+        controller.abort(new RangeError());
+        await assert.rejects(wait, RangeError);
+        assert.equal(await locks.tryAcquire("a"), null);
+    });
+    await locks.withLock("a", () => {});
+});
+
+storeTest("close fails waits, and keeps a lock until its block ends", async (store) => {
+    const { locks, pid } = store.watchedClient();
+    await locks.withLock("a", async () => {
+        const wait = assert.rejects(locks.acquire("a"), api.LocksClosedError);
+        await locks.close();
+        await wait;
+        await assert.rejects(locks.acquire("b"), api.LocksClosedError);
+        assert.equal(await store.client().tryAcquire("a"), null);
+    });
+    await until(() => isGone(pid()));
+});
+
+storeTest("close works during the start", async (store) => {
+    const locks = store.client();
+    const wait = assert.rejects(locks.acquire("a"), api.LocksClosedError);
+    await locks[Symbol.asyncDispose]();
+    await wait;
+});

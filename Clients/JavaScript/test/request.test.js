@@ -1,0 +1,96 @@
+// @ts-nocheck: tests pass wrong types on purpose.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Clock } from "../src/clock.js";
+import { Request } from "../src/request.js";
+import { until } from "./support.js";
+
+const HELD = { event: "held", tokens: ["1"], guard_tokens: ["1"], reason: "expired" };
+
+/** A session whose dlock never answers, and whose time is set by the test. */
+class SilentLink {
+    time = 0;
+    releases = 0;
+    now = () => this.time;
+    hasPassed = (deadline) => this.time >= deadline();
+    forget() {}
+
+    release() {
+        this.releases += 1;
+        return true;
+    }
+
+    patience(limitMs, giveUp) {
+        this.timer = { limitMs, giveUp };
+        return () => this.timer = undefined;
+    }
+}
+
+test("a start, a try and a wait give up, and withdraw", async () => {
+    for (const [timeoutMs, limitMs] of [[undefined, 60_000], [0, 60_000], [2 ** 33, 2 ** 33 + 15_000]]) {
+        const link = new SilentLink();
+        const request = new Request(link);
+        if (timeoutMs !== undefined) request.wasSent(timeoutMs);
+        assert.equal(link.timer.limitMs, limitMs);
+        link.timer.giveUp();
+        await assert.rejects(request.granted, { name: "DlockError" });
+        assert.equal(link.releases, 1);
+    }
+});
+
+test("a release gives up", async () => {
+    const link = new SilentLink();
+    const request = new Request(link);
+    request.receive(HELD);
+    const release = request.release();
+    assert.equal(link.timer.limitMs, 15_000);
+    link.timer.giveUp();
+    await assert.rejects(release, { name: "DlockError" });
+});
+
+test("a renewal moves the deadline, which aborts the signal for good", async () => {
+    const link = new SilentLink();
+    const request = new Request(link);
+    request.receive({ ...HELD, deadline: 1 });
+    link.time = 1999;
+    request.receive({ event: "renewed", deadline: 2, reason: "held_too_long" });
+    request.check();
+    link.time = 2000;
+    await until(() => request.signal.aborted);
+    request.receive({ event: "renewed", deadline: 3, reason: "expired" });
+    assert.throws(() => request.check(), { reason: "held_too_long" });
+    assert.equal(link.releases, 0);
+    request.receive({ event: "ended" });
+});
+
+test("errors of the store have their class and kind", async () => {
+    const names = {
+        unreachable: "StoreError",
+        store_failed: "StoreError",
+        denied: "AccessDeniedError",
+        unsupported: "InvalidRequestError",
+        of_a_later_release: "LockError",
+    };
+    for (const [kind, name] of Object.entries(names)) {
+        const request = new Request(new SilentLink());
+        request.receive({ event: "ended", error: kind, message: "why" });
+        await assert.rejects(request.granted, { name, kind, message: "why" });
+    }
+});
+
+test("the clock counts a suspension, and never goes back", () => {
+    let wall = 0;
+    const clock = new Clock(() => 7, () => wall);
+    wall = 5000;
+    assert.equal(clock.now(), 5007);
+    wall = 0;
+    assert.equal(clock.now(), 5007);
+});
+
+test("a stall between two readings is no suspension", () => {
+    let time = 0;
+    const clock = new Clock(() => time, () => time += 10_000);
+    clock.now();
+    assert.equal(clock.missed, 0);
+});

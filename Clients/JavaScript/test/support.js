@@ -1,0 +1,130 @@
+// @ts-nocheck: tests pass wrong types on purpose.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+import { Locks } from "../mod.js";
+
+export const DLOCK = process.env.DLOCK ?? "dlock";
+const IS_DENO = "Deno" in globalThis;
+const WAIT_LIMIT_MS = 120_000;
+
+/** A store in a temporary folder, and its clients. */
+class Fixture {
+    folder = mkdtempSync(join(tmpdir(), "dlock-js-"));
+    url = join(this.folder, "store");
+    #clients = [];
+
+    client(dlock = DLOCK, url = this.url) {
+        const locks = new Locks(url, { dlock });
+        this.#clients.push(locks);
+        return locks;
+    }
+
+    /** Writes a shell script that stands in for dlock. */
+    script(text) {
+        const path = join(this.folder, "dlock");
+        writeFileSync(path, `#!/bin/sh\n${text}\n`, { mode: 0o700 });
+        return path;
+    }
+
+    /** A client whose real dlock has a known process id and arguments. */
+    watchedClient() {
+        const path = this.script(`echo $$ >"$0.pid"; echo "$@" >"$0.args"; exec "${DLOCK}" "$@"`);
+        return {
+            locks: this.client(path),
+            pid: () => Number(readFileSync(`${path}.pid`, "utf8")),
+            args: () => readFileSync(`${path}.args`, "utf8"),
+        };
+    }
+
+    /** Runs a program that has `locks`. Deno gets only the documented permissions. */
+    program(source, dlock = DLOCK) {
+        const path = join(this.folder, "program.mjs");
+        const module = new URL("../mod.js", import.meta.url);
+        const lines = [
+            `import { Locks } from "${module}";`,
+            `const locks = new Locks("${this.url}", { dlock: "${dlock}" });`,
+            source,
+        ];
+        writeFileSync(path, lines.join("\n"));
+        const flags = IS_DENO ? ["run", "--no-config", `--allow-run=${dlock}`, "--allow-read=."] : [];
+        return run(process.execPath, [...flags, path]);
+    }
+
+    async untilStatusShows(name, label) {
+        await until(async () => {
+            const status = await run(DLOCK, ["status", "--json", "--store", this.url, name]);
+            return status.includes(label);
+        });
+    }
+
+    async remove() {
+        for (const locks of this.#clients) await locks.close();
+        rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
+    }
+}
+
+async function run(program, args) {
+    const child = spawn(program, args, {
+        cwd: new URL("..", import.meta.url),
+        // Deno refuses a narrow --allow-run beside variables such as LD_LIBRARY_PATH.
+        env: { PATH: process.env.PATH, HOME: process.env.HOME, NO_COLOR: "1", DENO_NO_UPDATE_CHECK: "1" },
+        stdio: ["ignore", "pipe", "inherit"],
+        timeout: WAIT_LIMIT_MS,
+    });
+    let output = "";
+    child.stdout.on("data", (chunk) => output += chunk);
+    const [code, signal] = await once(child, "close");
+    if (code !== 0) throw new Error(`${program} ended with ${code ?? signal}: ${output}`);
+    return output;
+}
+
+export function storeTest(name, body) {
+    test(name, async () => {
+        const store = new Fixture();
+        let timer;
+        const limit = new Promise((_, reject) => {
+            timer = setTimeout(() => reject(new Error("The test hangs.")), WAIT_LIMIT_MS);
+        });
+        try {
+            await Promise.race([body(store), limit]);
+        } finally {
+            clearTimeout(timer);
+            await store.remove();
+        }
+    });
+}
+
+export async function until(condition) {
+    const end = performance.now() + WAIT_LIMIT_MS;
+    while (!await condition()) {
+        if (performance.now() > end) throw new Error(`Never true: ${condition}`);
+        await pause(20);
+    }
+}
+
+/** Blocks the event loop. */
+export function blockUntil(condition) {
+    const end = performance.now() + WAIT_LIMIT_MS;
+    const cell = new Int32Array(new SharedArrayBuffer(4));
+    while (!condition()) {
+        if (performance.now() > end) throw new Error(`Never true: ${condition}`);
+        Atomics.wait(cell, 0, 0, 10);
+    }
+}
+
+/** False for a process that has not been reaped. */
+export function isGone(pid) {
+    try {
+        process.kill(pid, 0);
+        return false;
+    } catch {
+        return true;
+    }
+}
