@@ -65,7 +65,7 @@ export class Locks implements AsyncDisposable {
 /** The base of all errors of this package. */
 export class LockError extends Error {
     constructor(kind: string, message: string);
-    /** A stable word, such as `busy` or `unreachable`. Later releases may add some. */
+    /** A stable word, such as `busy` or `unreachable`. More may follow. */
     readonly kind: string;
 }
 /** Others have the lock, and `timeoutMs` is 0. */
@@ -75,7 +75,7 @@ export class LockTimeoutError extends LockError {}
 /** The lock is lost. Stop the work. */
 export class LockLostError extends LockError {
     constructor(reason: string, message: string);
-    /** `expired`, `held_too_long`, `revoked`, `removed`, `session_ended` or `dlock_ended`. Later releases may add some. */
+    /** `expired`, `held_too_long`, `revoked`, `removed`, `session_ended` or `dlock_ended`. More may follow. */
     readonly reason: string;
 }
 /** `check()` was called after `release()`. */

@@ -5,7 +5,7 @@
 //   deno run --allow-run=dlock --allow-read Examples/deno/classic.js redis://localhost
 //   deno run --allow-run=dlock --allow-read Examples/deno/classic.js zookeeper://localhost/locks
 //
-// Here, deno.json maps the import to this repository. Where the package is installed, this file runs alone, also in Node.
+// deno.json maps the import to this repository. Where the package is installed, this file runs alone, also in Node.
 
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,26 +17,26 @@ const locks = new Locks(process.argv[2]);
 
 /** Waits in the queue: no loop of retries is needed. @param {string} name */
 async function acquireLock(name) {
-  const lease = await locks.acquire(name);
-  console.log(`Acquired ${name} with token ${lease.token}`);
-  return lease;
+    const lease = await locks.acquire(name);
+    console.log(`Acquired ${name} with token ${lease.token}`);
+    return lease;
 }
 
 /** Throws if the lock was lost meanwhile. @param {Lease} lease */
 async function releaseLock(lease) {
-  await lease.release();
-  console.log("Released the lock");
+    await lease.release();
+    console.log("Released the lock");
 }
 
 /** The signal stops the work if the lock is lost. @param {Lease} lease */
 async function doSomething({ signal }) {
-  console.log("Doing something");
-  await sleep(1000, undefined, { signal });
+    console.log("Doing something");
+    await sleep(1000, undefined, { signal });
 }
 
 const lease = await acquireLock("my-lock");
 try {
-  await doSomething(lease);
+    await doSomething(lease);
 } finally {
-  await releaseLock(lease);
+    await releaseLock(lease);
 }

@@ -8,7 +8,9 @@ import { MessageChannel, receiveMessageOnPort, Worker } from "node:worker_thread
  *   | {type: "failure", message: string}} Report
  */
 
-const CATCH_UP_LIMIT_MS = 2000;
+/** In steps, so that a stop of the whole process costs the thread only one. */
+const CATCH_UP_STEPS = 20;
+const CATCH_UP_STEP_MS = 100;
 
 /**
  * A process whose output can be read synchronously. It does not keep the program alive.
@@ -62,10 +64,10 @@ export class Child {
     catchUp() {
         this.#round += 1;
         this.#order({ type: "catchUp", round: this.#round });
-        while (true) {
+        for (let step = 0; step < CATCH_UP_STEPS; step++) {
             const answered = Atomics.load(this.#caughtUp, 0);
             if (answered === this.#round) break;
-            if (Atomics.wait(this.#caughtUp, 0, answered, CATCH_UP_LIMIT_MS) === "timed-out") break;
+            Atomics.wait(this.#caughtUp, 0, answered, CATCH_UP_STEP_MS);
         }
         this.drain();
     }

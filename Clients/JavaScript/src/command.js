@@ -10,12 +10,18 @@ import { VERSION } from "./protocol.js";
 const INSTALL = "Install dlock 0.5.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
 const USAGE_EXIT_CODE = 64;
 
+/** Deno would ask the user about a file that is usually not there. @param {string} path */
+function mayRead(path) {
+    if (!("Deno" in globalThis)) return true;
+    return Deno.permissions.querySync({ name: "read", path }).state === "granted";
+}
+
 function findDlock() {
     try {
         const bundled = fileURLToPath(new URL("../bin/dlock", import.meta.url));
-        if (existsSync(bundled)) return bundled;
+        if (mayRead(bundled) && existsSync(bundled)) return bundled;
     } catch {
-        // The runtime does not allow reading there.
+        // The package is not on disk, or Node's permissions hide it.
     }
     return "dlock";
 }

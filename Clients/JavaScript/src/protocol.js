@@ -1,4 +1,4 @@
-// The messages of `dlock serve`. dlock judges the values; this file refuses what dlock could not read, and so not answer.
+// The messages of `dlock serve`. dlock judges the values; this file refuses what it could not read or answer.
 
 import { Buffer } from "node:buffer";
 import { InvalidRequestError } from "./errors.js";
