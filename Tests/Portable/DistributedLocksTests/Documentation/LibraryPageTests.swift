@@ -1,9 +1,9 @@
 import DistributedLocks
 import Testing
 
-/// The Swift code of README.md and docs/start/library.md is here once more, line by line, so that it is compiled and
-/// run; a test compares them.
-@Suite struct ReadmeTests {
+/// The Swift code of docs/start/library.md is here once more, line by line, so that it is compiled and run; a test
+/// compares them.
+@Suite struct LibraryPageTests {
     private func report() async throws -> String { "written" }
 
     /// The program of docs/start/library.md, which holds its lock for a while: only compiled.
@@ -17,14 +17,9 @@ import Testing
     }
 
     @Test func `The first example works`() async throws {
-        // One machine. For many: RedisStore("redis://db1") or PostgresStore("postgres://app@db1:5432/shop").
         let locks = LockService(try FileStore(directory: FileStore.defaultDirectory()))
         // Other tests use these names in the same folder, in other processes.
         let turn = try await locks.lock("tests/first-example").acquire()
-
-        try await locks.lock("orders/42").withLock { lease in  // waits its turn
-            print("has the lock, with token \(lease.fencingToken)")
-        }  // released: on return, on throw, on cancellation
 
         // the short form; the body may also take the lease
         try await locks.withLock("orders/42") { _ = try await report() }
@@ -58,8 +53,7 @@ import Testing
         #expect(try await locks.status(of: "migration").isIdle)
     }
 
-    @Test(arguments: [("README.md", 6), ("docs/start/library.md", 21)])
-    func `The code of a page is that of these tests`(_ page: String, _ lines: Int) throws {
-        #expect(try DocumentedCode.compare(page, with: #filePath) >= lines)
+    @Test func `The code of the page is that of these tests`() throws {
+        #expect(try DocumentedCode.compare("docs/start/library.md", with: #filePath) >= 21)
     }
 }
