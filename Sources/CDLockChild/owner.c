@@ -24,7 +24,6 @@ struct dlock_owner dlock_owner_watch(pid_t number) {
     if (!isatty(STDIN_FILENO)) {
         setsid();
     }
-    dlock_descriptors_close_inherited();
     return (struct dlock_owner){number, dlock_process_open(number), number == getppid()};
 }
 

@@ -16,7 +16,7 @@ struct dlock_owner {
     bool is_parent;
 };
 
-/// Begins to watch the owner. Leaves its session, unless the input is a terminal, and closes what else was inherited.
+/// Begins to watch the owner. Leaves its session, unless the input is a terminal.
 struct dlock_owner dlock_owner_watch(pid_t number);
 
 /// Copies the name of the owner's script or program; an empty one if it is unknown.

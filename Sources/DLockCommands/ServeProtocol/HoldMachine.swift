@@ -1,6 +1,6 @@
 import DistributedLocks
 
-/// Decides what the owner hears about one hold, on the schedule of ``LossPlan``: a value without I/O.
+/// Decides what the owner hears about one hold, with the margins of ``LossPlan``: a value without I/O.
 ///
 /// ```
 /// granted ──▶ held ──▶ lost ──▶ released
@@ -27,17 +27,19 @@ struct HoldMachine {
     }
 
     private var phase = Phase.granted
-    private var plan: LossPlan
+    /// Its one wake is that before `limit`.
+    private let plan: LossPlan
     private let limit: LeaseClock.Instant?
-    /// When the owner has to stop, before `limit`.
-    private let limitWarning: LeaseClock.Instant?
+    private var leaseEnd: LeaseClock.Instant?
+    /// When the owner has to stop. Only a renewal moves it, so that its margin does not shrink during an outage.
+    private var workEnd: LeaseClock.Instant?
     /// When to call ``update(state:validUntil:owner:at:)`` again. A loss of a lease needs a call too.
     private(set) var nextUpdate: LeaseClock.Instant?
 
     init(holdAtMost: Duration?, at now: LeaseClock.Instant) {
         limit = holdAtMost.map(now.advanced(by:))
         plan = LossPlan(start: now, holdLimit: limit)
-        limitWarning = plan.nextWake
+        workEnd = plan.nextWake
     }
 
     mutating func update(
@@ -52,12 +54,15 @@ struct HoldMachine {
         case .granted, .held: break
         }
         if case .lost(let reason) = state { return lose(reason) }
-        plan.leaseChanged(to: state, at: now)
-        guard let end = plan.deadlines(validUntil: validUntil, at: now)?.terminate else { return promise(nil) }
-        let reason: LossReason = end == limitWarning ? .heldTooLong : .expired
-        guard now < end else { return lose(reason) }
-        nextUpdate = min(end, LossPlan.nextUpdate(validUntil: validUntil, at: now) ?? end)
-        return promise(ServeEvent.Deadline(seconds: owner.seconds(at: end), reason: reason))
+        if validUntil != leaseEnd {
+            leaseEnd = validUntil
+            workEnd = plan.deadlines(validUntil: validUntil, at: now)?.terminate
+        }
+        guard let workEnd else { return promise(nil) }
+        let reason: LossReason = workEnd == plan.nextWake ? .heldTooLong : .expired
+        guard now < workEnd else { return lose(reason) }
+        nextUpdate = reason == .expired ? LossPlan.nextUpdate(validUntil: workEnd, at: now) : workEnd
+        return promise(ServeEvent.Deadline(seconds: owner.seconds(at: workEnd), reason: reason))
     }
 
     private mutating func promise(_ deadline: ServeEvent.Deadline?) -> Effect? {

@@ -5,16 +5,15 @@ import DistributedLocks
 /// The owner reads its clock before dlock reads the line. So each report gives a lower bound of the offset between the
 /// clocks, and the highest bound is the best.
 struct OwnerClock {
-    /// After this time any report replaces the best one: the owner's clock may drift, or miss a suspension.
-    static let lifetime = Duration.seconds(60)
+    /// How much slower the owner's clock may run. An old bound loses this part of its age.
+    private static let drift = 0.001
 
-    private var offset = 0.0
-    private var measuredAt: LeaseClock.Instant?
+    private var offset = -Double.infinity
+    private var measuredAt = LeaseClock.Instant(offset: .zero)
 
     mutating func report(_ seconds: Double, at now: LeaseClock.Instant) {
-        let bound = seconds - now.offset.seconds
-        if let measuredAt, bound < offset, measuredAt.duration(to: now) < Self.lifetime { return }
-        offset = bound
+        let age = measuredAt.duration(to: now).seconds
+        offset = max(seconds - now.offset.seconds, offset - age * Self.drift)
         measuredAt = now
     }
 

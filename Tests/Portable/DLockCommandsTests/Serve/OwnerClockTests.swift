@@ -11,14 +11,13 @@ struct OwnerClockTests {
         clock.report(100, at: at(4))
         #expect(clock.seconds(at: at(30)) == 126)
         clock.report(105, at: at(5))
-        clock.report(106, at: at(20))
         #expect(clock.seconds(at: at(30)) == 130)
     }
 
-    @Test func `A clock that has missed a suspension is followed`() {
+    @Test func `A delayed report costs no more than the drift since the last one`() {
         var clock = OwnerClock()
         clock.report(100, at: at(0))
-        clock.report(101, at: at(3_600))
-        #expect(clock.seconds(at: at(3_630)) == 131)
+        clock.report(1_050, at: at(1_000))
+        #expect(clock.seconds(at: at(1_030)) == 1_129)
     }
 }

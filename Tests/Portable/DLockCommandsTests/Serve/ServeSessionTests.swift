@@ -52,14 +52,15 @@ struct ServeSessionTests {
         await scene.session.close()
     }
 
-    @Test func `A loss comes seconds before the lease ends, and a late renewal keeps the lock`() async throws {
+    @Test func `A loss comes 5 s before the lease ends, and a late renewal keeps the lock`() async throws {
         let scene = ServeScene()
         scene.acquire(1)
         #expect(await scene.reaches("held", for: 1))
         try scene.store.keepInjecting(.stalledRequest, into: [.renew])
         await scene.clock.advance(by: .seconds(24))
         #expect(scene.story(of: 1) == ["held"])
-        await scene.clock.advance(by: .seconds(4))
+        #expect(scene.events.count == 1)
+        await scene.clock.advance(by: .seconds(1))
         #expect(scene.story(of: 1) == ["held", "lost expired"])
         scene.store.heal()
         scene.store.resume()
