@@ -1,4 +1,4 @@
-/// Up to three records in one note. The format is in docs/internals/notes.md.
+/// Up to three records in one note. The format is in docs/internals/formats.md.
 struct HistoryPage: Hashable, Sendable {
     static let capacity = 3
 

@@ -10,7 +10,7 @@
 /// | `ended` and `exit` | has ended, with this code; 0 for success |
 /// | none of these | has begun: earlier versions of this package recorded no more |
 ///
-/// The note is text in lines. docs/internals/notes.md describes its format, for programs in other languages.
+/// The note is text in lines. docs/internals/formats.md describes its format, for programs in other languages.
 /// Readers ignore lines with other words. A format that older versions must not read gets another number.
 struct OnceNote: Hashable, Sendable {
     /// An earlier slot that had its run.

@@ -1,5 +1,5 @@
 /// The locks that a resource pool consists of. Their names and labels are a stored format; see
-/// docs/internals/pool-protocol.md.
+/// docs/internals/formats.md.
 ///
 /// | lock | mode | purpose |
 /// |---|---|---|

@@ -14,7 +14,7 @@ import UnixSignals
         let locks = try LockService(url: "redis://db1")
         try await takeLock(locks)
 
-        let report = try JobService(locks.lock("report"), each: .day, zone: "UTC") { _ in
+        let report = try PeriodicJobService(locks.lock("report"), each: .day, zone: "UTC") { _ in
             print("runs once a day, on one server")
         }
         let logger = Logger(label: "server")

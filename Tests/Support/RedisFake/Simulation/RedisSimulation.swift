@@ -48,7 +48,7 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     /// A clock that is set back makes all leases so much longer.
     override var aftermath: Duration { .microseconds(-redis.instances[0].clockError) + migrationDelay }
 
-    /// As docs/stores/redis-restarts.md asks: after a loss of data, an operator waits for the grace before finishing
+    /// As docs/stores/redis-failures.md asks: after a loss of data, an operator waits for the grace before finishing
     /// the move of a slot. Its mark may be on the other node.
     var migrationDelay: Duration {
         guard redis.cluster.migration != nil, let grace = conditions.restartGrace,
@@ -98,7 +98,7 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
 
     override var cutsMessages: Bool { true }
 
-    /// The window that docs/stores/redis-restarts.md states: a replica takes over with the marks of a snapshot.
+    /// The window that docs/stores/redis-failures.md states: a replica takes over with the marks of a snapshot.
     private func excuseOldMarks(on replica: FakeInstance) {
         guard let crash = recentRollback else { return }
         let crashTime = (replica.wallMicroseconds - (now - crash) / 1_000) / 1_000

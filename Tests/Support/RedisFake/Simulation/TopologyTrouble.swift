@@ -77,7 +77,7 @@ struct TopologyChaos {
     }
 
     private func reshard() {
-        // As docs/stores/redis-restarts.md asks. The slot would take its old mark along.
+        // As docs/stores/redis-failures.md asks. The slot would take its old mark along.
         guard simulation.recentRollback == nil else { return }
         guard redis.cluster.migration == nil, redis.leaders.count == redis.heads.count,
             let name = simulation.choice(simulation.conditions.names + ["once"])
