@@ -162,7 +162,10 @@ let modules: [Target] = [
         name: "Examples",
         dependencies: ["DistributedLocks"],
         path: "Examples",
-        exclude: ["OrderServer", "README.md", "ci", "crontab", "kubernetes", "pipeline.sh", "prometheus", "systemd"],
+        exclude: [
+            "OrderServer", "README.md", "ci", "crontab", "deno", "kubernetes", "pipeline.sh", "prometheus", "python",
+            "systemd",
+        ],
         swiftSettings: swiftSettings
     ),
 ]
@@ -277,8 +280,8 @@ let integrationTests: [Target] = [
         "Support/ServerSupport",
         ["DLockCommands", "KubernetesLocks", "PostgresLocks", "StoreProbe", "ZooKeeperFake", "dlock"],
         exclude: [
-            "Chaos/dlock.py", "Preloading/clock.c", "Preloading/no-linux-extras.c", "Preloading/stop-at-launch.c",
-            "Redis/Peers", "ZooKeeper/Peers",
+            "Chaos/dlock.py", "Clients/Peers", "Preloading/clock.c", "Preloading/no-linux-extras.c",
+            "Preloading/no-pidfd.c", "Preloading/stop-at-launch.c", "Redis/Peers", "ZooKeeper/Peers",
         ]
     ),
     tests("Support/KubernetesFake", ["KubernetesLocks", "TestSupport", .nioEmbedded]),

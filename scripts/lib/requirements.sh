@@ -103,6 +103,13 @@ require_test_packages() {
     require_python_packages .venv redis==8.1.0 hiredis==3.5.0 python-redis-lock==4.0.1 deno==2.9.8 kazoo==2.11.0
 }
 
+# What runs the clients for JavaScript and Python. Deno is among the packages.
+require_client_tests() {
+    require_command node nodejs
+    require_command setpriv util-linux
+    require_test_packages
+}
+
 # What the tests of the Redis store run against and beside: four servers, and other people's clients.
 require_redis_tests() {
     require_command redis-server redis-server

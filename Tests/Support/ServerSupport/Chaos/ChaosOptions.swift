@@ -10,6 +10,8 @@ package struct ChaosOptions: Sendable {
     package var seed: UInt64
     /// How many processes of this library take part: 6, or 12 with `--soak` or `DLOCK_CHAOS_SECONDS`.
     package var processes: Int
+    /// Whether the clients for JavaScript and Python contend for the last of ``names``. `DLOCK_CHAOS_CLIENTS`.
+    package var hasClients: Bool
     /// How many users each of them has.
     package var users = 2
     /// The names of the exclusive locks.
@@ -29,6 +31,7 @@ package struct ChaosOptions: Sendable {
         let environment = ProcessInfo.processInfo.environment
         duration = .seconds(environment["DLOCK_CHAOS_SECONDS"].flatMap(Double.init) ?? sized(10, soak: 15))
         processes = environment["DLOCK_CHAOS_SECONDS"] == nil ? sized(6, soak: 12) : 12
+        hasClients = environment["DLOCK_CHAOS_CLIENTS"] != nil
         seed = environment["DLOCK_CHAOS_SEED"].flatMap(UInt64.init) ?? 1
     }
 }

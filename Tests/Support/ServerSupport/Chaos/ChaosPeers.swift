@@ -20,8 +20,9 @@ package struct ChaosPeers: Sendable {
     ///   - name: The name of the lock for processes of this library.
     ///   - log: Where the processes write what they hold.
     ///   - processes: They wait to begin; see ``PeerProcess/begin(_:)``.
-    package init(_ name: String, _ log: ContestLog, _ processes: [PeerProcess]) {
-        (self.name, self.log, self.processes, learnOfLoss) = (name, log, processes, false)
+    ///   - learnOfLoss: Whether they stop to use a lock that they have lost.
+    package init(_ name: String, _ log: ContestLog, _ processes: [PeerProcess], learnOfLoss: Bool = false) {
+        (self.name, self.log, self.processes, self.learnOfLoss) = (name, log, processes, learnOfLoss)
     }
 
     /// Two processes that run commands with `dlock run`, and one that runs scripts with `dlock hold`; see `dlock.py`.

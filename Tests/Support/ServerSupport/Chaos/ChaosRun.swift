@@ -52,6 +52,11 @@ package final class ChaosRun: Sendable {
         peers: [ChaosPeers] = [],
         remains: () async throws -> [String]
     ) async throws -> ChaosReport {
+        var clients: [ChaosClients] = []
+        if options.hasClients, let name = options.names.last {
+            clients = [try ChaosClients(at: places[0].url, name, for: options.duration)]
+        }
+        let peers = peers + clients.map(\.peers)
         let run = try await ChaosRun(places, options, faults, peers)
         // The faults refer to the run, which would keep its processes and their folders for ever.
         defer { run.state.withLock { $0.records = [] } }
@@ -60,6 +65,7 @@ package final class ChaosRun: Sendable {
         try await run.disturb()
         let ended = PeerProcess.now
         let failures = await run.calm()
+        for summary in clients { print("\n\(summary)") }
         var left: [String] = []
         // The report names what is left. A longer wait would let a leaked claim expire unnoticed.
         _ = try? await poll(for: options.ttl + .seconds(30)) {
