@@ -75,6 +75,7 @@ PARTS = [
     Part("postgres", integration("PostgresServerTests"), width=4),
     Part("kubernetes", integration("KubernetesServerTests"), width=1),
     Part("chaos", integration("AllStoresTests/Chaos"), width=1),
+    Part("clients", integration("AllStoresTests/Clients"), width=6),
     Part("zookeeper-load", integration("ZooKeeperServerTests/Load"), width=2),
     Part("conformance", integration("AllStoresTests"), width=6, is_quick=True),
     Part("zookeeper-fake", integration("ZooKeeperServerTests/FakeServer")),

@@ -96,6 +96,11 @@ package final class PeerProcess: Sendable {
         _ = Descriptors.send(Array("\(line)\n".utf8), to: input)
     }
 
+    /// Ends its standard input.
+    package func closeInput() {
+        shutdown(input, Int32(SHUT_WR))
+    }
+
     /// Waits until it ends by itself, and returns its status as `waitpid` does.
     package func status() async throws -> Int32 {
         try await waitUntil("the end of process \(pid)", details: { details }) { !child.isRunning }

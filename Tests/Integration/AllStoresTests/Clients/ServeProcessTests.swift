@@ -1,0 +1,166 @@
+import DistributedLocks
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// The pipes, the owner and the guard of `dlock serve`.
+@Suite(.timeLimit(.minutes(10))) struct ServeProcessTests {
+    // MARK: The pipes
+
+    @Test func `An owner that does not read keeps its lease, and misses no answer`() async throws {
+        try await ClientScene.with(.redis) { scene in
+            let serve = try ServeProcess(scene.url, script: #""$DLOCK" serve | cat"#)
+            try await serve.event("hello", of: nil)
+            let first = try await serve.hold(["first"], ["ttl_seconds": ClientScene.shortLease / .seconds(1)])
+            let reader = try await Descendant("cat", of: serve.process.pid)
+            try await reader.pause()
+            // Their errors are more than a pipe takes.
+            let badLines = Array(repeating: "?", count: 2_000)
+            serve.process.send(badLines.joined(separator: "\n"))
+            let second = try serve.request(["second"])
+            try await withCleanup(reader.resume) {
+                try await waitUntil("the second hold") {
+                    try await scene.service.status(of: "second").holders.count == 1
+                }
+                try await Task.sleep(for: ClientScene.shortLease)
+                try await scene.expectBusy("first")
+            }
+            try await serve.event("held", of: second)
+            try await serve.event("renewed", of: first)
+            try await serve.release(first, second)
+            #expect(try serve.events(of: nil).count { $0.event == "error" } == badLines.count)
+            try await serve.close()
+        }
+    }
+
+    @Test func `Bad and overlong lines get errors, and end no hold`() async throws {
+        try await ClientScene.with(.folder) { scene in
+            let serve = try ServeProcess(scene.url)
+            let id = try await serve.hold(["job"])
+            let release = #"{"op":"release","id":\#(id)}"#
+            let padding = String(repeating: " ", count: 1 << 20)
+            let badLines = [
+                "release", "\0", "[]", String(release.dropLast()), release + release,
+                #"{"op":"unlock","id":\#(id)}"#,
+                #"{"op":"release","id":\#(id),"force":true}"#,
+                #"{"op":"acquire","id":\#(id),"names":["other"],"clock":0}"#,
+                #"{"op":"acquire","id":\#(id)}"#,
+                String(repeating: "[", count: 100_000),
+                release + padding, padding + release,
+            ]
+            try await blocking { serve.process.send(badLines.joined(separator: "\n\n")) }
+            let wrong = try serve.request(["other"], ["colour": "red"])
+            #expect(try await serve.event("ended", of: wrong).error == "invalid")
+
+            #expect(try serve.events(of: nil).compactMap(\.error) == badLines.map { _ in "invalid" })
+            #expect(try serve.events(of: id).map(\.event) == ["held"])
+            try await scene.expectBusy("job")
+            try await serve.release(id)
+            try await serve.close()
+        }
+    }
+
+    @Test func `The end of the input releases holds and withdraws waiters`() async throws {
+        try await ClientScene.with(.redis) { scene in
+            let rival = try await scene.service.lock("busy").acquire(timeout: waitTimeout)
+            let serve = try ServeProcess(scene.url)
+            try await serve.hold(["job"])
+            try serve.request(["busy"])
+            try await scene.waitForWaiters(1, of: "busy")
+            try await serve.close()
+            try await scene.takeTurn("job")
+            try await scene.waitForWaiters(0, of: "busy")
+            #expect(await rival.release() == .released)
+        }
+    }
+
+    @Test func `A bad URL gets an error without its password, in place of hello`() async throws {
+        let serve = try ServeProcess("nosuchstore://alice:hunter2@127.0.0.1")
+        #expect(try await serve.process.status() != 0)
+        let events = try serve.events(of: nil)
+        #expect(events.map(\.event) == ["error"])
+        #expect(events.first?.error == "invalid")
+        #expect(!(serve.process.output + serve.process.errors).contains("hunter2"))
+    }
+
+    // MARK: The owner
+
+    @Test func `The status shows the owner and its program`() async throws {
+        let tool = CommandLineTool()
+        let serve = try ServeProcess(tool.store, script: ServeProcess.belowShell)
+        try await serve.hold(["plain"])
+        try await serve.hold(["labelled"], ["label": "nightly report"])
+        let holders = try await tool.status("plain").holders + tool.status("labelled").holders
+        #expect(holders.map(\.pid) == [serve.process.pid, serve.process.pid])
+        #expect(holders.map(\.label) == ["sh", "nightly report"])
+        let child = try await Descendant("dlock", of: serve.process.pid)
+        serve.process.closeInput()
+        try await child.waitForEnd()
+    }
+
+    /// With a killed `dlock serve`, it is the guard that watches the owner.
+    @Test(arguments: [nil, "no-pidfd.c", "no-linux-extras.c"], [false, true])
+    func `The owner's death frees its lock although the input stays open`(preloaded: String?, isKilled: Bool)
+        async throws
+    {
+        let library = try await blocking { try preloaded.map(PreloadedLibrary.init) }
+        defer { withExtendedLifetime(library) {} }
+        try await ClientScene.with(.folder) { scene in
+            let environment = library?.environment ?? [:]
+            let serve = try ServeProcess(scene.url, script: ServeProcess.belowShell, environment: environment)
+            try await serve.hold(["job"])
+            let child = try await Descendant("dlock", of: serve.process.pid)
+            let lockGuard = try await child.lockGuard()
+            if isKilled { try await child.kill() }
+            try await scene.expectBusy("job")
+
+            try await serve.process.kill()
+            try await scene.takeTurn("job")
+            for process in [child, lockGuard] { try await process.waitForEnd() }
+            serve.process.closeInput()
+        }
+    }
+
+    // MARK: The guard
+
+    @Test func `dlock serve and its guard ignore the signals of terminals and service managers`() async throws {
+        try await ClientScene.with(.folder) { scene in
+            let serve = try ServeProcess(scene.url)
+            try await serve.hold(["job"])
+            let lockGuard = try await Descendant("lock-guard", of: serve.process.pid)
+            for signal in [SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP] {
+                serve.process.signal(signal)
+                sendSignal(signal, to: lockGuard.pid)
+            }
+            try await serve.hold(["later"])
+            try await serve.process.kill()
+            for name in ["job", "later"] { try await scene.expectBusy(name) }
+            serve.process.closeInput()
+            for name in ["job", "later"] { try await scene.takeTurn(name) }
+        }
+    }
+
+    /// A waiter would notice by itself only after five minutes.
+    @Test func `Waiters go on when the folder is deleted under a guarded holder`() async throws {
+        try await ClientScene.with(.folder) { scene in
+            let serve = try ServeProcess(scene.url)
+            let id = try await serve.hold(["job"])
+            let waiter = try await scene.service.lock("job").queue()
+            // In one step, since the processes make new files at once.
+            try FileManager.default.moveItem(atPath: scene.url, toPath: scene.url + ".old")
+            try await PeerProcess(["rm", "-rf", scene.url + ".old"]).finished()
+            #expect(try await serve.event("lost", of: id).reason == "removed")
+            #expect(try await waiter.value.release() == .released)
+            #expect(try await serve.end(id).error == "lost")
+
+            // A lock in the new folder is guarded too.
+            try await serve.hold(["job"])
+            try await serve.process.kill()
+            try await scene.expectBusy("job")
+            serve.process.closeInput()
+            try await scene.takeTurn("job")
+        }
+    }
+}
