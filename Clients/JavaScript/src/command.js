@@ -32,7 +32,10 @@ export function serveCommand(url, program = findDlock()) {
     // With `node -e`, this is an argument of the program, and may be the URL.
     const script = process.argv[1] ?? "";
     if (script.startsWith("/") && basename(script)) args.push(`--label=${basename(script)}`);
-    return { program, args, env: url === undefined ? {} : { DLOCK_STORE: url } };
+    // After a chdir, a relative folder must still name the same store.
+    const isRelative = url !== undefined && !url.startsWith("/") && !url.includes("://");
+    const cwd = isRelative ? process.cwd() : undefined;
+    return { program, args, cwd, env: url === undefined ? {} : { DLOCK_STORE: url } };
 }
 
 /** @param {string} program @param {string} cause */

@@ -11,8 +11,7 @@ const TRY_OPTION_NAMES = OPTION_NAMES.filter((name) => name !== "timeoutMs");
 
 /** Documented in mod.d.ts. @implements {DeclaredLocks} */
 export class Locks {
-    #url;
-    #dlock;
+    #command;
     #isClosed = false;
     /** @type {Session | undefined} */
     #session;
@@ -20,8 +19,9 @@ export class Locks {
     /** @param {string} [url] @param {{dlock?: string}} options */
     constructor(url, options = {}) {
         checkOptions(options, ["dlock"]);
-        this.#url = setting(url, "The store's URL");
-        this.#dlock = setting(options.dlock, "The option dlock");
+        const store = setting(url, "The store's URL");
+        const dlock = setting(options.dlock, "The option dlock");
+        this.#command = serveCommand(store, dlock);
     }
 
     /**
@@ -99,7 +99,7 @@ export class Locks {
     #liveSession() {
         if (this.#isClosed) throw new LocksClosedError();
         if (!this.#session || this.#session.hasFailed) {
-            this.#session = new Session(serveCommand(this.#url, this.#dlock));
+            this.#session = new Session(this.#command);
         }
         return this.#session;
     }

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import process from "node:process";
 
 /**
- * @typedef {{program: string, args: string[], env: Record<string, string>}} Command
+ * @typedef {{program: string, args: string[], cwd?: string, env: Record<string, string>}} Command
  * @typedef {object} Spawned
  * @property {AsyncIterable<Uint8Array>} output
  * @property {(text: string) => void} write
@@ -17,8 +17,9 @@ import process from "node:process";
 function ignore() {}
 
 /** @param {Command} command @returns {Promise<Spawned>} */
-async function spawnInNode({ program, args, env }) {
+async function spawnInNode({ program, args, cwd, env }) {
     const child = spawnChild(program, args, {
+        cwd,
         env: { ...process.env, ...env },
         stdio: ["pipe", "pipe", "inherit"],
         detached: true,
@@ -40,9 +41,10 @@ async function spawnInNode({ program, args, env }) {
  * Unlike Deno's `node:child_process`, this needs no permission to read the environment.
  * @param {Command} command @returns {Spawned}
  */
-function spawnInDeno({ program, args, env }) {
+function spawnInDeno({ program, args, cwd, env }) {
     const child = new Deno.Command(program, {
         args,
+        cwd,
         env,
         stdin: "piped",
         stdout: "piped",

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { blockUntil, DLOCK, isGone, storeTest, until } from "./support.js";
 
@@ -50,6 +50,19 @@ storeTest("a waiting program stays, and an idle one exits", async (store) => {
     await store.untilStatusShows("a", "program.mjs");
     await lease.release();
     assert.equal(await output, "done\n");
+});
+
+storeTest("a relative folder stays the same after a chdir", async (store) => {
+    const original = process.cwd();
+    try {
+        process.chdir(store.folder);
+        const relative = store.client(DLOCK, "./store");
+        mkdirSync("other");
+        process.chdir("other");
+        await store.client().withLock("a", async () => assert.equal(await relative.tryAcquire("a"), null));
+    } finally {
+        process.chdir(original);
+    }
 });
 
 storeTest("a program that exits with a lease lets dlock release it", async (store) => {

@@ -23,6 +23,9 @@ class Program:
             path = _BUNDLED if os.path.exists(_BUNDLED) else "dlock"
         self._path = path
         self._url = url
+        # After a chdir, a relative folder must still name the same store.
+        is_relative = url is not None and not url.startswith("/") and "://" not in url
+        self._folder = os.getcwd() if is_relative else None
 
     def start(self, channel: Channel) -> subprocess.Popen[bytes]:
         environment = dict(os.environ)
@@ -36,6 +39,7 @@ class Program:
                     stdin=channel.child_input.fileno(),
                     stdout=channel.child_output.fileno(),
                     env=environment,
+                    cwd=self._folder,
                     start_new_session=True,
                 )
         except (OSError, ValueError) as error:

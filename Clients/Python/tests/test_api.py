@@ -52,6 +52,17 @@ class APITests(LocksTest):
             self.assertEqual(lease.token, lease.guard_token + 1000)
             self.assert_held("a")
 
+    def test_a_relative_folder_stays_the_same_after_a_chdir(self):
+        words = self.run_program(f"""
+            os.chdir({str(self.folder)!r})
+            relative = Locks("./store", dlock={DLOCK!r})
+            with locks.lock("a"):
+                os.mkdir("other")
+                os.chdir("other")
+                print(relative.try_acquire("a"))
+        """)
+        self.assertEqual(words, ["None"])
+
     def test_a_bad_request_fails_and_ends_no_hold(self):
         bad_names = [None, 1, [], [["a"]], {"a"}, "", "\ud800", "x" * 2**20]
         bad_options = [
