@@ -94,6 +94,10 @@ class Locks:
         if child is not None and child.close():
             await asyncio.to_thread(child.join)
 
+    def __getstate__(self) -> dict[str, object]:
+        """A copy, as multiprocessing makes one, starts its own child."""
+        return {**self.__dict__, "_child": None}
+
     def __del__(self) -> None:
         if self._child is not None:
             self._child.close_soon()

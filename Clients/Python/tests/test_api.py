@@ -102,6 +102,10 @@ class APITests(LocksTest):
         arguments = (self.folder / "dlock.arguments").read_text()
         self.assertNotIn("hunter2", f"{caught.exception} {locks!r} {arguments}")
 
+    def test_used_locks_can_cross_to_another_process(self):
+        with self.locks.lock("a"), pickle.loads(pickle.dumps(self.locks)) as copy:
+            self.assertIsNone(copy.try_acquire("a"))
+
     def test_an_error_can_cross_to_another_process(self):
         error = pickle.loads(pickle.dumps(LockLostError("text", "revoked")))
         self.assertEqual((str(error), error.kind, error.reason), ("text", "lost", "revoked"))
