@@ -1,8 +1,8 @@
 import { serveCommand } from "./command.js";
 import { LockBusyError, LockLostError, LocksClosedError } from "./errors.js";
-import { patience } from "./patience.js";
 import { acquireFields, checkOptions, invalid, OPTION_NAMES, text } from "./protocol.js";
 import { Session } from "./session.js";
+import { startTimeout } from "./timeout.js";
 
 /** @import { Lease, LockOptions, Locks as DeclaredLocks, Names } from "../mod.d.ts" */
 /** @template T @typedef {(lease: Lease) => T | PromiseLike<T>} Body */
@@ -36,7 +36,7 @@ export class Locks {
         }
         const lease = await this.acquire(names, options);
         // The body may wait for nothing but the lease's signal, as a leader does.
-        const allowExit = patience(Infinity, () => {});
+        const allowExit = startTimeout(Infinity, () => {});
         let result;
         try {
             result = await body(lease);

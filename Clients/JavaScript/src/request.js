@@ -10,7 +10,7 @@ import { DlockError, errorOf, LockLostError, LockReleasedError } from "./errors.
  * @property {(deadline: () => number) => boolean} hasPassed Delivers waiting events, then judges the deadline.
  * @property {() => boolean} release Sends `release`. False if no answer can come.
  * @property {() => void} forget
- * @property {typeof import("./patience.js").patience} patience
+ * @property {typeof import("./timeout.js").startTimeout} startTimeout
  */
 
 /** How long dlock may take for an answer that is due, and for one that needs a start or a new connection. */
@@ -53,7 +53,7 @@ export class Request {
     /** @param {Link} link */
     constructor(link) {
         this.#link = link;
-        this.#cancelTimer = link.patience(START_MS, () => this.withdraw(noAnswer()));
+        this.#cancelTimer = link.startTimeout(START_MS, () => this.withdraw(noAnswer()));
     }
 
     get signal() {
@@ -64,7 +64,7 @@ export class Request {
     wasSent(timeoutMs = Infinity) {
         const limitMs = timeoutMs === 0 ? START_MS : timeoutMs + ANSWER_MS;
         this.#cancelTimer();
-        this.#cancelTimer = this.#link.patience(limitMs, () => {
+        this.#cancelTimer = this.#link.startTimeout(limitMs, () => {
             this.withdraw(noAnswer());
             this.#end();
         });
@@ -154,7 +154,7 @@ export class Request {
     #beginEnding() {
         this.state = "ending";
         this.#cancelTimer();
-        this.#cancelTimer = this.#link.patience(ANSWER_MS, () => {
+        this.#cancelTimer = this.#link.startTimeout(ANSWER_MS, () => {
             this.#wasAnswered = false;
             this.#end();
         });

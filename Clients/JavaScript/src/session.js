@@ -3,9 +3,9 @@ import { Child } from "./child.js";
 import { Clock } from "./clock.js";
 import { cannotStart, earlyExit, wrongProtocol } from "./command.js";
 import { DlockError, errorOf, LocksClosedError } from "./errors.js";
-import { patience } from "./patience.js";
 import { VERSION } from "./protocol.js";
 import { ANSWER_MS, Request } from "./request.js";
+import { startTimeout } from "./timeout.js";
 
 /** @import { Greeting, RequestEvent } from "./protocol.js" */
 
@@ -67,7 +67,7 @@ export class Session {
             hasPassed: (deadline) => this.#hasPassed(deadline),
             release: () => this.#release(id),
             forget: () => this.#forget(id),
-            patience,
+            startTimeout,
         });
         this.#requests.set(id, request);
         const send = () => {
@@ -89,7 +89,7 @@ export class Session {
         await Promise.all(ending.map((request) => request.ended));
         if (this.#isInputOpen) return;
         await new Promise((resolve) => {
-            const cancel = patience(ANSWER_MS, () => resolve(undefined));
+            const cancel = startTimeout(ANSWER_MS, () => resolve(undefined));
             this.#disposed?.then(cancel).then(resolve);
         });
     }

@@ -21,7 +21,7 @@ class SilentLink {
         return true;
     }
 
-    patience(limitMs, giveUp) {
+    startTimeout(limitMs, giveUp) {
         this.timer = { limitMs, giveUp };
         return () => this.timer = undefined;
     }

@@ -10,7 +10,7 @@ from ._connection import RECHECK_SECONDS, Connection, clock
 from ._errors import InvalidRequestError, LockLostError, LockReleasedError, LocksClosedError
 from ._keeper import Keeper
 from ._program import Program
-from ._request import ANSWER_PATIENCE, Request
+from ._request import ANSWER_TIMEOUT, Request
 from ._waiting import WaitingTasks, WaitingThreads
 
 
@@ -128,4 +128,4 @@ class Child:
 
     def join(self) -> None:
         if self._keeper.is_alive() and self._keeper is not threading.current_thread():
-            self._keeper.join(ANSWER_PATIENCE)
+            self._keeper.join(ANSWER_TIMEOUT)

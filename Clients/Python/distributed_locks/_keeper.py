@@ -9,7 +9,7 @@ from queue import Empty
 
 from ._connection import RECHECK_SECONDS, Connection, clock
 from ._errors import DlockError, LocksClosedError
-from ._request import START_PATIENCE, Request
+from ._request import START_TIMEOUT, Request
 
 TICK_SECONDS = 0.5
 _NO_ANSWER = "dlock does not answer. See whether its process is stopped."
@@ -21,7 +21,7 @@ class Keeper(threading.Thread):
     def __init__(self, connection: Connection) -> None:
         super().__init__(name="distributed_locks", daemon=True)
         self._connection = connection
-        self._start_patience = START_PATIENCE
+        self._start_timeout = START_TIMEOUT
         self._ticked_at = clock()
 
     def run(self) -> None:
@@ -67,10 +67,10 @@ class Keeper(threading.Thread):
 
     def _watch_start(self, process: subprocess.Popen[bytes], elapsed: float) -> None:
         connection = self._connection
-        self._start_patience -= elapsed
+        self._start_timeout -= elapsed
         if connection.greeted:
             connection.become_ready()
-        elif self._start_patience <= 0:
+        elif self._start_timeout <= 0:
             connection.fail(DlockError(_NO_ANSWER))
         elif connection.output_ended:
             connection.keeper_wakes_at = clock()
@@ -80,10 +80,10 @@ class Keeper(threading.Thread):
     def _watch(self, request: Request, now: float, elapsed: float) -> None:
         connection = self._connection
         if connection.ready:
-            request.patience -= elapsed
+            request.timeout -= elapsed
         if request.abandoned:
             connection.withdraw(request)
-        elif request.patience <= 0:
+        elif request.timeout <= 0:
             request.fail(DlockError(_NO_ANSWER))
             connection.withdraw(request)
         elif request.in_use and request.error is None:

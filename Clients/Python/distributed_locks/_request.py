@@ -12,8 +12,8 @@ from ._errors import LockError, LockLostError, error_from
 from ._options import Names, Options, encode_fields
 
 # How many seconds dlock may take before it counts as stopped.
-ANSWER_PATIENCE = 15.0
-START_PATIENCE = 60.0
+ANSWER_TIMEOUT = 15.0
+START_TIMEOUT = 60.0
 
 _ids = itertools.count(1)
 
@@ -27,7 +27,7 @@ class Request:
         self.id = next(_ids)
         self.names = names
         self._fields = encode_fields(names, options)
-        self.patience = _patience(options.get("timeout"))
+        self.timeout = _answer_timeout(options.get("timeout"))  # The keeper counts it down.
         self.grant: dict[str, Any] = {}
         self.deadline = math.inf
         self._deadline_reason = "expired"
@@ -62,7 +62,7 @@ class Request:
             self.deadline = float(event["deadline"])
             self._deadline_reason = event.get("reason", "expired")
         if kind == "held":
-            self.patience = math.inf
+            self.timeout = math.inf
             self.grant = event
             self.wake()
         elif kind == "lost":
@@ -77,7 +77,7 @@ class Request:
         self.wake()
 
     def begin_release(self) -> None:
-        self.patience = ANSWER_PATIENCE
+        self.timeout = ANSWER_TIMEOUT
         self.released = True
 
     def fail(self, error: LockError) -> None:
@@ -99,9 +99,9 @@ class Request:
             raise copy.copy(self.error)  # Threads must not share a traceback.
 
 
-def _patience(timeout: float | None) -> float:
+def _answer_timeout(timeout: float | None) -> float:
     if timeout is None:
         return math.inf
     if timeout == 0:
-        return START_PATIENCE
-    return timeout + ANSWER_PATIENCE
+        return START_TIMEOUT
+    return timeout + ANSWER_TIMEOUT

@@ -29,19 +29,19 @@ class ChildTests(LocksTest):
             self.assertTrue(exists(self.child()))
 
     def test_a_silent_start_is_given_up(self):
-        self.patch("_keeper.START_PATIENCE", 0.01)
+        self.patch("_keeper.START_TIMEOUT", 0.01)
         with self.assertRaisesRegex(DlockError, "does not answer"):
             self.open(self.script("silent", "read line")).acquire("a")
 
     def test_a_stopped_child_hangs_no_call_and_leaks_no_lock(self):
         lease = self.locks.acquire("a")
-        self.patch("_request.ANSWER_PATIENCE", 0.01)
-        self.patch("_request.START_PATIENCE", 0.01)
+        self.patch("_request.ANSWER_TIMEOUT", 0.01)
+        self.patch("_request.START_TIMEOUT", 0.01)
         with self.stopped_child():
             self.assertRaises(DlockError, lease.release)
             self.assertRaises(DlockError, self.locks.acquire, "b", timeout=0.01)
             self.assertRaises(DlockError, self.locks.try_acquire, "c")
-        self.patch("_request.ANSWER_PATIENCE", WAIT)
+        self.patch("_request.ANSWER_TIMEOUT", WAIT)
         self.locks.acquire(["a", "b", "c"]).release()
 
     def test_a_death_ends_leases_and_waits_but_frees_nothing_early(self):

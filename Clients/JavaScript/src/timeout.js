@@ -9,7 +9,7 @@ const STEP_MS = 1000;
  * `setTimeout`, or be infinite.
  * @param {number} limitMs @param {() => void} giveUp @returns {() => void} Cancels it.
  */
-export function patience(limitMs, giveUp) {
+export function startTimeout(limitMs, giveUp) {
     let waitedMs = 0;
     const timer = setInterval(() => {
         waitedMs += STEP_MS;
