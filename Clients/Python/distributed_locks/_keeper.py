@@ -12,6 +12,7 @@ from ._errors import DlockError, LocksClosedError
 from ._request import START_TIMEOUT, Request
 
 TICK_SECONDS = 0.5
+_MAX_GAP_SECONDS = 2 * TICK_SECONDS
 _NO_ANSWER = "dlock does not answer. See whether its process is stopped."
 
 
@@ -52,7 +53,7 @@ class Keeper(threading.Thread):
         with connection.mutex:
             now = clock()
             # A longer gap means that this process was blocked, which is not the child's fault.
-            elapsed = min(now - self._ticked_at, 2 * TICK_SECONDS)
+            elapsed = min(now - self._ticked_at, _MAX_GAP_SECONDS)
             self._ticked_at = now
             connection.keeper_wakes_at = now + TICK_SECONDS
             connection.channel.flush()

@@ -7,6 +7,7 @@ import unittest
 from contextlib import suppress
 
 from distributed_locks import LockLostError
+from distributed_locks._connection import clock
 
 from .support import DLOCK, WAIT, LocksTest
 
@@ -116,6 +117,6 @@ class AsyncioTests(LocksTest):
         with self.assertRaises(LockLostError) as caught:
             async with self.locks.lock("a", hold_at_most=3600):
                 with self.stopped_child():
-                    self.patch("_keeper.clock", lambda: 1e12)
+                    self.patch("_keeper.clock", lambda: clock() + 7200)
                     await for_ever()
         self.assertEqual(caught.exception.reason, "held_too_long")
