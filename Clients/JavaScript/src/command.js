@@ -1,8 +1,8 @@
 // How to start dlock, and what to say if that fails.
+// `process` is the global: in Node, importing it makes the program's standard input non-blocking.
 
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
-import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { DlockError } from "./errors.js";
 import { VERSION } from "./protocol.js";

@@ -2,7 +2,6 @@
 
 import { spawn as spawnChild } from "node:child_process";
 import { once } from "node:events";
-import process from "node:process";
 
 /**
  * @typedef {{program: string, args: string[], cwd?: string, env: Record<string, string>}} Command

@@ -128,3 +128,15 @@ storeTest("a grant that comes too late is released, and starts no work", async (
     assert.equal(hasStarted, false);
     assert.ok(existsSync(`${dlock}.released`));
 });
+
+if (!("Deno" in globalThis) && process.platform === "linux") {
+    storeTest("the program's standard input stays blocking", async (store) => {
+        const output = await store.program(`
+            const fs = await import("node:fs");
+            await locks.withLock("a", () => {});
+            const flags = fs.readFileSync("/proc/self/fdinfo/0", "utf8").split("flags:")[1];
+            console.log(parseInt(flags, 8) & fs.constants.O_NONBLOCK);
+        `);
+        assert.equal(output, "0\n");
+    });
+}
