@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Packs the Python client and dlock into a wheel: make-wheel.sh DLOCK COPYRIGHT FOLDER
+#
+# COPYRIGHT has the notices of the libraries in dlock.
+set -euo pipefail
+binary=$(realpath "$1") copyright=$(realpath "$2") output=$(realpath "$3")
+cd "$(dirname "$0")/../.."
+source scripts/lib/requirements.sh
+require_python_packages .venv-package build==1.6.1 auditwheel==6.8.2 patchelf==0.19.3.0 >&2
+PATH=$PWD/.venv-package/bin:$PATH
+umask 022
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cp -r Clients/Python "$work/source"
+cp LICENSE "$work/source/"
+install -D -m 755 "$binary" "$work/source/distributed_locks/bin/dlock"
+install -m 644 "$copyright" "$work/source/distributed_locks/bin/copyright"
+
+# Prints a command's output only if it fails.
+quietly() {
+    "$@" >"$work/log" 2>&1 && return
+    cat "$work/log" >&2
+    return 1
+}
+
+quietly python -m build --wheel --outdir "$work" "$work/source"
+# That wheel claims to run anywhere. auditwheel reads what dlock needs, and gives it the oldest manylinux tag that is true.
+quietly auditwheel repair --wheel-dir "$output" "$work"/*.whl

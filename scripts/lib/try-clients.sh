@@ -1,0 +1,56 @@
+#!/usr/bin/env bash
+# Installs the clients outside the checkout, and runs their examples: try-clients.sh FOLDER [STORE]
+#
+# FOLDER is the output of scripts/package. The installation from a git URL takes the last commit.
+set -euo pipefail
+packages=$(realpath "${1:?usage: try-clients.sh FOLDER [STORE]}")
+cd "$(dirname "$0")/../.."
+checkout=$PWD
+source scripts/lib/requirements.sh
+require_command npm npm >&2
+require_test_packages >&2   # Deno
+node=$(node --print process.execPath)
+deno=$checkout/.venv/bin/deno
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+store=${2:-file://$work/locks}
+cp Examples/python/worker.py Examples/deno/classic.js "$work/"
+cd "$work"
+tar -xzf "$packages"/dlock-*.tar.gz usr/local/bin/dlock
+
+# Neither finds a dlock or a client that this machine has installed.
+with_dlock() { env -i HOME="$work" PATH="$work/usr/local/bin" DENO_NO_UPDATE_CHECK=1 "$@"; }
+without_dlock() { env -i HOME="$work" PATH="$work/nothing" "$@"; }
+
+# expect WHAT STATUS TEXT COMMAND...: the command prints the text, and exits with the status.
+expect() {
+    local what=$1 wanted=$2 text=$3 status=0
+    shift 3
+    "$@" >output 2>&1 || status=$?
+    if [ "$status" = "$wanted" ] && grep -qiF "$text" output; then
+        echo "ok: $what"
+        return
+    fi
+    echo "scripts/lib/try-clients.sh: $what: expected status $wanted and '$text', but got $status and:" >&2
+    cat output >&2
+    exit 1
+}
+
+python3 -m venv venv
+pip=(venv/bin/pip --quiet --disable-pip-version-check)
+worker=(venv/bin/python worker.py "$store")
+
+"${pip[@]}" install --no-index "$packages"/*.whl
+expect "the wheel brings dlock" 0 'wrote the balance 30' without_dlock "${worker[@]}"
+"${pip[@]}" uninstall --yes swift-distributed-locks
+
+"${pip[@]}" install "git+file://$checkout#subdirectory=Clients/Python"
+expect "from a git URL, Python finds dlock on PATH" 0 'wrote the balance 30' with_dlock "${worker[@]}"
+expect "without dlock, Python says what to install" 1 install without_dlock "${worker[@]}"
+
+echo '{ "type": "module" }' >package.json
+npm install --offline --no-audit --loglevel=error "$packages"/*.tgz >/dev/null
+expect "Node runs the tarball" 0 'Released the lock' with_dlock "$node" classic.js "$store"
+expect "Deno runs the tarball" 0 'Released the lock' with_dlock "$deno" run --allow-run=dlock --allow-read classic.js "$store"
+expect "without dlock, Node says what to install" 1 install without_dlock "$node" classic.js "$store"
