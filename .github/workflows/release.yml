@@ -5,7 +5,24 @@ on:
 permissions:
   contents: read
 jobs:
+  # The C library of RHEL 8, for both architectures. This runner comes with conda; the image of Swift does not.
+  sysroots:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - run: >
+          "$CONDA/bin/conda" create --yes --prefix "$PWD/sysroots" --override-channels --channel conda-forge
+          sysroot_linux-64=2.28 sysroot_linux-aarch64=2.28
+      # An artifact would not keep symbolic links.
+      - run: tar -cf sysroots.tar sysroots
+      - uses: actions/upload-artifact@v6
+        with:
+          name: sysroots
+          path: sysroots.tar
+          retention-days: 1
+
   package:
+    needs: sysroots
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -20,13 +37,26 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
-      - run: scripts/package
+      - name: Let pip clone the checkout
+        run: git config --global --add safe.directory "$PWD/.git"
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends npm
+      - uses: actions/download-artifact@v7
+        with:
+          name: sysroots
+      - run: tar -xf sysroots.tar -C /opt
+      - run: scripts/package --sysroot "/opt/sysroots/$(uname -m)-conda-linux-gnu/sysroot"
       - name: The tag is the version
         run: test -f ".build/package/dlock-${GITHUB_REF_NAME#v}-$(uname -m).tar.gz"
       - run: scripts/lib/try-image.sh .build/package/*.oci.tar
+      - run: scripts/lib/try-clients.sh .build/package
+      - name: One npm tarball serves both architectures
+        if: runner.arch != 'X64'
+        run: |
+          rm .build/package/*.tgz
+          sed -i '/\.tgz$/d' .build/package/SHA256SUMS-*
       - uses: actions/upload-artifact@v6
         with:
-          name: ${{ matrix.runner }}
+          name: package-${{ matrix.runner }}
           path: .build/package/
           include-hidden-files: true
           if-no-files-found: error
@@ -39,6 +69,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v7
         with:
+          pattern: package-*
           merge-multiple: true
       - run: sha256sum --check SHA256SUMS-*
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md." ./*
