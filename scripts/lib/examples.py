@@ -163,7 +163,7 @@ class Deployments(Case):
         return len(json.loads(self.succeed("dlock", "status", "--json", name))[role])
 
     def test_each_timer_starts_once_in_each_period_in_every_time_zone(self) -> None:
-        for file in [EXAMPLES / "systemd/report.timer", UNIT, DOCS / "start/installing.md"]:
+        for file in [EXAMPLES / "systemd/report.timer", UNIT, DOCS / "operating/deployment.md"]:
             (calendar,) = re.findall(r"OnCalendar=(.*)", file.read_text())
             for zone in ["Europe/London", "Atlantic/Azores", "America/New_York"]:
                 self.environment["TZ"] = zone
@@ -177,7 +177,7 @@ class Deployments(Case):
             self.assertTrue({"Wants=network-online.target", "After=network-online.target"} <= set(lines), unit)
 
     def test_the_documented_job_of_the_packaged_unit_runs_once_a_day(self) -> None:
-        job = dict(re.findall(r"^(COMMAND|OPTIONS)=(.*)$", (DOCS / "start/installing.md").read_text(), re.MULTILINE))
+        job = dict(re.findall(r"^(COMMAND|OPTIONS)=(.*)$", (DOCS / "operating/deployment.md").read_text(), re.MULTILINE))
         (line,) = re.findall(r"^ExecStart=/usr/bin/(.*)$", UNIT.read_text().replace("%i", "report"), re.MULTILINE)
         # systemd splits the value of a variable into words, and expands nothing in it.
         parts = [shlex.split(job[word[1:]]) if word.startswith("$") else [word] for word in line.split()]
