@@ -75,7 +75,7 @@ async function run(program, args) {
         cwd: new URL("..", import.meta.url),
         // Deno refuses a narrow --allow-run beside variables such as LD_LIBRARY_PATH.
         env: { PATH: process.env.PATH, HOME: process.env.HOME, NO_COLOR: "1", DENO_NO_UPDATE_CHECK: "1" },
-        stdio: ["ignore", "pipe", "inherit"],
+        stdio: ["pipe", "pipe", "inherit"],
         timeout: WAIT_LIMIT_MS,
     });
     let output = "";
