@@ -6,7 +6,7 @@ import Testing
 struct ServeRequestTests {
     private func read(_ text: String) -> ServeRequest? { ServeRequest(.complete(Array(text.utf8))) }
 
-    private func refusal(_ request: ServeRequest?) -> (id: Int64?, message: String)? {
+    private func badParts(of request: ServeRequest?) -> (id: Int64?, message: String)? {
         if case .bad(let id, let message) = request { (id, message) } else { nil }
     }
 
@@ -43,7 +43,7 @@ struct ServeRequestTests {
         (#""names":["a","b"],"one_of":["0"]"#, "one name"),
     ])
     func `A bad acquire is refused under its id`(fields: String, words: String) throws {
-        let refusal = try #require(refusal(read(#"{"op":"acquire","id":1,"clock":0,\#(fields)}"#)))
+        let refusal = try #require(badParts(of: read(#"{"op":"acquire","id":1,"clock":0,\#(fields)}"#)))
         #expect(refusal.id == 1)
         #expect(refusal.message.contains(words))
     }
@@ -59,7 +59,7 @@ struct ServeRequestTests {
         (#"{"op":[[[[[[[[1]]]]]]]]}"#, "8 levels"),
     ])
     func `Other bad lines have no id`(line: String, words: String) throws {
-        let refusal = try #require(refusal(read(line)))
+        let refusal = try #require(badParts(of: read(line)))
         #expect(refusal.id == nil)
         #expect(refusal.message.contains(words))
     }
