@@ -1,7 +1,8 @@
 import DistributedLocks
 
-/// A value of JSON (RFC 8259), for output. Members of an object stay in their order.
+/// A value of JSON (RFC 8259). Members of an object stay in their order.
 enum JSONValue: Hashable, Sendable {
+    case null
     case string(String)
     case integer(Int64)
     case unsigned(UInt64)
@@ -33,6 +34,7 @@ enum JSONValue: Hashable, Sendable {
             "[" + values.map(\.line).joined(separator: ",") + "]"
         case .object(let members):
             "{" + members.map { "\(Self.quoted($0.name)):\($0.value.line)" }.joined(separator: ",") + "}"
+        case .null: "null"
         case .string(let text): Self.quoted(text)
         case .integer(let value): "\(value)"
         case .unsigned(let value): "\(value)"

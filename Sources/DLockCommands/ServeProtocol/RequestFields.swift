@@ -2,112 +2,106 @@ import DistributedLocks
 
 /// The fields of a JSON object. Each can be read once; a missing one and `null` are `nil`.
 struct RequestFields {
-    private struct Key: CodingKey {
-        let stringValue: String
-        var intValue: Int? { nil }
+    private var unread: [JSONValue.Member]
 
-        init(stringValue: String) { self.stringValue = stringValue }
-        init?(intValue: Int) { nil }
-    }
-
-    private typealias Container = KeyedDecodingContainer<Key>
-
-    private let container: Container
-    private var unread: [Key]
-
-    init(from decoder: any Decoder) throws {
-        container = try decoder.container(keyedBy: Key.self)
-        unread = container.allKeys
+    init(_ line: [UInt8]) throws(LockError) {
+        unread = try JSONReader.members(of: line)
     }
 
     /// Throws if a field has not been read.
     func refuseOthers() throws(LockError) {
-        guard let name = unread.map(\.stringValue).min() else { return }
-        throw .invalid("the field \"\(excerpt(name))\" is unknown to dlock \(VersionText.version)")
+        guard let name = unread.first?.name else { return }
+        throw .invalid("the field \"\(excerpt(name))\" is unknown to dlock \(VersionText.version), or repeated")
     }
 
     mutating func string(_ name: String) throws(LockError) -> String? {
-        try read(name, as: "a string") { try $0.decode(String.self, forKey: $1) }
+        try read(name, as: "a string") { $0.asString }
     }
 
     mutating func strings(_ name: String) throws(LockError) -> [String]? {
-        try read(name, as: "an array of strings") { try $0.decode([String].self, forKey: $1) }
+        try read(name, as: "an array of strings") { $0.asArray { $0.asString } }
     }
 
     mutating func flag(_ name: String) throws(LockError) -> Bool? {
-        try read(name, as: "true or false") { try $0.decode(Bool.self, forKey: $1) }
+        try read(name, as: "true or false") { if case .boolean(let flag) = $0 { flag } else { nil } }
     }
 
     mutating func count(_ name: String) throws(LockError) -> Int? {
-        try read(name, as: "an integer from 1 to \(Int32.max)") { container, key in
-            let count = try container.decode(Int32.self, forKey: key)
-            return count >= 1 ? Int(count) : nil
-        }
+        let count = try read(name, as: "an integer from 1 to \(Int32.max)") { $0.asInteger(in: 1...Int64(Int32.max)) }
+        return count.map { Int($0) }
     }
 
     mutating func duration(_ name: String) throws(LockError) -> Duration? {
-        try read(name, as: "a number of seconds, from 0 to 10 years") { container, key in
-            let seconds = try container.decode(Double.self, forKey: key)
-            return ServeLimits.seconds.contains(seconds) ? .microseconds(Int64((seconds * 1e6).rounded())) : nil
-        }
+        let seconds = try read(name, as: "a number from 0 to 10 years") { $0.asNumber(in: ServeLimits.seconds) }
+        return seconds.map { .microseconds(Int64(($0 * 1e6).rounded())) }
     }
 
     mutating func id() throws(LockError) -> Int64 {
-        try require("id", as: "an integer from 0 to 2^53") { container, key in
-            let id = try container.decode(Int64.self, forKey: key)
-            return ServeLimits.ids.contains(id) ? id : nil
-        }
+        try require("id", as: "an integer from 0 to 2^53") { $0.asInteger(in: ServeLimits.ids) }
     }
 
     mutating func clock() throws(LockError) -> Double {
-        try require("clock", as: "a number of seconds within 10^12") { container, key in
-            let seconds = try container.decode(Double.self, forKey: key)
-            return ServeLimits.clock.contains(seconds) ? seconds : nil
-        }
+        try require("clock", as: "a number of seconds within 10^12") { $0.asNumber(in: ServeLimits.clock) }
     }
 
     /// The bytes of each name; there is at least one.
     mutating func names() throws(LockError) -> [[UInt8]] {
-        try require("names", as: #"an array of 1 to \#(ServeLimits.names) strings or {"hex":"…"}"#) { container, key in
-            var list = try container.nestedUnkeyedContainer(forKey: key)
-            guard let count = list.count, (1...ServeLimits.names).contains(count) else { return nil }
-            var names: [[UInt8]] = []
-            while !list.isAtEnd {
-                guard let name = try Self.nextName(in: &list) else { return nil }
-                names.append(name)
-            }
-            return names
+        try require("names", as: #"an array of 1 to \#(ServeLimits.names) strings or {"hex":"…"}"#) { value in
+            let names = value.asArray { $0.asBytes } ?? []
+            return (1...ServeLimits.names).contains(names.count) ? names : nil
         }
     }
 
-    private static func nextName(in list: inout any UnkeyedDecodingContainer) throws -> [UInt8]? {
-        if let text = try? list.decode(String.self) { return Array(text.utf8) }
-        let object = try list.decode([String: String].self)
-        guard object.count == 1, let hex = object["hex"] else { return nil }
-        let digits = hex.compactMap(\.hexDigitValue)
-        guard digits.count == hex.utf8.count, digits.count.isMultiple(of: 2) else { return nil }
-        return stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] * 16 + digits[$0 + 1]) }
-    }
-
-    /// `decode` throws or returns `nil` for a bad value.
+    /// `convert` returns `nil` for a bad value.
     private mutating func read<Value>(
         _ name: String,
         as expected: @autoclosure () -> String,
-        _ decode: (Container, Key) throws -> Value?
+        _ convert: (JSONValue) -> Value?
     ) throws(LockError) -> Value? {
-        guard let index = unread.firstIndex(where: { $0.stringValue == name }) else { return nil }
-        let key = unread.remove(at: index)
-        if let value = try? decode(container, key) { return value }
-        if (try? container.decodeNil(forKey: key)) == true { return nil }
-        throw .invalid("\"\(name)\" must be \(expected())")
+        guard let index = unread.firstIndex(where: { $0.name == name }) else { return nil }
+        let json = unread.remove(at: index).value
+        if case .null = json { return nil }
+        guard let value = convert(json) else { throw .invalid("\"\(name)\" must be \(expected())") }
+        return value
     }
 
     private mutating func require<Value>(
         _ name: String,
         as expected: @autoclosure () -> String,
-        _ decode: (Container, Key) throws -> Value?
+        _ convert: (JSONValue) -> Value?
     ) throws(LockError) -> Value {
-        if let value = try read(name, as: expected(), decode) { return value }
+        if let value = try read(name, as: expected(), convert) { return value }
         throw .invalid("\"\(name)\" is missing; it must be \(expected())")
+    }
+}
+
+extension JSONValue {
+    fileprivate var asString: String? { if case .string(let text) = self { text } else { nil } }
+
+    fileprivate var asBytes: [UInt8]? {
+        if let asString { return Array(asString.utf8) }
+        guard case .object(let members) = self, members.map(\.name) == ["hex"] else { return nil }
+        guard let hex = members[0].value.asString else { return nil }
+        let digits = hex.compactMap(\.hexDigitValue)
+        guard digits.count == hex.utf8.count, digits.count.isMultiple(of: 2) else { return nil }
+        return stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] * 16 + digits[$0 + 1]) }
+    }
+
+    fileprivate func asInteger(in range: ClosedRange<Int64>) -> Int64? {
+        if case .integer(let integer) = self, range.contains(integer) { integer } else { nil }
+    }
+
+    fileprivate func asNumber(in range: ClosedRange<Double>) -> Double? {
+        switch self {
+        case .integer(let integer) where range.contains(Double(integer)): Double(integer)
+        case .number(let number) where range.contains(number): number
+        default: nil
+        }
+    }
+
+    fileprivate func asArray<Element>(of convert: (JSONValue) -> Element?) -> [Element]? {
+        guard case .array(let values) = self else { return nil }
+        let elements = values.compactMap(convert)
+        return elements.count == values.count ? elements : nil
     }
 }

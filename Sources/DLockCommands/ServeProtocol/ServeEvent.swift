@@ -29,47 +29,50 @@ enum ServeEvent: Equatable, Sendable {
         }
     }
 
-    var line: String { json.line + "\n" }
-
-    private var json: JSONValue {
+    /// Only what may need escapes goes through ``JSONValue``, which is slow for two events of each lock.
+    var line: String {
         switch self {
         case .hello:
-            .object(["event": .string("hello"), "protocol": .integer(1), "version": .string(VersionText.version)])
+            #"{"event":"hello","protocol":1,"version":"\#(VersionText.version)"}\#n"#
         case .held(let id, let grant, let deadline):
-            .object([
-                "event": .string("held"),
-                "id": .integer(id),
-                "tokens": .array(grant.tokens.map { .string($0.description) }),
-                "guard_tokens": .array(grant.guardTokens.map { .string($0.description) }),
-                "resources": grant.resources.map { .array($0.map(JSONValue.string)) },
-                "deadline": deadline.map { .number($0.seconds) },
-                "reason": deadline.map { .string($0.reason.protocolWord) },
-            ])
+            #"{"event":"held","id":\#(id)\#(grant.fields)\#(deadline?.fields ?? "")}\#n"#
         case .renewed(let id, let deadline):
-            .object([
-                "event": .string("renewed"),
-                "id": .integer(id),
-                "deadline": .number(deadline.seconds),
-                "reason": .string(deadline.reason.protocolWord),
-            ])
+            #"{"event":"renewed","id":\#(id)\#(deadline.fields)}\#n"#
         case .lost(let id, let failure):
-            .object([
-                "event": .string("lost"),
-                "id": .integer(id),
-                "reason": failure.reason.map { .string($0.protocolWord) },
-                "message": .string(failure.message),
-            ])
-        case .ended(let id, let failure, let isPending):
-            .object([
-                "event": .string("ended"),
-                "id": .integer(id),
-                "error": failure.map { .string($0.kind) },
-                "reason": failure?.reason.map { .string($0.protocolWord) },
-                "message": failure.map { .string($0.message) },
-                "pending": isPending ? .boolean(true) : nil,
-            ])
+            #"{"event":"lost","id":\#(id)\#(failure.explanation)}\#n"#
+        case .ended(let id, let failure, isPending: false):
+            #"{"event":"ended","id":\#(id)\#(failure?.fields ?? "")}\#n"#
+        case .ended(let id, let failure, isPending: true):
+            #"{"event":"ended","id":\#(id)\#(failure?.fields ?? ""),"pending":true}\#n"#
         case .error(let failure):
-            .object(["event": .string("error"), "error": .string(failure.kind), "message": .string(failure.message)])
+            #"{"event":"error"\#(failure.fields)}\#n"#
         }
     }
+}
+
+// Each field begins with its comma.
+
+extension ServeEvent.Grant {
+    fileprivate var fields: String {
+        let fields = #","tokens":[\#(list(tokens))],"guard_tokens":[\#(list(guardTokens))]"#
+        guard let resources else { return fields }
+        return fields + #","resources":"# + JSONValue.array(resources.map(JSONValue.string)).line
+    }
+
+    private func list(_ tokens: [FencingToken]) -> String {
+        tokens.map { "\"\($0.rawValue)\"" }.joined(separator: ",")
+    }
+}
+
+extension ServeEvent.Deadline {
+    fileprivate var fields: String { #","deadline":\#(seconds)\#(reason.field)"# }
+}
+
+extension ServeFailure {
+    fileprivate var fields: String { #","error":"\#(kind)"\#(explanation)"# }
+    fileprivate var explanation: String { #"\#(reason?.field ?? ""),"message":\#(JSONValue.string(message).line)"# }
+}
+
+extension LossReason {
+    fileprivate var field: String { #","reason":"\#(protocolWord)""# }
 }

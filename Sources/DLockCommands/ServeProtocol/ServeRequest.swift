@@ -1,11 +1,5 @@
 import DistributedLocks
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 /// One line from the owner of `dlock serve`.
 enum ServeRequest: Sendable {
     case acquire(id: Int64, AcquireRequest)
@@ -22,39 +16,14 @@ enum ServeRequest: Sendable {
         }
         if bytes.allSatisfy(" \t\r".utf8.contains) { return nil }
         do {
-            try Self.checkShape(of: bytes)
-            self = try JSONDecoder().decode(Self.self, from: Data(bytes))
-        } catch let error as LockError {
-            self = .bad(id: nil, message: error.description)
+            self = try Self(object: bytes)
         } catch {
-            self = .bad(id: nil, message: "a request must be one JSON object on one line")
+            self = .bad(id: nil, message: error.description)
         }
     }
 
-    /// The decoder is recursive, and threads have small stacks. It would also read a line with null bytes as UTF-16.
-    private static func checkShape(of bytes: [UInt8]) throws(LockError) {
-        guard !bytes.contains(0), String(validating: bytes, as: UTF8.self) != nil else {
-            throw .invalid("a request must be JSON in UTF-8")
-        }
-        var depth = 0
-        var isInString = false
-        var rest = bytes.makeIterator()
-        while let byte = rest.next() {
-            switch (Unicode.Scalar(byte), isInString) {
-            case ("\"", _): isInString.toggle()
-            case ("\\", true): _ = rest.next()
-            case ("[", false), ("{", false): depth += 1
-            case ("]", false), ("}", false): depth -= 1
-            default: break
-            }
-            if depth > ServeLimits.nesting { throw .invalid("a request has at most \(ServeLimits.nesting) levels") }
-        }
-    }
-}
-
-extension ServeRequest: Decodable {
-    init(from decoder: any Decoder) throws {
-        var fields = try RequestFields(from: decoder)
+    private init(object: [UInt8]) throws(LockError) {
+        var fields = try RequestFields(object)
         switch try fields.string("op") {
         case "acquire":
             let id = try fields.id()

@@ -30,7 +30,7 @@ struct ServeRequestTests {
         (#""names":"a""#, "names"),
         (#""names":[{"hex":"f"}]"#, "names"),
         (#""names":[{"hex":"ａａ"}]"#, "names"),
-        (#""names":["\ud800"]"#, "names"),
+        (#""names":["a"],"names":["b"]"#, "repeated"),
         (#""names":["a"],"timeout":1"#, #""timeout" is unknown"#),
         (#""names":["a"],"timeout_seconds":-1"#, "timeout_seconds"),
         (#""names":["a"],"timeout_seconds":1e300"#, "timeout_seconds"),
@@ -62,6 +62,21 @@ struct ServeRequestTests {
         let refusal = try #require(badParts(of: read(line)))
         #expect(refusal.id == nil)
         #expect(refusal.message.contains(words))
+    }
+
+    @Test(arguments: [
+        #""\ud800""#, #""\u12g4""#, #""\x""#, "\"\t\"", "\"", "01", "1.", "-", "+1", "1e", "NaN", "tru", "[1,]", "[,1]",
+        "[1 2]", "{1:2}", "1,", "1}{",
+    ])
+    func `What is not JSON is refused`(value: String) {
+        #expect(throws: LockError.self) { try JSONReader.members(of: Array(#"{"a":\#(value)}"#.utf8)) }
+    }
+
+    @Test func `Escapes, numbers and space are read`() throws {
+        let line = #" { "a" : [ "é\u00e9\ud83d\ude00\/\\\b\f\n\r\t" , -12 , 2.5E+1 , false , { } , [ ] ] } "#
+        let text = JSONValue.string("éé😀/\\\u{8}\u{C}\n\r\t")
+        let values = [text, .integer(-12), .number(25), .boolean(false), .object([JSONValue.Member]()), .array([])]
+        #expect(try JSONReader.members(of: Array(line.utf8)) == [JSONValue.Member(name: "a", value: .array(values))])
     }
 
     @Test func `An empty line is no request`() {

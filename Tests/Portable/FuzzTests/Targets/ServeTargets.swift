@@ -23,6 +23,7 @@ extension FuzzTarget {
             case .bad(_, let message):
                 let answer = ServeEvent.error(ServeFailure(LockError.invalid(message))).line
                 try require(answer.utf8.count { $0 < 0x20 } == 1, "an error is one line without control characters")
+                _ = try JSONReader.members(of: Array(answer.utf8.dropLast()))
             case .release, .clock, nil:
                 break
             }
