@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import select
 import socket
-from collections import deque
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 
@@ -30,7 +29,9 @@ class Channel:
         self._output, self.child_output = self._pair()
         self._bell, self._bell_button = self._pair()
         self._bell_button.setblocking(False)
-        self._unsent: deque[tuple[bytes, list[int]]] = deque()  # Each line, with the sizes of its sent parts.
+        self._readable = select.poll()
+        self._readable.register(self._output, select.POLLIN)
+        self._unsent: tuple[bytearray, list[int]] = (bytearray(), [])  # With the size of its part that was just sent.
         self._received: list[bytes] = []
         self.bytes_read = 0
 
@@ -44,26 +45,23 @@ class Channel:
         return near, far
 
     @property
-    def unsent_lines(self) -> int:
-        return len(self._unsent)
+    def unsent_bytes(self) -> int:
+        return len(self._unsent[0])
 
-    def send(self, line: bytes) -> None:
-        self._unsent.append((line, []))
-        self.flush()
+    def queue(self, line: bytes) -> None:
+        self._unsent[0].extend(line)
 
     def flush(self) -> None:
         try:
-            while self._unsent:
-                line, sent = self._unsent[0]
-                rest = line[sum(sent) :]
-                if rest:
-                    sent.extend(map(self._input.send, [rest], [_NO_SIGPIPE]))
-                else:
-                    self._unsent.popleft()
+            while self._unsent[0]:
+                lines, sent = self._unsent
+                if not sent:
+                    sent.extend(map(self._input.send, [lines], [_NO_SIGPIPE]))
+                self._unsent = (lines[sent[0] :], [])
         except BlockingIOError:
             pass
         except ConnectionError:
-            self._unsent.clear()  # The end of the output reports the child's death.
+            self._unsent = (bytearray(), [])  # The end of the output reports the child's death.
 
     def receive(self, handle: Callable[[bytes], None]) -> bool:
         """Handles all waiting lines; after an interrupt, some of them again. Returns False at the end of the output."""
@@ -75,10 +73,9 @@ class Channel:
                 if len(rest) > _MAX_LINE_BYTES:
                     raise ValueError("The line has no end.")
                 self._received = [rest] if rest else []
-            try:
-                self._received.extend(map(self._output.recv, [65536]))
-            except BlockingIOError:
+            if not self._readable.poll(0):
                 return True
+            self._received.extend(map(self._output.recv, [65536]))
             if not self._received[-1]:
                 return False
             self.bytes_read += len(self._received[-1])

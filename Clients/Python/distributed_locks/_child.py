@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import threading
 import time
+from collections.abc import Callable
 
 from ._connection import RECHECK_SECONDS, Connection, clock
 from ._errors import InvalidRequestError, LockLostError, LockReleasedError, LocksClosedError
@@ -38,6 +39,7 @@ class Child:
         """After an exception the caller must call `abandon`."""
         with self._connection.mutex:
             self._connection.submit(request)
+            self._connection.flush()
         self._threads.wait(request)
         request.raise_error()
         self.check(request)
@@ -46,6 +48,7 @@ class Child:
         """After an exception the caller must call `abandon`."""
         with self._connection.mutex:
             self._connection.submit(request)
+            self._tasks.flush_soon()
         await self._tasks.wait(request)
         while not self._verify(request):
             await asyncio.sleep(RECHECK_SECONDS)
@@ -70,7 +73,7 @@ class Child:
 
     def release(self, request: Request) -> None:
         try:
-            if self._begin_release(request):
+            if self._begin_release(request, self._connection.flush):
                 self._threads.wait(request)
                 request.raise_error()
         except BaseException:
@@ -79,14 +82,14 @@ class Child:
 
     async def release_async(self, request: Request) -> None:
         try:
-            if self._begin_release(request):
+            if self._begin_release(request, self._tasks.flush_soon):
                 await self._tasks.wait(request)
                 request.raise_error()
         except BaseException:
             self.abandon(request)
             raise
 
-    def _begin_release(self, request: Request) -> bool:
+    def _begin_release(self, request: Request, flush: Callable[[], None]) -> bool:
         """Returns whether the caller is the one to wait for the result."""
         if request.released or self._connection.inherited:
             return False
@@ -98,6 +101,7 @@ class Child:
             if request.released:
                 return False
             self._connection.release(request)
+            flush()
             return True
 
     def abandon(self, request: Request) -> None:

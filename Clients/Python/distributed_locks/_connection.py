@@ -28,7 +28,8 @@ clock = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_M
 _BACKLOG_BYTES = 4096
 _BACKLOG_SECONDS = 1.0
 RECHECK_SECONDS = 0.005
-_MAX_UNSENT_LINES = 30_000
+_MAX_UNSENT_BYTES = 2**24
+_DECODER = json.JSONDecoder()
 
 
 class Connection:
@@ -60,18 +61,18 @@ class Connection:
         if not self.inherited:
             self.keeper_calls.put(None)
 
-    # The caller of all further methods holds the mutex.
+    # The caller of all further methods holds the mutex. After `submit` and `release` it must see to a `flush`.
 
     def submit(self, request: Request) -> None:
         if self.closing:
             request.fail(LocksClosedError())
         elif self.failure is not None:
             request.fail(self.failure)
-        elif self.channel.unsent_lines > _MAX_UNSENT_LINES:
+        elif self.channel.unsent_bytes > _MAX_UNSENT_BYTES:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
             self.requests[request.id] = request
-            self._send(request.acquire_line(clock()))
+            self._queue(request.acquire_line(clock()))
 
     def become_ready(self) -> None:
         self.ready = True
@@ -79,10 +80,11 @@ class Connection:
             self._send(request.acquire_line(clock()))
 
     def release(self, request: Request) -> None:
-        self.verify(request)  # If that cannot decide, the answer to the release does.
+        if clock() >= request.deadline:
+            self.verify(request)  # The answer to the release reports all other losses.
         request.begin_release()
         if request.error is None:
-            self._send(request.release_line())
+            self._queue(request.release_line())
         else:
             self.withdraw(request)
 
@@ -144,7 +146,7 @@ class Connection:
             self.call_keeper()
 
     def _handle(self, line: bytes) -> None:
-        event = json.loads(line.decode())
+        event, _ = _DECODER.raw_decode(line.decode())
         kind = event["event"]
         if not self.greeted:
             self._handle_greeting(event)
@@ -170,11 +172,19 @@ class Connection:
         else:
             raise ValueError("The greeting is unknown.")
 
-    def _send(self, line: bytes) -> None:
-        if self.ready and self.failure is None:
-            self.channel.send(line)
-            if self.channel.unsent_lines:
+    def flush(self) -> None:
+        if self.failure is None:
+            self.channel.flush()
+            if self.channel.unsent_bytes:
                 self.call_keeper()
+
+    def _queue(self, line: bytes) -> None:
+        if self.ready and self.failure is None:
+            self.channel.queue(line)
+
+    def _send(self, line: bytes) -> None:
+        self._queue(line)
+        self.flush()
 
     def _forget(self, request: Request) -> None:
         self.requests.pop(request.id, None)

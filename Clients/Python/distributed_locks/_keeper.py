@@ -93,7 +93,7 @@ class Keeper(threading.Thread):
 
     def _sleep(self) -> None:
         connection = self._connection
-        if connection.channel.unsent_lines:
+        if connection.channel.unsent_bytes:
             connection.channel.wait_for_room(10 * RECHECK_SECONDS)
         else:
             with suppress(Empty):

@@ -86,6 +86,8 @@ _FIELDS: dict[str, tuple[str, Callable[[str, object], object]]] = {
 
 def encode_fields(names: Names, options: Mapping[str, object]) -> bytes:
     """Returns the members of a JSON object, without its braces."""
+    if isinstance(names, str) and not options:  # The encoder has a shortcut for a string.
+        return _to_bytes(f'"names":[{_ENCODER.encode(names)}]')
     if isinstance(names, (str, bytes)) or not isinstance(names, Sequence):
         names = [names]
     fields: dict[str, object] = {"names": [_name(name) for name in names]}
@@ -95,13 +97,17 @@ def encode_fields(names: Names, options: Mapping[str, object]) -> bytes:
         if value is not None:
             field, convert = _FIELDS[option]
             fields[field] = convert(option, value)
+    return _to_bytes(_ENCODER.encode(fields)[1:-1])
+
+
+def _to_bytes(members: str) -> bytes:
     try:
-        encoded = _ENCODER.encode(fields).encode()
+        encoded = members.encode()
     except UnicodeEncodeError:
         raise InvalidRequestError("A string has a lone surrogate. Pass such a name as bytes.") from None
     if len(encoded) > _MAX_BYTES:
         raise InvalidRequestError("The request is larger than 1 MiB. Use fewer or shorter names.")
-    return encoded[1:-1]
+    return encoded
 
 
 def without_waiting(options: TryOptions) -> Options:

@@ -14,6 +14,8 @@ from ._errors import DlockError
 from ._keeper import TICK_SECONDS
 from ._request import Request, nothing
 
+_BATCH_BYTES = 512  # With larger batches, dlock and the loop would take turns instead of working at the same time.
+
 
 class WaitingThreads:
     """The thread that has waited longest reads for all. The others sleep until their answer or their turn comes."""
@@ -80,6 +82,26 @@ class WaitingTasks:
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self._readers: weakref.WeakValueDictionary[int, _LoopReader] = weakref.WeakValueDictionary()
+        self._flushing_loop: asyncio.AbstractEventLoop | None = None
+
+    def flush_soon(self) -> None:
+        """The requests of one turn of the loop share writes. The caller holds the mutex, and waits next."""
+        connection = self._connection
+        loop = asyncio.get_running_loop()
+        if loop is self._flushing_loop:
+            if connection.channel.unsent_bytes >= _BATCH_BYTES:
+                connection.flush()
+            return
+        if id(loop) not in self._readers and not connection.output_ended:
+            self._readers[id(loop)] = _LoopReader(loop, connection)
+        loop.call_soon(self._flush)
+        self._flushing_loop = loop
+
+    def _flush(self) -> None:
+        self._flushing_loop = None
+        if not self._connection.inherited:
+            with self._connection.mutex:
+                self._connection.flush()
 
     async def wait(self, request: Request) -> None:
         connection = self._connection
@@ -89,8 +111,6 @@ class WaitingTasks:
             with connection.mutex:
                 if request.answered:
                     return
-                if id(loop) not in self._readers and not connection.output_ended:
-                    self._readers[id(loop)] = _LoopReader(loop, connection)
                 request.wake = partial(_wake_task, woken)
             await woken
 
