@@ -47,6 +47,8 @@ import Testing
                     sendSignal(signal, to: -holder.process.pid)
                     // systemd also reaches other process groups.
                     sendSignal(signal, to: child.pid)
+                    // Python may run its handler only when input ends its system call.
+                    #expect(try await holder.check() == "valid", "\(holder.name)")
                     try await holder.process.line("signal \(signal)")
                 }
                 try await scene.finishUnharmed(holder)

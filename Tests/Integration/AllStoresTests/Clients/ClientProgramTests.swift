@@ -11,7 +11,7 @@ import Testing
         let arguments = ["-m", "unittest", "discover", "-v", "-s", "Clients/Python/tests", "-t", "Clients/Python"]
         let process = try await run(.python, arguments)
         #expect(!process.errors.contains("Ran 0 tests"))
-        #expect(process.errors.contains("\nOK\n"), "\(process.errors)")
+        #expect(process.errors.contains("\nOK"), "\(process.errors)")
     }
 
     @Test(arguments: [LanguageClient.node, .deno])

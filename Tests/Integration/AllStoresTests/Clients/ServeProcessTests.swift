@@ -150,7 +150,7 @@ import Testing
             let waiter = try await scene.service.lock("job").queue()
             // In one step, since the processes make new files at once.
             try FileManager.default.moveItem(atPath: scene.url, toPath: scene.url + ".old")
-            try await PeerProcess(["rm", "-rf", scene.url + ".old"]).finished()
+            try await waitForSuccess(of: "rm") { try await PeerProcess(["rm", "-rf", scene.url + ".old"]).finished() }
             #expect(try await serve.event("lost", of: id).reason == "removed")
             #expect(try await waiter.value.release() == .released)
             #expect(try await serve.end(id).error == "lost")
