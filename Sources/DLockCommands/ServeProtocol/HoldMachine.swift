@@ -1,6 +1,6 @@
 import DistributedLocks
 
-/// Decides what the owner hears about one hold, with the margins of ``LossPlan``: a value without I/O.
+/// Decides what the owner hears about one hold: a value without I/O.
 ///
 /// ```
 /// granted ──▶ held ──▶ lost ──▶ released
@@ -27,9 +27,9 @@ struct HoldMachine {
     }
 
     private var phase = Phase.granted
-    /// Its one wake is that before `limit`.
-    private let plan: LossPlan
     private let limit: LeaseClock.Instant?
+    /// When the owner has to stop, before `limit`.
+    private let limitWarning: LeaseClock.Instant?
     private var leaseEnd: LeaseClock.Instant?
     /// When the owner has to stop. Only a renewal moves it, so that its margin does not shrink during an outage.
     private var workEnd: LeaseClock.Instant?
@@ -38,8 +38,8 @@ struct HoldMachine {
 
     init(holdAtMost: Duration?, at now: LeaseClock.Instant) {
         limit = holdAtMost.map(now.advanced(by:))
-        plan = LossPlan(start: now, holdLimit: limit)
-        workEnd = plan.nextWake
+        limitWarning = LossPlan(start: now, holdLimit: limit).nextWake
+        workEnd = limitWarning
     }
 
     mutating func update(
@@ -54,15 +54,20 @@ struct HoldMachine {
         case .granted, .held: break
         }
         if case .lost(let reason) = state { return lose(reason) }
-        if validUntil != leaseEnd {
-            leaseEnd = validUntil
-            workEnd = plan.deadlines(validUntil: validUntil, at: now)?.terminate
-        }
+        if let validUntil, validUntil != leaseEnd { leaseChanged(to: validUntil, at: now) }
         guard let workEnd else { return promise(nil) }
-        let reason: LossReason = workEnd == plan.nextWake ? .heldTooLong : .expired
+        let reason: LossReason = workEnd == limitWarning ? .heldTooLong : .expired
         guard now < workEnd else { return lose(reason) }
         nextUpdate = reason == .expired ? LossPlan.nextUpdate(validUntil: workEnd, at: now) : workEnd
         return promise(ServeEvent.Deadline(seconds: owner.seconds(at: workEnd), reason: reason))
+    }
+
+    /// `dlock run` takes a third of what is left when a renewal fails. A fifth of a fresh lease is about the same.
+    private mutating func leaseChanged(to end: LeaseClock.Instant, at now: LeaseClock.Instant) {
+        let margin = min(LossPlan.grace, now.duration(to: end) / 5)
+        let warning = end.advanced(by: .zero - margin)
+        leaseEnd = end
+        workEnd = min(warning, limitWarning ?? warning)
     }
 
     private mutating func promise(_ deadline: ServeEvent.Deadline?) -> Effect? {

@@ -23,6 +23,7 @@ final class ServeScene: Sendable {
         store = FaultyStore(memory)
         var configuration = LockConfiguration()
         configuration.logger = .silent
+        configuration.random = RandomSource(SeededGenerator(seed: 1))
         configuration.tokenOffset = tokenOffset
         rival = LockService(memory, configuration: configuration)
         let service = LockService(store, configuration: configuration)

@@ -119,6 +119,15 @@ struct ServeSessionTests {
         await scene.session.close()
     }
 
+    @Test func `A short lease has a margin of a fifth`() {
+        let start = LeaseClock.Instant(offset: .zero)
+        var owner = OwnerClock()
+        owner.report(0, at: start)
+        var machine = HoldMachine(holdAtMost: nil, at: start)
+        let effect = machine.update(state: .held, validUntil: start.advanced(by: .seconds(10)), owner: owner, at: start)
+        #expect(effect == .reportHeld(ServeEvent.Deadline(seconds: 8, reason: .expired)))
+    }
+
     @Test func `A release without an answer is pending`() async throws {
         let scene = ServeScene()
         scene.acquire(1)
