@@ -35,7 +35,7 @@ async function takeTurn(locks) {
   const blocks = Math.random() < 0.5;
   let line = "";
   try {
-    await locks.withLock(name, { ttlMs: 2000, timeoutMs: 4000 }, async ({ check, token }) => {
+    await locks.withLock(name, { ttlMs: 2000, timeoutMs: 30_000 }, async ({ check, token }) => {
       const start = now();
       for (let time = start; time - start < duration * 1e9; time = now()) {
         check();

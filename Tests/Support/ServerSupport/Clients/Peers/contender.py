@@ -33,12 +33,12 @@ class Turn:
             yield
 
     def take(self, locks: Locks) -> None:
-        with locks.lock(NAME, ttl=2, timeout=4) as lease:
+        with locks.lock(NAME, ttl=2, timeout=30) as lease:
             for _ in self.steps(lease):
                 time.sleep(STEP)
 
     async def take_async(self, locks: Locks) -> None:
-        async with locks.lock(NAME, ttl=2, timeout=4) as lease:
+        async with locks.lock(NAME, ttl=2, timeout=30) as lease:
             for _ in self.steps(lease):
                 await asyncio.sleep(STEP)
 

@@ -43,8 +43,10 @@ def main() -> int:
     counts = collections.Counter[str]()
     owner = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *sys.argv[1:]], stdin=subprocess.DEVNULL)
     while owner.returncode is None:
+        # Soon at first, for short runs. Later a child must live long enough to get through a long queue.
+        longest_pause = min(6 * (1 + sum(counts.values())), 40)
         try:
-            owner.wait(random.uniform(0, 6))
+            owner.wait(random.uniform(0, longest_pause))
         except subprocess.TimeoutExpired:
             counts[disturb_child(owner.pid)] += 1
     print(f"its dlock was killed {counts['killed']} times, and stopped {counts['stopped']} times")
