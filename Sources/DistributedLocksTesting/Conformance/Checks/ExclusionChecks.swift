@@ -63,7 +63,8 @@ final class Gauge: Sendable {
             counts.highest = max(counts.highest, counts.now)
         }
         tokens.add(token)
-        for _ in 0..<3 { await Task.yield() }
+        // Long enough for the next task to finish its request, also where all tasks share one thread.
+        for _ in 0..<32 { await Task.yield() }
         counts.withLock { $0.now -= 1 }
     }
 }
