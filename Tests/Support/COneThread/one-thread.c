@@ -3,7 +3,8 @@
 //
 // A test with a manual clock moves the time when other tasks have had their turns. On several threads it cannot know
 // that: the system may hold up a thread in the middle of a task, and the task then sets its timer after the time has
-// moved. The test waits for that timer for ever. On one thread, every task that was ready before a yield has run.
+// moved. The test waits for that timer for ever. On one thread, every task that was ready before a new one has run
+// when that ends. `Task.yield()` gives no such order.
 
 #include "one-thread.h"
 

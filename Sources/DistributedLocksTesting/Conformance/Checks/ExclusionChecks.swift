@@ -63,8 +63,7 @@ final class Gauge: Sendable {
             counts.highest = max(counts.highest, counts.now)
         }
         tokens.add(token)
-        // Long enough for the next task to finish its request, also where all tasks share one thread.
-        for _ in 0..<32 { await Task.yield() }
+        await letOtherTasksRun(turns: 8)
         counts.withLock { $0.now -= 1 }
     }
 }

@@ -183,7 +183,7 @@ extension StoreConformance {
                 if mode == .exclusive { state.writers += 1 } else { state.readers += 1 }
                 if state.writers > 0, state.writers + state.readers > 1 { state.wasShared = true }
             }
-            for _ in 0..<4 { await Task.yield() }
+            await letOtherTasksRun(turns: 4)
             state.withLock { state in
                 if mode == .exclusive { state.writers -= 1 } else { state.readers -= 1 }
             }
