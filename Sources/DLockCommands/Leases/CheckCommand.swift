@@ -5,7 +5,7 @@ import DistributedLocks
 struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
-        abstract: "Check whether a lease from 'dlock acquire' still holds its lock.",
+        abstract: "Check whether an acquired lease still holds its lock.",
         usage: "dlock check [<options>] <lease> ...",
         discussion: """
             Example:
