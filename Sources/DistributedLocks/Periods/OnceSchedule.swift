@@ -30,12 +30,12 @@ package struct OnceSchedule: Hashable, Sendable {
     private let slots: Slots
     /// How long the store has to keep the note of a run.
     let noteLifetime: Duration
+    /// A start that is at most this many microseconds early counts for the slot that follows, since the clocks of
+    /// machines differ a little.
+    private var longestLead = 30_000_000 as Int64
 
     private static let periodLengths: ClosedRange<Duration> = .milliseconds(1) ... .seconds(5 * 365 * 86_400)
     private static let longestName = 256
-    /// A start that is at most this early counts for the slot that follows, since the clocks of machines differ a
-    /// little.
-    private static let longestLead = 30_000_000 as Int64
     /// A job whose period has been made longer has to find its last run.
     private static let shortestLifetime = Duration.seconds(7 * 86_400)
     /// The length of a named slot is not known; two years are enough for one slot a year.
@@ -71,38 +71,41 @@ package struct OnceSchedule: Hashable, Sendable {
         noteLifetime = Self.namedSlotLifetime
     }
 
+    /// The same slots, for a caller that waits by the store's clock and so is never early.
+    var withoutLead: OnceSchedule {
+        var schedule = self
+        schedule.longestLead = 0
+        return schedule
+    }
+
     /// The slot for work that begins at a time of the store. It is the next one if that begins within 1 % of a period,
-    /// and within 30 s.
+    /// and within the longest lead.
     func slot(at time: UnixTime) -> OnceSlot {
         switch slots {
         case .named(let name): return .named(name)
         case .periods(let length, let start):
-            let beginning = Self.beginning(at: time, every: length, from: start)
+            let beginning = beginning(at: time, every: length, from: start)
             return .period(UnixTime(microseconds: Int64(clamping: beginning)))
         case .calendar(let period, let zone):
-            let start = Int128(period.start(around: Self.countedSecond(time), in: zone)) * 1_000_000
+            let start = Int128(period.start(around: countedSecond(time), in: zone)) * 1_000_000
             return .period(UnixTime(microseconds: Int64(clamping: start)))
         }
     }
 
-    /// How long after `time` its ``slot(at:)`` begins and ends. The start is negative once the slot has begun. A named
-    /// slot lasts while it is remembered.
-    func bounds(at time: UnixTime) -> (start: Duration, end: Duration) {
+    /// How long after `time` its ``slot(at:)`` ends. A named slot lasts while it is remembered.
+    func timeLeft(at time: UnixTime) -> Duration {
         switch slots {
-        case .named: return (.zero, noteLifetime)
+        case .named: return noteLifetime
         case .periods(let length, let start):
-            let beginning = Self.beginning(at: time, every: length, from: start)
-            let distance = Int64(beginning - Int128(time.microseconds))
-            return (.microseconds(distance), .microseconds(distance + length))
+            let end = beginning(at: time, every: length, from: start) + Int128(length)
+            return .microseconds(Int64(end - Int128(time.microseconds)))
         case .calendar(let period, let zone):
-            let start = period.start(around: Self.countedSecond(time), in: zone)
-            let end = period.end(around: Self.countedSecond(time), in: zone)
-            let now = Duration.microseconds(time.microseconds)
-            return (.seconds(start) - now, .seconds(end) - now)
+            let end = period.end(around: countedSecond(time), in: zone)
+            return .seconds(end) - .microseconds(time.microseconds)
         }
     }
 
-    private static func beginning(at time: UnixTime, every length: Int64, from start: UnixTime) -> Int128 {
+    private func beginning(at time: UnixTime, every length: Int64, from start: UnixTime) -> Int128 {
         // More bits than those of a time: neither the difference nor the beginning overflows.
         let counted = Int128(time.microseconds) + Int128(min(length / 100, longestLead))
         let elapsed = counted - Int128(start.microseconds)
@@ -110,7 +113,7 @@ package struct OnceSchedule: Hashable, Sendable {
         return counted - sinceBeginning
     }
 
-    private static func countedSecond(_ time: UnixTime) -> Int64 {
+    private func countedSecond(_ time: UnixTime) -> Int64 {
         time.microseconds.floored(by: 1_000_000) + longestLead / 1_000_000
     }
 

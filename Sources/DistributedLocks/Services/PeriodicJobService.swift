@@ -82,9 +82,10 @@ public struct PeriodicJobService: Service {
         _ body: @escaping @isolated(any) @Sendable (Lease) async throws -> Void
     ) throws(LockError) {
         self.lock = lock
-        self.schedule = schedule
+        // An early run would count for the next period, but its body would see the old date.
+        self.schedule = schedule.withoutLead
         self.body = body
-        marker = try OnceMarker(lock, schedule, guarantee)
+        marker = try OnceMarker(lock, self.schedule, guarantee)
         // A long pause would skip short periods.
         retryPauses = (Duration.zero...(length / 10)).clamped(to: ServiceLoop.pauses)
     }
@@ -122,11 +123,7 @@ public struct PeriodicJobService: Service {
     private func attempt() async throws -> JobAlarm {
         try locks.checkOpen()
         let now = try await locks.untilShutdown { try await locks.store.note(of: lock.name).storeTime }
-        let period = schedule.bounds(at: now)
-        // A slightly early run would count for the next period, but its body would see the old date.
-        guard period.start <= .zero else { return JobAlarm(after: period.start, on: locks) }
-
-        let alarm = JobAlarm(after: period.end, on: locks)
+        let alarm = JobAlarm(after: schedule.timeLeft(at: now), on: locks)
         // No timeout: the holder may fail, or may still work for an earlier period.
         let turn = try await locks.untilShutdown { try await lock.awaitTurn(marker, timeout: nil) }
         if case .granted(let held) = turn { try await work(under: held.leases[0]) }
@@ -138,6 +135,7 @@ public struct PeriodicJobService: Service {
         do {
             _ = try await lock.runIfDue(marker, under: lease) { try await runBody($0) }
         } catch let error as OnceMarkError where lease.state.lossReason == nil {
+            guard error.reason.isTemporary else { throw error.reason }
             // With a store that refuses every mark, retries would repeat finished work for the whole period.
             loop.report(error, "The run of a job could not be recorded")
         }

@@ -100,6 +100,33 @@ import Testing
         #expect(await job.shutDown() == .returned)
     }
 
+    @Test func `A standby that gets the lock just before a period does not run it early`() async throws {
+        let runner = try await start(.atLeastOnce) {
+            if starts.count == 1 { try await clock.sleep(for: .seconds(298)) }
+        }
+        let standby = try await start(on: 1, .atLeastOnce)
+        await clock.advance(by: .seconds(301))
+        #expect(starts.all == [0, 300])
+        for job in [runner, standby] { #expect(await job.shutDown() == .returned) }
+    }
+
+    @Test func `A job that starts just before the end of a period still runs it`() async throws {
+        await clock.advance(by: .seconds(298))
+        let job = try await start()
+        await clock.advance(by: .seconds(3))
+        #expect(starts.all == [298, 300])
+        #expect(await job.shutDown() == .returned)
+    }
+
+    @Test func `A job does not repeat a period that another program has run early`() async throws {
+        let job = try await start()
+        await clock.advance(by: .seconds(298))
+        try await clients[1].lock.once(per: .seconds(300)) { _ in starts.add(clock.now.offset.components.seconds) }
+        await clock.advance(by: .seconds(303))
+        #expect(starts.all == [0, 298, 600])
+        #expect(await job.shutDown() == .returned)
+    }
+
     // MARK: Failures
 
     @Test func `A failed run uses up its period, whatever its error`() async throws {
@@ -153,6 +180,12 @@ import Testing
         try line.keepInjecting(.refusal(denial), into: [operation])
         #expect(try await start().end == .threw(denial))
         #expect(starts.all.isEmpty)
+    }
+
+    @Test func `A denied mark also ends an at-least-once job`() async throws {
+        try line.keepInjecting(.refusal(denial), into: [.writeNote])
+        #expect(try await start(.atLeastOnce).end == .threw(denial))
+        #expect(starts.all == [0])
     }
 
     @Test func `Wrong settings fail at the start, even if the job is not due`() async throws {
