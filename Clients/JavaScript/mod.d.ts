@@ -4,29 +4,32 @@
 export type Names = string | Uint8Array | readonly (string | Uint8Array)[];
 
 export interface LockOptions {
-    /** How long to wait. 0 does not wait. The default is no limit. */
-    timeoutMs?: number;
+    /** How long to wait. 0 does not wait. The default is no limit, as is `Infinity`. */
+    timeoutMs?: number | undefined;
     /** The lease, which dlock renews; 30 s by default. Files have none, and ZooKeeper uses its session timeout. */
-    ttlMs?: number;
-    /** Releases the lock after this time, even if the program hangs. */
-    holdAtMostMs?: number;
+    ttlMs?: number | undefined;
+    /**
+     * Releases the lock after this time, even if the program hangs. The lock counts as lost a third of this time
+     * earlier, or at most 5 s earlier: the work must end by then.
+     */
+    holdAtMostMs?: number | undefined;
     /** Holds the names as a reader. */
-    shared?: boolean;
+    shared?: boolean | undefined;
     /** Holds one of this many permits of each name. */
-    permits?: number;
+    permits?: number | undefined;
     /** The resources of the pool with this name. */
-    oneOf?: readonly string[];
+    oneOf?: readonly string[] | undefined;
     /** How many resources of the pool; 1 by default. */
-    count?: number;
+    count?: number | undefined;
     /** Which free resources of the pool; the first by default. */
-    pick?: "first" | "random";
+    pick?: "first" | "random" | undefined;
     /** What `dlock status` shows; the script's name by default. */
-    label?: string;
+    label?: string | undefined;
     /** Cancels the wait, which then throws the signal's reason. It never ends a hold. */
-    signal?: AbortSignal;
+    signal?: AbortSignal | null | undefined;
 }
 
-/** A held lock. All members work when destructured. */
+/** A held lock. Its functions work when destructured. */
 export interface Lease extends AsyncDisposable {
     /** The first of `tokens`. */
     readonly token: bigint;
@@ -44,12 +47,14 @@ export interface Lease extends AsyncDisposable {
     readonly check: () => void;
     /** Releases the lock. Only the first call can throw: `LockLostError`, or `DlockError` if dlock does not answer. */
     readonly release: () => Promise<void>;
+    /** After `release()`: true if the store has not confirmed it within 5 s. dlock keeps trying. */
+    readonly releasePending: boolean;
 }
 
 /** The locks of one store. A `dlock` process, started at the first request, holds and renews them. */
 export class Locks implements AsyncDisposable {
     /** Without `url`, the store is that of the dlock command. `dlock` is the path of that program. */
-    constructor(url?: string, options?: { dlock?: string });
+    constructor(url?: string | URL, options?: { dlock?: string | undefined });
     /** Runs `body` under the lock, and returns its result. Throws `LockLostError` if the lock was lost meanwhile. */
     withLock<T>(names: Names, body: (lease: Lease) => T | PromiseLike<T>): Promise<T>;
     withLock<T>(names: Names, options: LockOptions | undefined, body: (lease: Lease) => T | PromiseLike<T>): Promise<T>;
@@ -67,6 +72,8 @@ export class LockError extends Error {
     constructor(kind: string, message: string);
     /** A stable word, such as `busy` or `unreachable`. More may follow. */
     readonly kind: string;
+    /** The name or names, as the request gave them. Undefined for an error of the constructor. */
+    readonly lockName: Names | undefined;
 }
 /** Others have the lock, and `timeoutMs` is 0. */
 export class LockBusyError extends LockError {}
@@ -86,8 +93,11 @@ export class LockReleasedError extends LockError {
 export class StoreError extends LockError {}
 /** The store denies access. */
 export class AccessDeniedError extends LockError {}
-/** The request or the URL is wrong, or the store cannot do it. */
-export class InvalidRequestError extends LockError {}
+/** The request or the URL is wrong, the store cannot do it, or too many requests are open. */
+export class InvalidRequestError extends LockError {
+    /** `too_many_requests` if 10,000 are open. The same request may succeed later. */
+    readonly reason: string | undefined;
+}
 /** dlock is missing, is too old, has died during a wait, or does not answer. */
 export class DlockError extends LockError {
     constructor(message: string);

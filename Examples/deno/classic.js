@@ -2,8 +2,8 @@
 // The classic program: acquire a lock, do something, release the lock. Only the URL depends on the store.
 // Start it in several terminals, and the copies take turns:
 //
-//   deno run --allow-run=dlock --allow-read Examples/deno/classic.js redis://localhost
-//   deno run --allow-run=dlock --allow-read Examples/deno/classic.js zookeeper://localhost/locks
+//   deno run --allow-run=dlock Examples/deno/classic.js redis://localhost
+//   deno run --allow-run=dlock Examples/deno/classic.js zookeeper://localhost/locks
 //
 // deno.json maps the import to this repository. Where the package is installed, this file runs alone, also in Node.
 

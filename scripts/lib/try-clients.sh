@@ -52,5 +52,7 @@ expect "without dlock, Python says what to install" 1 install without_dlock "${w
 echo '{ "type": "module" }' >package.json
 npm install --offline --no-audit --loglevel=error "$packages"/*.tgz >/dev/null
 expect "Node runs the tarball" 0 'Released the lock' with_dlock "$node" classic.js "$store"
-expect "Deno runs the tarball" 0 'Released the lock' with_dlock "$deno" run --allow-run=dlock --allow-read classic.js "$store"
+expect "Deno runs the tarball" 0 'Released the lock' with_dlock "$deno" run --allow-run=dlock classic.js "$store"
+echo 'new (require("swift-distributed-locks").Locks)(process.argv[2]).withLock("a", () => console.log("has the lock"));' >old.cjs
+expect "Node requires the tarball" 0 'has the lock' with_dlock "$node" old.cjs "$store"
 expect "without dlock, Node says what to install" 1 install without_dlock "$node" classic.js "$store"

@@ -1,3 +1,5 @@
+import { steadyNow, wallNow } from "./runtime.js";
+
 /** Smaller differences between the two clocks come from rounding. */
 const SMALLEST_GAP_MS = 10;
 
@@ -13,7 +15,7 @@ export class Clock {
     #wall;
     #last;
 
-    constructor(steady = () => performance.now(), wall = () => Date.now()) {
+    constructor(steady = steadyNow, wall = wallNow) {
         this.#steady = steady;
         this.#wall = wall;
         this.#last = this.#read();

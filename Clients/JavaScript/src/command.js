@@ -4,20 +4,24 @@
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DlockError } from "./errors.js";
+import { DlockError, errorOf } from "./errors.js";
 import { VERSION } from "./protocol.js";
+import { IS_DENO } from "./runtime.js";
+
+/** @import { Command } from "./child.d.ts" */
 
 const INSTALL = "Install dlock 0.5.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
 const USAGE_EXIT_CODE = 64;
 
 /** Deno would ask the user about a file that is usually not there. @param {string} path */
 function mayRead(path) {
-    if (!("Deno" in globalThis)) return true;
-    return Deno.permissions.querySync({ name: "read", path }).state === "granted";
+    return !IS_DENO || Deno.permissions.querySync({ name: "read", path }).state === "granted";
 }
 
 function findDlock() {
     try {
+        // In a bundle, the folder above this code is not the package's.
+        if (!import.meta.url.endsWith("/src/command.js")) return "dlock";
         const bundled = fileURLToPath(new URL("../bin/dlock", import.meta.url));
         if (mayRead(bundled) && existsSync(bundled)) return bundled;
     } catch {
@@ -26,7 +30,7 @@ function findDlock() {
     return "dlock";
 }
 
-/** @param {string | undefined} url @returns {import("./spawn.js").Command} */
+/** @param {string | undefined} url @returns {Command} */
 export function serveCommand(url, program = findDlock()) {
     const args = ["serve", `--owner=${process.pid}`];
     // With `node -e`, this is an argument of the program, and may be the URL.
@@ -38,18 +42,49 @@ export function serveCommand(url, program = findDlock()) {
     return { program, args, cwd, env: url === undefined ? {} : { DLOCK_STORE: url } };
 }
 
-/** @param {string} program @param {string} cause */
-export function cannotStart(program, cause) {
-    return new DlockError(`Cannot start ${program} (${cause}). ${INSTALL}`);
+/** @param {Command} command @param {unknown} cause */
+export function cannotStart(command, cause) {
+    const { code, name, message } = Object(cause);
+    const problem = `Cannot start ${command.program} (${message}).`;
+    const advice = adviceFor(code ?? name, command);
+    return new DlockError(advice ? `${problem} ${advice}` : problem, { cause });
 }
 
-/** @param {string} program @param {number | string} status */
-export function earlyExit(program, status) {
+/** @param {string} failure Node's code, or the name of Deno's error. @param {Command} command */
+function adviceFor(failure, { program, cwd }) {
+    switch (failure) {
+        case "ENOENT":
+        case "NotFound":
+            if (cwd !== undefined && mayRead(cwd) && !existsSync(cwd)) {
+                return `The store's folder is relative to ${cwd}, which no longer exists.`;
+            }
+            return INSTALL;
+        case "EACCES":
+        case "PermissionDenied":
+            return "It must be a file that this user may execute.";
+        case "NotCapable":
+            return `Run Deno with --allow-run=${program}. The program must exist when Deno starts.`;
+        case "ERR_ACCESS_DENIED":
+            return "Run Node with --allow-child-process.";
+        default:
+            return undefined;
+    }
+}
+
+/** The error for dlock's refusal to start. @param {Command} command @param {import("./protocol.js").Refusal} event */
+export function refusal({ env }, event) {
+    const isCallersURL = "DLOCK_STORE" in env && event.url_problem !== undefined;
+    if (!isCallersURL) return errorOf(event);
+    return errorOf({ ...event, message: `${event.url_problem} (from the URL given to new Locks)` });
+}
+
+/** @param {Command} command @param {number | string} status */
+export function earlyExit({ program }, status) {
     if (status === USAGE_EXIT_CODE) return new DlockError(`${program} is too old. ${INSTALL}`);
     return new DlockError(`${program} ended with status ${status} while it started. See its standard error.`);
 }
 
-/** @param {string} program */
-export function wrongProtocol(program) {
+/** @param {Command} command */
+export function wrongProtocol({ program }) {
     return new DlockError(`${program} does not speak version ${VERSION} of the protocol of dlock serve. ${INSTALL}`);
 }

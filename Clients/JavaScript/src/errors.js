@@ -1,9 +1,27 @@
+/** The names of this package's classes. A minifier changes `Class.name`. @type {Map<unknown, string>} */
+const NAMES = new Map();
+
+/** Marks the instances of a class, in every copy of this package. @param {string} name */
+function brand(name) {
+    return Symbol.for(`swift-distributed-locks.${name}`);
+}
+
 export class LockError extends Error {
-    /** @param {string} kind @param {string} message */
-    constructor(kind, message) {
-        super(message);
-        this.name = new.target.name;
+    /** @type {import("../mod.d.ts").Names | undefined} */
+    lockName;
+
+    /** @param {string} kind @param {string} message @param {ErrorOptions} [options] */
+    constructor(kind, message, options) {
+        super(message, options);
+        this.name = NAMES.get(new.target) ?? new.target.name;
         this.kind = kind;
+    }
+
+    /** A program may load this package twice, with `import` and `require`. @override @param {unknown} value */
+    static [Symbol.hasInstance](value) {
+        const name = NAMES.get(this);
+        if (name === undefined) return super[Symbol.hasInstance](value);
+        return brand(name) in Object(value);
     }
 }
 
@@ -11,12 +29,16 @@ export class LockBusyError extends LockError {}
 export class LockTimeoutError extends LockError {}
 export class StoreError extends LockError {}
 export class AccessDeniedError extends LockError {}
-export class InvalidRequestError extends LockError {}
+
+export class InvalidRequestError extends LockError {
+    /** @type {string | undefined} */
+    reason;
+}
 
 export class LockLostError extends LockError {
-    /** @param {string} reason @param {string} message */
-    constructor(reason, message) {
-        super("lost", message);
+    /** @param {string} reason @param {string} message @param {ErrorOptions} [options] */
+    constructor(reason, message, options) {
+        super("lost", message, options);
         this.reason = reason;
     }
 }
@@ -28,9 +50,9 @@ export class LockReleasedError extends LockError {
 }
 
 export class DlockError extends LockError {
-    /** @param {string} message */
-    constructor(message) {
-        super("dlock", message);
+    /** @param {string} message @param {ErrorOptions} [options] */
+    constructor(message, options) {
+        super("dlock", message, options);
     }
 }
 
@@ -40,7 +62,24 @@ export class LocksClosedError extends LockError {
     }
 }
 
-const CLASSES = new Map([
+const ALL_CLASSES = {
+    AccessDeniedError,
+    DlockError,
+    InvalidRequestError,
+    LockBusyError,
+    LockError,
+    LockLostError,
+    LockReleasedError,
+    LocksClosedError,
+    LockTimeoutError,
+    StoreError,
+};
+for (const [name, Class] of Object.entries(ALL_CLASSES)) {
+    NAMES.set(Class, name);
+    Object.defineProperty(Class.prototype, brand(name), { value: true });
+}
+
+const CLASSES_BY_KIND = new Map([
     ["busy", LockBusyError],
     ["timed_out", LockTimeoutError],
     ["unreachable", StoreError],
@@ -51,8 +90,10 @@ const CLASSES = new Map([
 ]);
 
 /** @param {{error?: string, reason?: string, message?: string}} event */
-export function errorOf({ error = "unknown", reason = "unknown", message = error }) {
-    if (error === "lost") return new LockLostError(reason, message);
-    const Class = CLASSES.get(error) ?? LockError;
-    return new Class(error, message);
+export function errorOf({ error: kind = "unknown", reason, message = kind }) {
+    if (kind === "lost") return new LockLostError(reason ?? "unknown", message);
+    const Class = CLASSES_BY_KIND.get(kind) ?? LockError;
+    const error = new Class(kind, message);
+    if (error instanceof InvalidRequestError) error.reason = reason;
+    return error;
 }

@@ -1,27 +1,36 @@
+import { onAbort } from "./abort.js";
+import { Call } from "./call.js";
 import { serveCommand } from "./command.js";
-import { LockBusyError, LockLostError, LocksClosedError } from "./errors.js";
+import { LockBusyError, LockError, LockLostError, LocksClosedError } from "./errors.js";
+import { leaseOf } from "./lease.js";
 import { acquireFields, checkOptions, invalid, OPTION_NAMES, text } from "./protocol.js";
 import { Session } from "./session.js";
 import { startTimeout } from "./timeout.js";
 
 /** @import { Lease, LockOptions, Locks as DeclaredLocks, Names } from "../mod.d.ts" */
+/** @import { Request } from "./request.js" */
 /** @template T @typedef {(lease: Lease) => T | PromiseLike<T>} Body */
 
 const TRY_OPTION_NAMES = OPTION_NAMES.filter((name) => name !== "timeoutMs");
 
+let hasWarnedOfURL = false;
+
 /** Documented in mod.d.ts. @implements {DeclaredLocks} */
 export class Locks {
     #command;
+    /** An explicit `undefined` is usually a variable that is not set. */
+    #isURLUndefined;
     #isClosed = false;
     /** @type {Session | undefined} */
     #session;
 
-    /** @param {string} [url] @param {{dlock?: string}} options */
+    /** @param {string | URL} [url] @param {{dlock?: string}} options */
     constructor(url, options = {}) {
         checkOptions(options, ["dlock"]);
-        const store = setting(url, "The store's URL");
+        const store = setting(url instanceof URL ? url.href : url, "The store's URL");
         const dlock = setting(options.dlock, "The option dlock");
         this.#command = serveCommand(store, dlock);
+        this.#isURLUndefined = arguments.length > 0 && url === undefined;
     }
 
     /**
@@ -29,58 +38,33 @@ export class Locks {
      * @param {Names} names @param {LockOptions | Body<T>} [options] @param {Body<T>} [body]
      * @returns {Promise<T>}
      */
-    async withLock(names, options, body) {
-        if (typeof options === "function" && body === undefined) return this.withLock(names, {}, options);
+    withLock(names, options, body) {
+        const call = new Call(names, new Error());
+        if (typeof options === "function" && body === undefined) return this.#run(call, names, {}, options);
         if (typeof options === "function" || typeof body !== "function") {
-            throw invalid("Call withLock(names, body) or withLock(names, options, body), with a function as the body.");
+            const usage = "Call withLock(names, body) or withLock(names, options, body), with a function as the body.";
+            return Promise.reject(call.name(invalid(usage)));
         }
-        const lease = await this.acquire(names, options);
-        // The body may wait for nothing but the lease's signal, as a leader does.
-        const allowExit = startTimeout(Infinity, () => {});
-        let result;
-        try {
-            result = await body(lease);
-        } catch (error) {
-            await releaseAfterFailure(lease, error);
-            throw error;
-        } finally {
-            allowExit();
-        }
-        await lease.release();
-        // A listener of the signal may have released first.
-        lease.signal.throwIfAborted();
-        return result;
+        return this.#run(call, names, options, body);
     }
 
-    /** @param {Names} names @param {LockOptions} options */
-    async acquire(names, options = {}) {
-        checkOptions(options, OPTION_NAMES);
-        const { signal, ...rest } = options;
-        if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid("signal must be an AbortSignal.");
-        const fields = acquireFields(names, rest);
-        this.#session?.drain();
-        signal?.throwIfAborted();
-        const request = this.#liveSession().open(fields, rest.timeoutMs);
-        const cancel = () => request.withdraw(signal?.reason);
-        signal?.addEventListener("abort", cancel);
-        try {
-            const grant = await request.granted;
-            // The grant may have waited in the pipe.
-            request.check();
-            return leaseOf(request, grant);
-        } catch (error) {
-            if (request.state === "held") await request.release();
-            throw error;
-        } finally {
-            signal?.removeEventListener("abort", cancel);
-        }
+    /** @param {Names} names @param {LockOptions} [options] */
+    async acquire(names, options) {
+        const { lease } = await this.#acquire(new Call(names, new Error()), names, options);
+        return lease;
     }
 
     /** @param {Names} names @param {Omit<LockOptions, "timeoutMs">} options */
     async tryAcquire(names, options = {}) {
-        checkOptions(options, TRY_OPTION_NAMES);
+        const call = new Call(names, new Error());
         try {
-            return await this.acquire(names, { ...options, timeoutMs: 0 });
+            checkOptions(options, TRY_OPTION_NAMES);
+        } catch (error) {
+            throw attributed(error, call);
+        }
+        try {
+            const { lease } = await this.#acquire(call, names, { ...options, timeoutMs: 0 });
+            return lease;
         } catch (error) {
             if (error instanceof LockBusyError) return null;
             throw error;
@@ -96,12 +80,82 @@ export class Locks {
         return this.close();
     }
 
-    #liveSession() {
-        if (this.#isClosed) throw new LocksClosedError();
-        if (!this.#session || this.#session.hasFailed) {
-            this.#session = new Session(this.#command);
+    /**
+     * @template T
+     * @param {Call} call @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body
+     */
+    async #run(call, names, options, body) {
+        const { request, lease } = await this.#acquire(call, names, options);
+        // The body may wait for nothing but the lease's signal, as a leader does.
+        const allowExit = startTimeout(Infinity, () => {});
+        let result;
+        try {
+            result = await body(lease);
+        } catch (error) {
+            await releaseAfterFailure(request, call, error);
+            throw error;
+        } finally {
+            allowExit();
+        }
+        await request.release("soon");
+        // A listener of the signal may have released first.
+        if (request.loss) throw request.loss;
+        return result;
+    }
+
+    /** @param {Call} call @param {Names} names @param {LockOptions} options */
+    async #acquire(call, names, options = {}) {
+        const request = this.#open(call, names, options);
+        const { signal } = options;
+        const stopListening = signal ? onAbort(signal, () => request.withdraw(signal.reason)) : undefined;
+        try {
+            const grant = await request.granted;
+            // The grant may have waited in the pipe.
+            request.check();
+            return { request, lease: leaseOf(request, grant) };
+        } catch (error) {
+            if (request.state === "held") await request.release();
+            throw error;
+        } finally {
+            stopListening?.();
+        }
+    }
+
+    /** @param {Call} call @param {Names} names @param {LockOptions} options */
+    #open(call, names, options) {
+        let fields;
+        try {
+            checkOptions(options, OPTION_NAMES);
+            fields = acquireFields(names, options);
+        } catch (error) {
+            throw attributed(error, call);
+        }
+        // dlock may have died while the event loop was blocked.
+        this.#session?.refresh();
+        options.signal?.throwIfAborted();
+        return this.#liveSession(call).open(call, fields, options.timeoutMs);
+    }
+
+    /** @param {Call} call */
+    #liveSession(call) {
+        if (this.#isClosed) throw call.adopt(new LocksClosedError());
+        if (this.#session?.isUsable) return this.#session;
+        try {
+            this.#session = new Session(this.#command, (hello) => this.#greet(hello));
+        } catch (error) {
+            throw attributed(error, call);
         }
         return this.#session;
+    }
+
+    /** @param {import("./protocol.js").Hello} hello */
+    #greet(hello) {
+        if (!this.#isURLUndefined || !hello.default_store || hasWarnedOfURL) return;
+        hasWarnedOfURL = true;
+        console.warn(
+            "swift-distributed-locks: the URL given to new Locks is undefined, so the locks are in local files, and " +
+                "do not exclude other hosts. Pass a URL or a folder, or set DLOCK_STORE.",
+        );
     }
 }
 
@@ -113,34 +167,19 @@ function setting(value, name) {
     return value;
 }
 
-/** @param {import("./request.js").Request} request @param {import("./protocol.js").Grant} grant @returns {Lease} */
-function leaseOf(request, grant) {
-    const tokens = grant.tokens.map(BigInt);
-    const resources = grant.resources ?? [];
-    const release = () => request.release();
-    return {
-        token: tokens[0],
-        tokens,
-        guardToken: BigInt(grant.guard_tokens[0]),
-        resource: resources[0],
-        resources,
-        signal: request.signal,
-        check: () => request.check(),
-        release,
-        [Symbol.asyncDispose]: release,
-    };
+/** @param {unknown} error @param {Call} call */
+function attributed(error, call) {
+    return error instanceof LockError ? call.adopt(error) : error;
 }
 
 /**
  * Throws only for a loss, which matters more than the body's error and often explains it.
- * @param {Lease} lease @param {unknown} bodyError
+ * @param {Request} request @param {Call} call @param {unknown} bodyError
  */
-async function releaseAfterFailure(lease, bodyError) {
-    await Promise.allSettled([lease.release()]);
-    const loss = lease.signal.reason;
+async function releaseAfterFailure(request, call, bodyError) {
+    await Promise.allSettled([request.release()]);
+    const { loss } = request;
     if (!loss || loss === bodyError) return;
     // A copy, since an AbortError has the loss as its own cause.
-    const error = new LockLostError(loss.reason, loss.message);
-    error.cause = bodyError;
-    throw error;
+    throw call.adopt(new LockLostError(loss.reason, loss.message, { cause: bodyError }));
 }

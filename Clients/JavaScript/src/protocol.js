@@ -1,7 +1,8 @@
 // The messages of `dlock serve`. dlock judges the values; this file refuses what it could not read or answer.
 
 import { Buffer } from "node:buffer";
-import { InvalidRequestError } from "./errors.js";
+import { isUint8Array } from "node:util/types";
+import { errorOf, InvalidRequestError } from "./errors.js";
 
 /**
  * @typedef {{deadline?: number, reason: string}} Deadline
@@ -9,8 +10,10 @@ import { InvalidRequestError } from "./errors.js";
  * @typedef {({event: "held", id: number} & Grant & Deadline)
  *   | ({event: "renewed", id: number} & Deadline)
  *   | {event: "lost", id: number, reason: string, message: string}
- *   | {event: "ended", id: number, error?: string, reason?: string, message?: string}} RequestEvent
- * @typedef {{event: "hello", protocol: number} | {event: "error", error: string, message: string}} Greeting
+ *   | Ended} RequestEvent
+ * @typedef {{event: "ended", id: number, error?: string, reason?: string, message?: string, pending?: boolean}} Ended
+ * @typedef {{event: "hello", protocol: number, default_store?: boolean}} Hello
+ * @typedef {{event: "error", error: string, message: string, url_problem?: string}} Refusal
  */
 
 export const VERSION = 1;
@@ -42,6 +45,13 @@ function seconds(value, name) {
     throw invalid(`${name} must be a finite number of milliseconds, 0 or more.`);
 }
 
+/** `Infinity` is no limit, as is a missing field. @param {unknown} value @param {string} name */
+function limit(value, name) {
+    if (value === Infinity) return undefined;
+    if (typeof value === "number" && value >= 0) return value / 1000;
+    throw invalid(`${name} must be a number of milliseconds, 0 or more.`);
+}
+
 /** @param {unknown} value @param {string} name */
 function integer(value, name) {
     if (!Number.isSafeInteger(value)) throw invalid(`${name} must be an integer.`);
@@ -56,14 +66,15 @@ function flag(value, name) {
 
 /** @param {unknown} value */
 function lockName(value) {
-    if (value instanceof Uint8Array) return { hex: Buffer.from(value).toString("hex") };
+    // `instanceof` fails for an array of another realm, as a Buffer is in Jest.
+    if (isUint8Array(value)) return { hex: Buffer.from(value).toString("hex") };
     return text(value, "A lock's name");
 }
 
 const OPTIONS = {
-    timeoutMs: { field: "timeout_seconds", encode: seconds },
+    timeoutMs: { field: "timeout_seconds", encode: limit },
     ttlMs: { field: "ttl_seconds", encode: seconds },
-    holdAtMostMs: { field: "hold_at_most_seconds", encode: seconds },
+    holdAtMostMs: { field: "hold_at_most_seconds", encode: limit },
     shared: { field: "shared", encode: flag },
     permits: { field: "permits", encode: integer },
     oneOf: { field: "one_of", encode: texts },
@@ -71,6 +82,8 @@ const OPTIONS = {
     pick: { field: "pick", encode: text },
     label: { field: "label", encode: text },
 };
+
+const OPTION_ENTRIES = Object.entries(OPTIONS);
 
 export const OPTION_NAMES = [...Object.keys(OPTIONS), "signal"];
 
@@ -83,16 +96,31 @@ export function checkOptions(options, known) {
     }
 }
 
-/** @param {unknown} names @param {Record<string, unknown>} options */
+/**
+ * The caller's part of an `acquire`, as JSON without the braces.
+ * @param {unknown} names @param {import("../mod.d.ts").LockOptions} options
+ */
 export function acquireFields(names, options) {
+    const signal = options.signal ?? undefined;
+    if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid("signal must be an AbortSignal.");
     const list = Array.isArray(names) ? names : [names];
     /** @type {Record<string, unknown>} */
     const fields = { names: Array.from(list, lockName) };
-    for (const [name, { field, encode }] of Object.entries(OPTIONS)) {
-        if (options[name] !== undefined) fields[field] = encode(options[name], name);
+    for (const [name, { field, encode }] of OPTION_ENTRIES) {
+        const value = Reflect.get(options, name);
+        if (value !== undefined) fields[field] = encode(value, name);
     }
-    if (Buffer.byteLength(JSON.stringify(fields)) > MAX_FIELDS_BYTES) {
+    const json = JSON.stringify(fields);
+    if (Buffer.byteLength(json) > MAX_FIELDS_BYTES) {
         throw invalid("The request is larger than 1 MiB. Use fewer or shorter names.");
     }
-    return fields;
+    return json.slice(1, -1);
+}
+
+/** Why a request was refused. The message names options, where dlock names fields. @param {Ended} event */
+export function requestError(event) {
+    if (event.error !== "invalid" || event.message === undefined) return errorOf(event);
+    let { message } = event;
+    for (const [name, { field }] of OPTION_ENTRIES) message = message.replaceAll(`"${field}"`, name);
+    return errorOf({ ...event, message });
 }

@@ -1,14 +1,19 @@
-import { clearTimeout, setTimeout } from "node:timers";
-import { DlockError, errorOf, LockLostError, LockReleasedError } from "./errors.js";
+import { DlockError, LockLostError, LockReleasedError } from "./errors.js";
+import { requestError } from "./protocol.js";
+import { clearTimeout, setTimeout } from "./runtime.js";
 
+/** @import { LockError } from "./errors.js" */
 /** @import { Deadline, Grant, RequestEvent } from "./protocol.js" */
+
+/** When a line is written. Only a line whose moment the program cannot see may wait. @typedef {"now" | "soon"} When */
 
 /**
  * What a request needs of its session.
  * @typedef {object} Link
  * @property {() => number} now
- * @property {(deadline: () => number) => boolean} hasPassed Delivers waiting events, then judges the deadline.
- * @property {() => boolean} release Sends `release`. False if no answer can come.
+ * @property {() => void} refresh Delivers waiting events.
+ * @property {(deadline: () => number) => boolean} hasPassed Reads waiting renewals before it says yes.
+ * @property {(when: When) => boolean} release Sends `release`. False if no answer can come.
  * @property {() => void} forget
  * @property {typeof import("./timeout.js").startTimeout} startTimeout
  */
@@ -20,7 +25,11 @@ export const START_MS = 60_000;
 /** Timers do not count a suspension of the machine, so a deadline is tested at least this often. */
 const WATCH_MS = 1000;
 
-export function noAnswer() {
+const DEADLINE_PASSED = "The lock is lost: its deadline has passed";
+const HELD_TOO_LONG = `${DEADLINE_PASSED} (held_too_long). ` +
+    "The work must end a third of holdAtMostMs before that limit, or 5 s before it if that is later.";
+
+function noAnswer() {
     return new DlockError("dlock does not answer. See whether its process is stopped.");
 }
 
@@ -28,8 +37,14 @@ export function noAnswer() {
 export class Request {
     /** @type {"waiting" | "held" | "ending" | "ended"} */
     state = "waiting";
+    /** @type {LockLostError | undefined} */
+    loss;
+    /** Whether the store has not confirmed the release. */
+    isReleasePending = false;
     #link;
-    #loss = new AbortController();
+    #call;
+    /** Made on demand: it is slow, and many bodies do not need it. @type {AbortController | undefined} */
+    #controller;
     #deadline = Infinity;
     #deadlineReason = "expired";
     /** Each state has at most one timer. */
@@ -50,14 +65,19 @@ export class Request {
         this.#markEnded = resolve;
     });
 
-    /** @param {Link} link */
-    constructor(link) {
+    /** @param {Link} link @param {import("./call.js").Call} call */
+    constructor(link, call) {
         this.#link = link;
-        this.#cancelTimer = link.startTimeout(START_MS, () => this.withdraw(noAnswer()));
+        this.#call = call;
+        this.#cancelTimer = link.startTimeout(START_MS, () => this.fail(noAnswer()));
     }
 
     get signal() {
-        return this.#loss.signal;
+        if (!this.#controller) {
+            this.#controller = new AbortController();
+            if (this.loss) this.#controller.abort(this.loss);
+        }
+        return this.#controller.signal;
     }
 
     /** dlock has started, and the wait begins. */
@@ -65,7 +85,7 @@ export class Request {
         const limitMs = timeoutMs === 0 ? START_MS : timeoutMs + ANSWER_MS;
         this.#cancelTimer();
         this.#cancelTimer = this.#link.startTimeout(limitMs, () => {
-            this.withdraw(noAnswer());
+            this.fail(noAnswer());
             this.#end();
         });
     }
@@ -83,53 +103,70 @@ export class Request {
                 if (this.state === "held") this.#setDeadline(event);
                 return;
             case "lost":
-                this.#loss.abort(new LockLostError(event.reason, event.message));
+                this.#lose(event.reason, event.message);
                 return;
             case "ended":
-                if (this.state === "waiting") this.#refuse(errorOf(event));
+                if (this.state === "waiting") this.#refuse(this.#call.adopt(requestError(event)));
+                this.isReleasePending = event.pending === true;
                 this.#end();
-                if (event.error === "lost") this.#loss.abort(errorOf(event));
+                if (event.error === "lost") this.#lose(event.reason ?? "unknown", event.message ?? "The lock is lost.");
                 return;
         }
     }
 
-    /** No more events will come. A hold stays open until its release. @param {Error} error What a wait throws. */
+    /** No more events will come. A hold stays open until its release. @param {LockError} error What a wait throws. */
     disconnect(error) {
-        this.#refuse(error);
+        if (this.state === "waiting") this.#refuse(this.#call.adopt(error));
         if (this.state !== "held") this.#end();
-        this.#loss.abort(new LockLostError("dlock_ended", "The lock is lost: the dlock process has ended."));
+        if (error.cause === undefined) this.#lose("dlock_ended", "The lock is lost: the dlock process has ended.");
+        else this.#lose("dlock_ended", "The lock is lost: the pipe from dlock has failed.", { cause: error.cause });
+    }
+
+    /** Fails a wait with an error of this package. @param {LockError} error */
+    fail(error) {
+        if (this.state === "waiting") this.withdraw(this.#call.adopt(error));
     }
 
     /** Fails a wait. A hold is not affected. @param {unknown} error */
     withdraw(error) {
         if (this.state !== "waiting") return;
         this.#refuse(error);
-        this.#beginEnding();
+        this.#beginEnding("now");
     }
 
     check() {
+        if (this.#isValid) this.#link.refresh();
         this.#judge();
-        this.signal.throwIfAborted();
-        if (this.state !== "held") throw new LockReleasedError();
+        if (this.loss) throw this.loss;
+        if (this.state !== "held") throw this.#call.name(new LockReleasedError());
     }
 
-    async release() {
+    /** @param {When} when */
+    async release(when = "now") {
         this.#judge();
         if (this.state !== "held") return this.ended;
-        this.#beginEnding();
+        this.#beginEnding(when);
         await this.ended;
-        this.signal.throwIfAborted();
-        if (!this.#wasAnswered) throw noAnswer();
+        if (this.loss) throw this.loss;
+        if (!this.#wasAnswered) throw this.#call.adopt(noAnswer());
     }
 
     get #isValid() {
-        return this.state === "held" && !this.signal.aborted;
+        return this.state === "held" && !this.loss;
     }
 
     #judge() {
-        if (!this.#isValid || !this.#link.hasPassed(() => this.#deadline)) return;
+        // An event that ends the hold also ends the wait for a renewal.
+        if (!this.#link.hasPassed(() => this.#isValid ? this.#deadline : Infinity)) return;
         const reason = this.#deadlineReason;
-        this.#loss.abort(new LockLostError(reason, `The lock is lost: its deadline has passed (${reason}).`));
+        this.#lose(reason, reason === "held_too_long" ? HELD_TOO_LONG : `${DEADLINE_PASSED} (${reason}).`);
+    }
+
+    /** The first loss is final. @param {string} reason @param {string} message @param {ErrorOptions} [options] */
+    #lose(reason, message, options) {
+        if (this.loss) return;
+        this.loss = this.#call.adopt(new LockLostError(reason, message, options));
+        this.#controller?.abort(this.loss);
     }
 
     /** @param {Deadline} event */
@@ -151,14 +188,15 @@ export class Request {
         this.#cancelTimer = () => clearTimeout(timer);
     }
 
-    #beginEnding() {
+    /** @param {When} when */
+    #beginEnding(when) {
         this.state = "ending";
         this.#cancelTimer();
         this.#cancelTimer = this.#link.startTimeout(ANSWER_MS, () => {
             this.#wasAnswered = false;
             this.#end();
         });
-        const willAnswer = this.#link.release();
+        const willAnswer = this.#link.release(when);
         if (!willAnswer) this.#end();
     }
 

@@ -1,13 +1,14 @@
-import { clearInterval, setInterval } from "node:timers";
-import { Child } from "./child.js";
+import { Channel } from "./channel.js";
 import { Clock } from "./clock.js";
-import { cannotStart, earlyExit, wrongProtocol } from "./command.js";
-import { DlockError, errorOf, LocksClosedError } from "./errors.js";
+import { cannotStart, earlyExit, refusal, wrongProtocol } from "./command.js";
+import { DlockError, LocksClosedError } from "./errors.js";
 import { VERSION } from "./protocol.js";
 import { ANSWER_MS, Request } from "./request.js";
+import { clearInterval, setInterval } from "./runtime.js";
+import { beforeThreadExit } from "./thread-exit.js";
 import { startTimeout } from "./timeout.js";
 
-/** @import { Greeting, RequestEvent } from "./protocol.js" */
+/** @import { Hello, Refusal, RequestEvent } from "./protocol.js" */
 
 const CLOCK_INTERVAL_MS = 1000;
 
@@ -17,14 +18,16 @@ export class Session {
     #state = "starting";
     #isClosing = false;
     #isInputOpen = true;
-    #program;
-    #child;
+    #command;
+    #onHello;
+    #channel;
     #lastID = 0;
     /** @type {Map<number, Request>} */
     #requests = new Map();
     /** These wait for `hello`: the time of the start would shorten their deadlines. @type {Map<number, () => void>} */
     #unsent = new Map();
     #clock = new Clock();
+    /** An idle session has no timer, which a test runner would report as a leak. @type {NodeJS.Timeout | undefined} */
     #clockTimer;
     #reportedMissed = 0;
     #wasRenewed = false;
@@ -36,43 +39,51 @@ export class Session {
     });
     /** @type {Promise<void> | undefined} */
     #disposed;
+    #ignoreThreadExit;
 
-    /** @param {import("./spawn.js").Command} command */
-    constructor(command) {
-        this.#program = command.program;
+    /** @param {import("./child.d.ts").Command} command @param {(hello: Hello) => void} onHello */
+    constructor(command, onHello) {
+        this.#command = command;
+        this.#onHello = onHello;
         try {
-            this.#child = new Child(command, (report) => this.#receive(report));
+            this.#channel = new Channel(command, this.#clock, (news) => this.#receive(news));
         } catch (error) {
-            throw cannotStart(command.program, String(error));
+            throw cannotStart(command, error);
         }
-        this.#clockTimer = setInterval(() => this.#reportClock(), CLOCK_INTERVAL_MS);
-        this.#clockTimer.unref();
+        this.#ignoreThreadExit = beforeThreadExit(() => {
+            if (this.#requests.size === 0) this.close();
+        });
     }
 
-    get hasFailed() {
-        return this.#state === "failed";
+    /** Whether it takes new requests. */
+    get isUsable() {
+        return !this.#isClosing;
     }
 
     /** Delivers waiting events. Listeners of a lease's signal can run meanwhile. */
-    drain() {
-        this.#child.drain();
+    refresh() {
+        if (this.#state === "ready") this.#channel.refresh();
     }
 
-    /** @param {object} fields @param {number | undefined} timeoutMs */
-    open(fields, timeoutMs) {
+    /** @param {import("./call.js").Call} call @param {string} fields @param {number | undefined} timeoutMs */
+    open(call, fields, timeoutMs) {
         this.#lastID += 1;
         const id = this.#lastID;
-        const request = new Request({
+        /** @type {import("./request.js").Link} */
+        const link = {
             now: () => this.#clock.now(),
+            refresh: () => this.refresh(),
             hasPassed: (deadline) => this.#hasPassed(deadline),
-            release: () => this.#release(id),
+            release: (when) => this.#release(id, when),
             forget: () => this.#forget(id),
             startTimeout,
-        });
+        };
+        const request = new Request(link, call);
         this.#requests.set(id, request);
+        this.#clockTimer ??= setInterval(() => this.#reportClock(), CLOCK_INTERVAL_MS).unref();
         const send = () => {
-            this.#child.send({ op: "acquire", id, ...fields, clock: this.#clock.now() / 1000 });
             request.wasSent(timeoutMs);
+            this.#channel.send(`{"op":"acquire","id":${id},${fields},"clock":${this.#clock.now() / 1000}}`);
         };
         if (this.#state === "ready") send();
         else this.#unsent.set(id, send);
@@ -82,7 +93,7 @@ export class Session {
     async close() {
         this.#isClosing = true;
         const requests = [...this.#requests.values()];
-        for (const request of requests) request.withdraw(new LocksClosedError());
+        for (const request of requests) request.fail(new LocksClosedError());
         this.#closeInputIfDone();
         // The caller may be the work under a lock, so holds are not awaited.
         const ending = requests.filter((request) => request.state === "ending");
@@ -96,20 +107,22 @@ export class Session {
 
     /** @param {() => number} deadline */
     #hasPassed(deadline) {
-        this.#child.drain();
         while (true) {
             const now = this.#clock.now();
             if (now < deadline()) return false;
-            if (this.hasFailed || this.#caughtUpAt >= deadline()) return true;
-            this.#child.catchUp();
-            this.#caughtUpAt = now;
+            if (this.#state === "failed" || this.#caughtUpAt >= deadline()) return true;
+            const isSettled = () => now < deadline();
+            this.#channel.catchUp(isSettled);
+            if (!isSettled()) this.#caughtUpAt = now;
         }
     }
 
-    /** @param {number} id */
-    #release(id) {
+    /** @param {number} id @param {import("./request.js").When} when */
+    #release(id, when) {
         if (this.#state !== "ready") return false;
-        this.#child.send({ op: "release", id });
+        const line = `{"op":"release","id":${id}}`;
+        if (when === "now") this.#channel.send(line);
+        else this.#channel.sendSoon(line);
         return true;
     }
 
@@ -117,6 +130,9 @@ export class Session {
     #forget(id) {
         this.#requests.delete(id);
         this.#unsent.delete(id);
+        if (this.#requests.size > 0) return;
+        clearInterval(this.#clockTimer);
+        this.#clockTimer = undefined;
         this.#closeInputIfDone();
     }
 
@@ -124,9 +140,9 @@ export class Session {
     #closeInputIfDone() {
         if (!this.#isClosing || this.#requests.size > 0 || !this.#isInputOpen) return;
         this.#isInputOpen = false;
-        clearInterval(this.#clockTimer);
-        this.#child.closeInput();
-        this.#disposed = this.#exited.then(() => this.#child.dispose());
+        this.#ignoreThreadExit();
+        this.#channel.closeInput();
+        this.#disposed = this.#exited.then(() => this.#channel.dispose());
     }
 
     #reportClock() {
@@ -135,28 +151,28 @@ export class Session {
         if (!isDue || this.#state !== "ready") return;
         this.#wasRenewed = false;
         this.#reportedMissed = this.#clock.missed;
-        this.#child.send({ op: "clock", clock: now / 1000 });
+        this.#channel.send(`{"op":"clock","clock":${now / 1000}}`);
     }
 
-    /** @param {import("./child.js").Report} report */
-    #receive(report) {
-        switch (report.type) {
+    /** @param {import("./channel.js").News} news */
+    #receive(news) {
+        switch (news.type) {
             case "line":
-                this.#receiveLine(report.line);
+                this.#receiveLine(news.line);
                 return;
             case "end":
                 // During the start, the exit code says more.
-                if (this.#state === "ready") {
-                    this.#fail(new DlockError("dlock has ended. The next request starts it again."));
-                }
+                if (this.#state === "ready") this.#fail(() => ended(news.cause));
                 return;
             case "exit":
                 this.#markExited();
-                this.#fail(earlyExit(this.#program, report.status));
+                if (this.#state === "ready") this.#fail(() => ended(undefined));
+                else this.#fail(() => earlyExit(this.#command, news.status));
                 return;
             case "failure":
                 this.#markExited();
-                this.#fail(cannotStart(this.#program, report.message));
+                if (this.#state === "ready") this.#fail(() => ended(news.cause));
+                else this.#fail(() => cannotStart(this.#command, news.cause));
                 return;
         }
     }
@@ -164,18 +180,19 @@ export class Session {
     /** @param {string} line */
     #receiveLine(line) {
         const event = parse(line);
-        if (!event) this.#fail(wrongProtocol(this.#program));
+        if (!event) this.#fail(() => wrongProtocol(this.#command));
         else if (this.#state === "starting") this.#greet(event);
         else if (this.#state === "ready") this.#route(event);
     }
 
-    /** @param {Greeting} event */
+    /** @param {Hello | Refusal} event */
     #greet(event) {
-        if (event.event === "error") return this.#fail(errorOf(event));
-        if (event.protocol !== VERSION) return this.#fail(wrongProtocol(this.#program));
+        if (event.event === "error") return this.#fail(() => refusal(this.#command, event));
+        if (event.protocol !== VERSION) return this.#fail(() => wrongProtocol(this.#command));
         this.#state = "ready";
         for (const send of this.#unsent.values()) send();
         this.#unsent.clear();
+        this.#onHello(event);
     }
 
     /** @param {RequestEvent} event */
@@ -184,14 +201,21 @@ export class Session {
         this.#requests.get(event.id)?.receive(event);
     }
 
-    /** @param {Error} error */
-    #fail(error) {
-        if (this.hasFailed) return;
+    /** @param {() => import("./errors.js").LockError} makeError Each request needs its own, for its name and stack. */
+    #fail(makeError) {
+        if (this.#state === "failed") return;
         this.#state = "failed";
         this.#isClosing = true;
-        for (const request of this.#requests.values()) request.disconnect(error);
+        for (const request of this.#requests.values()) request.disconnect(makeError());
         this.#closeInputIfDone();
     }
+}
+
+/** @param {unknown} cause */
+function ended(cause) {
+    if (cause === undefined) return new DlockError("dlock has ended. The next request starts it again.");
+    const problem = `The pipe from dlock has failed (${Object(cause).message}).`;
+    return new DlockError(`${problem} The next request starts a new dlock.`, { cause });
 }
 
 /** @param {string} line */

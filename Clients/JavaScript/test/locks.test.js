@@ -5,6 +5,7 @@ import { getEventListeners } from "node:events";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import * as api from "../mod.js";
 import { isGone, storeTest, until } from "./support.js";
@@ -106,6 +107,48 @@ storeTest("a cancellation at any moment leaks no lock", async (store) => {
         assert.equal(getEventListeners(signal, "abort").length, 0);
         await locks.withLock("a", () => {});
     }
+});
+
+storeTest("requests for a name are granted in the order of the calls", async (store) => {
+    const locks = store.client();
+    for (let round = 0; round < 50; round++) {
+        const order = [];
+        await Promise.all([1, 2, 3].map((step) => locks.withLock(`order/${round}`, () => order.push(step))));
+        assert.deepEqual(order, [1, 2, 3]);
+    }
+});
+
+storeTest("a try after a cancellation finds the lock free", async (store) => {
+    const locks = store.client();
+    await locks.withLock("a", () => {});
+    for (let round = 0; round < 50; round++) {
+        const controller = new AbortController();
+        const wait = locks.acquire("a", { signal: controller.signal });
+        controller.abort();
+        await assert.rejects(wait, { name: "AbortError" });
+        const lease = await locks.tryAcquire("a");
+        assert.notEqual(lease, null);
+        await lease.release();
+    }
+});
+
+storeTest("a URL object, no limit and no signal are accepted", async (store) => {
+    const locks = store.client(undefined, pathToFileURL(store.url));
+    const options = { timeoutMs: Infinity, holdAtMostMs: Infinity, signal: null, ttlMs: undefined };
+    await locks.withLock("a", options, async () => assert.equal(await store.client().tryAcquire("a"), null));
+});
+
+storeTest("many waits share one listener of their signal", async (store) => {
+    const locks = store.client();
+    const controller = new AbortController();
+    const { signal } = controller;
+    await locks.withLock("a", { signal }, async () => {
+        const waits = Array.from({ length: 20 }, () => locks.acquire("a", { signal }));
+        await locks.withLock("b", { signal }, () => {});
+        assert.equal(getEventListeners(signal, "abort").length, 1);
+        controller.abort();
+        await Promise.all(waits.map((wait) => assert.rejects(wait, { name: "AbortError" })));
+    });
 });
 
 storeTest("a signal ends a wait, but not a hold", async (store) => {

@@ -2,10 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Call } from "../src/call.js";
 import { Clock } from "../src/clock.js";
+import { leaseOf } from "../src/lease.js";
 import { Request } from "../src/request.js";
+import { createRing, put, take } from "../src/ring.js";
 import { until } from "./support.js";
 
+const CALL = new Call("a", new Error());
 const HELD = { event: "held", tokens: ["1"], guard_tokens: ["1"], reason: "expired" };
 
 /** A session whose dlock never answers, and whose time is set by the test. */
@@ -14,6 +18,7 @@ class SilentLink {
     releases = 0;
     now = () => this.time;
     hasPassed = (deadline) => this.time >= deadline();
+    refresh() {}
     forget() {}
 
     release() {
@@ -30,7 +35,7 @@ class SilentLink {
 test("a start, a try and a wait give up, and withdraw", async () => {
     for (const [timeoutMs, limitMs] of [[undefined, 60_000], [0, 60_000], [2 ** 33, 2 ** 33 + 15_000]]) {
         const link = new SilentLink();
-        const request = new Request(link);
+        const request = new Request(link, CALL);
         if (timeoutMs !== undefined) request.wasSent(timeoutMs);
         assert.equal(link.timer.limitMs, limitMs);
         link.timer.giveUp();
@@ -41,7 +46,7 @@ test("a start, a try and a wait give up, and withdraw", async () => {
 
 test("a release gives up", async () => {
     const link = new SilentLink();
-    const request = new Request(link);
+    const request = new Request(link, CALL);
     request.receive(HELD);
     const release = request.release();
     assert.equal(link.timer.limitMs, 15_000);
@@ -51,7 +56,7 @@ test("a release gives up", async () => {
 
 test("a renewal moves the deadline, which aborts the signal for good", async () => {
     const link = new SilentLink();
-    const request = new Request(link);
+    const request = new Request(link, CALL);
     request.receive({ ...HELD, deadline: 1 });
     link.time = 1999;
     request.receive({ event: "renewed", deadline: 2, reason: "held_too_long" });
@@ -73,10 +78,45 @@ test("errors of the store have their class and kind", async () => {
         of_a_later_release: "LockError",
     };
     for (const [kind, name] of Object.entries(names)) {
-        const request = new Request(new SilentLink());
+        const request = new Request(new SilentLink(), CALL);
         request.receive({ event: "ended", error: kind, message: "why" });
         await assert.rejects(request.granted, { name, kind, message: "why" });
     }
+});
+
+test("a signal that is first read after the loss is aborted", () => {
+    const request = new Request(new SilentLink(), CALL);
+    request.receive(HELD);
+    request.receive({ event: "lost", reason: "revoked", message: "by force" });
+    assert.equal(request.signal.reason.reason, "revoked");
+});
+
+test("the limit of open requests has its reason", async () => {
+    const request = new Request(new SilentLink(), CALL);
+    request.receive({ event: "ended", error: "invalid", reason: "too_many_requests", message: "why" });
+    await assert.rejects(request.granted, { name: "InvalidRequestError", reason: "too_many_requests" });
+});
+
+test("a lease tells whether the store has confirmed its release", async () => {
+    for (const pending of [undefined, true]) {
+        const request = new Request(new SilentLink(), CALL);
+        request.receive(HELD);
+        const lease = leaseOf(request, HELD);
+        const release = lease.release();
+        request.receive({ event: "ended", pending });
+        await release;
+        assert.equal(lease.releasePending, pending === true);
+    }
+});
+
+test("a ring keeps its bytes when it wraps, and when its counters overflow", () => {
+    const ring = createRing();
+    ring.written[0] = 2 ** 31 - 2;
+    ring.read[0] = 2 ** 31 - 2;
+    const rest = put(ring, Uint8Array.of(1, 2, 3, 4));
+    assert.equal(put(ring, rest).length, 0);
+    assert.deepEqual(take(ring), Uint8Array.of(1, 2, 3, 4));
+    assert.equal(take(ring).length, 0);
 });
 
 test("the clock counts a suspension, and never goes back", () => {

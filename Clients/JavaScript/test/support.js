@@ -1,6 +1,6 @@
 // @ts-nocheck: tests pass wrong types on purpose.
 
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +11,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Locks } from "../mod.js";
 
 export const DLOCK = process.env.DLOCK ?? "dlock";
-const IS_DENO = "Deno" in globalThis;
+export const IS_DENO = "Deno" in globalThis;
+export const MODULE = new URL("../mod.js", import.meta.url);
 const WAIT_LIMIT_MS = 120_000;
 
 /** A store in a temporary folder, and its clients. */
@@ -43,18 +44,44 @@ class Fixture {
         };
     }
 
-    /** Runs a program that has `locks`. Deno gets only the documented permissions. */
-    program(source, dlock = DLOCK) {
-        const path = join(this.folder, "program.mjs");
-        const module = new URL("../mod.js", import.meta.url);
+    /** A dlock that grants one request until `deadline`, runs `meanwhile`, and answers the release. */
+    scriptedHold(deadline, meanwhile = "") {
+        return this.script(`
+            echo '{"event":"hello","protocol":1}'
+            read -r request
+            echo '{"event":"of_a_later_release","id":1}'
+            echo '{"event":"held","id":1,"tokens":["1"],"guard_tokens":["1"],"deadline":${deadline},"reason":"expired"}'
+            ${meanwhile}
+            while read -r request; do
+                case $request in
+                    *release*) touch "$0.released"; echo '{"event":"ended","id":1}' ;;
+                    *clock*) touch "$0.clock" ;;
+                esac
+            done`);
+    }
+
+    /** Writes a file into the folder, and returns its path. */
+    file(name, text) {
+        const path = join(this.folder, name);
+        writeFileSync(path, text);
+        return path;
+    }
+
+    /** Runs a program that has `Locks` and `locks`, and returns its output. Deno gets only the documented permission. */
+    program(source, dlock = DLOCK, { flags = [], env = {} } = {}) {
         const lines = [
-            `import { Locks } from "${module}";`,
+            `import { Locks } from "${MODULE}";`,
             `const locks = new Locks("${this.url}", { dlock: "${dlock}" });`,
             source,
         ];
-        writeFileSync(path, lines.join("\n"));
-        const flags = IS_DENO ? ["run", "--no-config", `--allow-run=${dlock}`, "--allow-read=."] : [];
-        return run(process.execPath, [...flags, path]);
+        const path = this.file("program.mjs", lines.join("\n"));
+        const command = IS_DENO ? ["run", "--no-config", `--allow-run=${dlock}`] : [];
+        return run(process.execPath, [...command, ...flags, path], env);
+    }
+
+    /** Runs dlock on this store, and blocks the event loop meanwhile. Returns the exit code. */
+    dlockSync(command, ...args) {
+        return spawnSync(DLOCK, [command, "--store", this.url, ...args], { timeout: WAIT_LIMIT_MS }).status;
     }
 
     async untilStatusShows(name, label) {
@@ -70,11 +97,11 @@ class Fixture {
     }
 }
 
-async function run(program, args) {
+export async function run(program, args, env = {}) {
     const child = spawn(program, args, {
         cwd: new URL("..", import.meta.url),
         // Deno refuses a narrow --allow-run beside variables such as LD_LIBRARY_PATH.
-        env: { PATH: process.env.PATH, HOME: process.env.HOME, NO_COLOR: "1", DENO_NO_UPDATE_CHECK: "1" },
+        env: { PATH: process.env.PATH, HOME: process.env.HOME, NO_COLOR: "1", DENO_NO_UPDATE_CHECK: "1", ...env },
         stdio: ["pipe", "pipe", "inherit"],
         timeout: WAIT_LIMIT_MS,
     });

@@ -1,0 +1,161 @@
+import { Worker } from "node:worker_threads";
+import { THREAD_SOURCE } from "./deno-thread.js";
+import { createRing, put, sharedCell, take } from "./ring.js";
+import { steadyNow } from "./runtime.js";
+
+/** @import { Child, Command, Report } from "./child.d.ts" */
+/**
+ * @typedef {{asked: Int32Array, answered: Int32Array}} Question
+ * @typedef {{type: "exit", status: number | string} | {type: "failure", name?: string, message: string}} Message
+ */
+
+/** How long the thread may take to answer. In steps, so that a stop of the whole process costs it only one. */
+const ANSWER_STEPS = 50;
+const ANSWER_STEP_MS = 100;
+/** How long an answer proves that the thread lives. */
+const ALIVE_MS = 10;
+
+/**
+ * The child in Deno, which cannot read a pipe synchronously. A thread owns the pipes, and copies them to shared memory.
+ *
+ * Each side wakes the other with a bell: a cell that is 1 until the other side has looked. So lines that are written in
+ * a row share a wake-up and a write, and none needs the writer's event loop.
+ * @implements {Child}
+ */
+export class DenoChild {
+    #worker;
+    #receive;
+    #shared = {
+        input: createRing(),
+        output: createRing(),
+        threadBell: sharedCell(),
+        ownerBell: sharedCell(),
+        isInputClosed: sharedCell(),
+        hasEnded: sharedCell(),
+        ping: { asked: sharedCell(), answered: sharedCell() },
+        catchUp: { asked: sharedCell(), answered: sharedCell() },
+    };
+    #encoder = new TextEncoder();
+    #hasWaitAsync = hasWaitAsync();
+    #aliveUntil = -Infinity;
+    /** Whether the thread has ended, or does not answer. */
+    #isGone = false;
+
+    /** @param {Command} command @param {(report: Report) => void} receive */
+    constructor(command, receive) {
+        this.#receive = receive;
+        this.#worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(THREAD_SOURCE)}`), {
+            workerData: { command, shared: this.#shared, hasWaitAsync: this.#hasWaitAsync },
+            // By default Deno copies the environment, and asks for that permission. dlock inherits it anyway.
+            env: {},
+            execArgv: [],
+        });
+        this.#worker.on("message", (message) => this.#receiveMessage(message));
+        this.#worker.on("error", (cause) => this.#giveUp(cause));
+        this.#worker.on("exit", () => this.#giveUp(new Error("the client's thread has ended")));
+        this.#worker.unref();
+        if (this.#hasWaitAsync) this.#listen();
+    }
+
+    /** @param {string} text */
+    write(text) {
+        let rest = put(this.#shared.input, this.#encoder.encode(text));
+        // The thread empties the ring before it answers.
+        while (rest.length > 0 && this.#ask(this.#shared.ping)) rest = put(this.#shared.input, rest);
+        this.#wakeThread();
+    }
+
+    closeInput() {
+        Atomics.store(this.#shared.isInputClosed, 0, 1);
+        this.#wakeThread();
+    }
+
+    poll() {
+        const now = steadyNow();
+        // The event loop may be blocked, and never deliver the thread's "exit".
+        if (now >= this.#aliveUntil && !this.#hasEnded && this.#ask(this.#shared.ping)) {
+            this.#aliveUntil = now + ALIVE_MS;
+        }
+        this.#deliver();
+    }
+
+    catchUp() {
+        if (!this.#hasEnded) this.#ask(this.#shared.catchUp);
+        this.#deliver();
+    }
+
+    async dispose() {
+        this.#isGone = true;
+        // This ends `#listen`.
+        Atomics.notify(this.#shared.ownerBell, 0);
+        await this.#worker.terminate();
+    }
+
+    get #hasEnded() {
+        return Atomics.load(this.#shared.hasEnded, 0) === 1;
+    }
+
+    async #listen() {
+        while (!this.#isGone) {
+            await Atomics.waitAsync(this.#shared.ownerBell, 0, 0).value;
+            this.#answerBell();
+        }
+    }
+
+    #answerBell() {
+        Atomics.store(this.#shared.ownerBell, 0, 0);
+        this.#deliver();
+    }
+
+    #deliver() {
+        // In this order, since the thread sets the flag after its last output.
+        const hasEnded = this.#hasEnded;
+        const bytes = take(this.#shared.output);
+        if (bytes.length > 0) this.#receive({ type: "output", bytes });
+        if (hasEnded) this.#receive({ type: "end" });
+    }
+
+    /** @param {Message | null} message */
+    #receiveMessage(message) {
+        this.#answerBell();
+        if (message?.type === "exit") this.#receive(message);
+        if (message?.type !== "failure") return;
+        const cause = new Error(message.message);
+        cause.name = message.name ?? cause.name;
+        this.#receive({ type: "failure", cause });
+    }
+
+    #wakeThread() {
+        const bell = this.#shared.threadBell;
+        if (this.#isGone || Atomics.exchange(bell, 0, 1) === 1) return;
+        if (this.#hasWaitAsync) Atomics.notify(bell, 0);
+        else this.#worker.postMessage(null);
+    }
+
+    /** Blocks until the thread has answered. False if it is gone. @param {Question} question */
+    #ask({ asked, answered }) {
+        if (this.#isGone) return false;
+        const round = (Atomics.add(asked, 0, 1) + 1) | 0;
+        this.#wakeThread();
+        for (let step = 0; step < ANSWER_STEPS; step++) {
+            const last = Atomics.load(answered, 0);
+            if (last === round) return true;
+            Atomics.wait(answered, 0, last, ANSWER_STEP_MS);
+        }
+        this.#giveUp(new Error("the client's thread does not answer"));
+        return false;
+    }
+
+    /** A thread that is only slow keeps the input open, until `dispose`. @param {unknown} cause */
+    #giveUp(cause) {
+        if (this.#isGone) return;
+        this.#isGone = true;
+        this.#receive({ type: "failure", cause });
+    }
+}
+
+/** `Atomics.waitAsync` is three times as fast as a message, but in older versions it does not wake the event loop. */
+function hasWaitAsync() {
+    const [major, minor] = Deno.version.deno.split(".").map(Number);
+    return major > 2 || minor >= 9;
+}

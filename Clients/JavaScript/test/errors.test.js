@@ -1,0 +1,103 @@
+// @ts-nocheck: tests pass wrong types on purpose.
+
+import assert from "node:assert/strict";
+import process from "node:process";
+import { test } from "node:test";
+import { InvalidRequestError, LockBusyError, LockError, LockLostError } from "../mod.js";
+import { DLOCK, IS_DENO, storeTest } from "./support.js";
+
+/** Does not await, so that only the client can have kept this frame. */
+function callSite(request) {
+    return request().catch((error) => error);
+}
+
+function assertExplains(error, name, lockName) {
+    assert.equal(error.name, name);
+    assert.deepEqual(error.lockName, lockName);
+    assert.ok(error.stack.startsWith(`${name}: ${error.message}\n`), error.stack);
+    assert.match(error.stack, /callSite/);
+}
+
+storeTest("an error has the lock's name and the caller's stack", async (store) => {
+    const locks = store.client();
+    await locks.withLock("a", async () => {
+        assertExplains(await callSite(() => locks.acquire("a", { timeoutMs: 1 })), "LockTimeoutError", "a");
+        const group = await callSite(() => locks.withLock(["a", "b"], { timeoutMs: 0 }, () => {}));
+        assertExplains(group, "LockBusyError", ["a", "b"]);
+    });
+    assertExplains(await callSite(() => locks.tryAcquire("c", { wait: 1 })), "InvalidRequestError", "c");
+    await locks.close();
+    assertExplains(await callSite(() => locks.acquire("d")), "LocksClosedError", "d");
+});
+
+storeTest("each request has its own error when dlock dies", async (store) => {
+    const { locks, pid } = store.watchedClient();
+    const lease = await callSite(() => locks.acquire(["a", "b"]));
+    const waits = ["a", "b"].map((name) => callSite(() => locks.acquire(name)));
+    process.kill(pid(), "SIGKILL");
+    assertExplains(await waits[0], "DlockError", "a");
+    assertExplains(await waits[1], "DlockError", "b");
+    assertExplains(await lease.release().catch((error) => error), "LockLostError", ["a", "b"]);
+});
+
+storeTest("a message names what the caller wrote", async (store) => {
+    const locks = store.client();
+    await assert.rejects(locks.acquire("a", { timeoutMs: 1e15 }), { message: /^timeoutMs must be/ });
+    await assert.rejects(locks.acquire("a", { holdAtMostMs: 0 }), { message: /^holdAtMostMs must be/ });
+    await assert.rejects(locks.acquire("a", { count: 2 }), { message: /count and pick need oneOf/ });
+    const error = await store.client(DLOCK, "unknown://host").acquire("a").catch((error) => error);
+    assert.match(error.message, /new Locks/);
+    assert.doesNotMatch(error.message, /DLOCK_STORE/);
+});
+
+storeTest("a failed start has its cause, and no wrong advice", async (store) => {
+    const error = await store.client(store.file("not-executable", "")).acquire("a").catch((error) => error);
+    assert.equal(error.name, "DlockError");
+    assert.match(error.message, /may execute/);
+    assert.doesNotMatch(error.message, /Install/);
+    assert.match(error.cause.code ?? error.cause.name, /EACCES|PermissionDenied/);
+});
+
+const permissionFlag = ["--permission", "--experimental-permission"]
+    .find((flag) => !IS_DENO && process.allowedNodeEnvironmentFlags.has(flag));
+if (IS_DENO || permissionFlag) {
+    storeTest("a missing permission is named", async (store) => {
+        const source =
+            `await new Locks("/store", { dlock: "/bin/cat" }).acquire("a").catch((error) => console.log(error.message));`;
+        const flags = IS_DENO ? [] : [permissionFlag, "--allow-fs-read=*", "--no-warnings"];
+        const output = await store.program(source, DLOCK, { flags });
+        assert.match(output, IS_DENO ? /Run Deno with --allow-run=\/bin\/cat/ : /Run Node with --allow-child-process/);
+        assert.doesNotMatch(output, /Install/);
+    });
+}
+
+storeTest("an undefined URL warns once, and only if the locks fall back to local files", async (store) => {
+    const warnings = async (url, env) => {
+        const source = `
+            console.warn = console.log;
+            for (const _ of [1, 2]) await new Locks(${url}).withLock("a", () => {});`;
+        const dlock = store.script(`exec "${DLOCK}" "$@"`);
+        const variables = { PATH: `${store.folder}:${process.env.PATH}`, HOME: store.folder, ...env };
+        const output = await store.program(source, dlock, { env: variables });
+        return output.split("\n").filter((line) => line.includes("is undefined")).length;
+    };
+    assert.equal(await warnings("undefined"), 1);
+    assert.equal(await warnings(""), 0);
+    assert.equal(await warnings("undefined", { DLOCK_STORE: store.url }), 0);
+});
+
+test("instanceof accepts the errors of another copy of the package", async () => {
+    const copy = await import("../src/errors.js?copy");
+    const error = new copy.LockBusyError("busy", "why");
+    assert.notEqual(copy.LockBusyError, LockBusyError);
+    assert.ok(error instanceof LockBusyError);
+    assert.ok(error instanceof LockError);
+    for (const other of [error, new Error(), null, "busy"]) assert.ok(!(other instanceof LockLostError));
+});
+
+test("a program's subclass keeps its name and identity", () => {
+    class Mine extends InvalidRequestError {}
+    assert.equal(new Mine("invalid", "why").name, "Mine");
+    assert.ok(new Mine("invalid", "why") instanceof Mine);
+    assert.ok(!(new InvalidRequestError("invalid", "why") instanceof Mine));
+});

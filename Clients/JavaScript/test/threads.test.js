@@ -1,0 +1,80 @@
+// @ts-nocheck: tests pass wrong types on purpose.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import process from "node:process";
+import { Worker } from "node:worker_threads";
+import { blockUntil, DLOCK, IS_DENO, isGone, MODULE, run, storeTest } from "./support.js";
+
+const LOSS = { name: "LockLostError", reason: "dlock_ended" };
+
+/** Returns a lease, and the thread of its client. */
+async function acquireWithThread(locks) {
+    const { unref } = Worker.prototype;
+    let thread;
+    Worker.prototype.unref = function () {
+        thread = this;
+        unref.call(this);
+    };
+    const lease = locks.acquire("a");
+    Worker.prototype.unref = unref;
+    return { lease: await lease, thread };
+}
+
+storeTest("the program's preloads run once", async (store) => {
+    const preload = store.file("preload.cjs", `require("node:fs").writeSync(1, "preload\\n");`);
+    const flags = IS_DENO ? ["--allow-read", "--preload", preload] : [];
+    const env = IS_DENO ? {} : { NODE_OPTIONS: `--require ${preload}` };
+    assert.equal(await store.program(`await locks.withLock("a", () => {});`, DLOCK, { flags, env }), "preload\n");
+});
+
+if (IS_DENO) {
+    storeTest("a blocked owner sees that the thread is dead, and waits fail", async (store) => {
+        const locks = store.client();
+        const { lease, thread } = await acquireWithThread(locks);
+        const wait = assert.rejects(locks.acquire("a"), { name: "DlockError" });
+        thread.terminate();
+        assert.throws(() => blockUntil(lease.check), LOSS);
+        await wait;
+        await assert.rejects(lease.release(), LOSS);
+        await locks.withLock("a", () => {});
+    });
+
+    storeTest("an error in the thread is a loss, and keeps the lock until the release", async (store) => {
+        const locks = store.client();
+        // Any message makes this thread throw.
+        const { encodeURIComponent: encode } = globalThis;
+        const fault = `parentPort.on("message", (text) => text && setTimeout(() => { throw new Error(text); }));`;
+        globalThis.encodeURIComponent = (source) => encode(source + fault);
+        const acquired = acquireWithThread(locks);
+        globalThis.encodeURIComponent = encode;
+        const { lease, thread } = await acquired;
+        thread.postMessage("fault");
+        assert.throws(() => blockUntil(lease.check), LOSS);
+        assert.equal(await locks.tryAcquire("a"), null);
+        await assert.rejects(lease.release(), LOSS);
+        await locks.withLock("a", () => {});
+    });
+
+    storeTest("tests that share their Locks pass the leak sanitizers", async (store) => {
+        const source = `
+            import { Locks } from "${MODULE}";
+            const locks = new Locks("${store.url}", { dlock: "${DLOCK}" });
+            const strict = { sanitizeOps: true, sanitizeResources: true };
+            Deno.test("first", strict, () => locks.withLock("a", () => {}));
+            Deno.test("second", strict, () => locks.withLock("a", () => {}));
+            Deno.test("last", strict, () => locks.close());`;
+        const args = ["test", "--no-config", "--no-check", `--allow-run=${DLOCK}`, store.file("a.test.mjs", source)];
+        assert.match(await run(process.execPath, args), /3 passed/);
+    });
+} else {
+    storeTest("a worker thread that ends without close() leaves no zombie", async (store) => {
+        const dlock = store.script(`echo $$ >"$0.pid"; exec "${DLOCK}" "$@"`);
+        const source = `
+            import { Locks } from "${MODULE}";
+            await new Locks("${store.url}", { dlock: "${dlock}" }).withLock("a", () => {});`;
+        await once(new Worker(store.file("worker.mjs", source)), "exit");
+        assert.ok(isGone(Number(readFileSync(`${dlock}.pid`, "utf8"))));
+    });
+}
