@@ -57,9 +57,9 @@ class Child:
     def check(self, request: Request) -> None:
         if self._connection.inherited:
             raise LockLostError("This lease belongs to the parent process. Acquire a lock after the fork.", "forked")
-        while not request.released and not self._verify(request):
+        while request.in_use and not self._verify(request):
             time.sleep(RECHECK_SECONDS)
-        if request.released and not isinstance(request.error, LockLostError):
+        if not request.in_use and not isinstance(request.error, LockLostError):
             raise LockReleasedError(f"The lock {request.names!r} has been released. Acquire it again.")
         request.raise_error()
 
@@ -91,14 +91,14 @@ class Child:
 
     def _begin_release(self, request: Request, flush: Callable[[], None]) -> bool:
         """Returns whether the caller is the one to wait for the result."""
-        if request.released or self._connection.inherited:
+        if not request.in_use or self._connection.inherited:
             return False
         if not self._connection.can_lock():
             self.abandon(request)
             request.raise_error()
             return False
         with self._connection.mutex:
-            if request.released:
+            if not request.in_use:
                 return False
             self._connection.release(request)
             flush()
@@ -106,8 +106,7 @@ class Child:
 
     def abandon(self, request: Request) -> None:
         """Ends a request without waiting."""
-        request.abandoned = True
-        request.released = True
+        request.abandon()
         if self._connection.can_lock():
             with self._connection.mutex:
                 self._threads.leave(request)

@@ -82,15 +82,13 @@ class Connection:
     def release(self, request: Request) -> None:
         if clock() >= request.deadline:
             self.verify(request)  # The answer to the release reports all other losses.
-        request.begin_release()
-        if request.error is None:
+        if request.begin_release():
             self._queue(request.release_line())
         else:
             self.withdraw(request)
 
     def withdraw(self, request: Request) -> None:
         """Ends a request in any state, and ignores the answer."""
-        request.released = True
         request.end()
         if request.id in self.requests:
             self._send(request.release_line())
@@ -98,7 +96,7 @@ class Connection:
 
     def fail_waits(self, error: LockError) -> None:
         for request in list(self.requests.values()):
-            if not request.grant:
+            if request.waiting:
                 request.fail(error)
                 self.withdraw(request)
 
@@ -109,7 +107,7 @@ class Connection:
         self.fail_waits(self.failure)
         for request in list(self.requests.values()):
             request.lose("dlock_ended", "the dlock process has ended")
-            if request.released:
+            if request.over:
                 self._forget(request)
         self.call_keeper()
 

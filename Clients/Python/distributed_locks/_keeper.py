@@ -9,11 +9,10 @@ from queue import Empty
 
 from ._connection import RECHECK_SECONDS, Connection, clock
 from ._errors import DlockError, LocksClosedError
-from ._request import START_TIMEOUT, Request
+from ._request import NO_ANSWER, START_TIMEOUT, Request
 
 TICK_SECONDS = 0.5
 _MAX_GAP_SECONDS = 2 * TICK_SECONDS
-_NO_ANSWER = "dlock does not answer. See whether its process is stopped."
 
 
 class Keeper(threading.Thread):
@@ -72,7 +71,7 @@ class Keeper(threading.Thread):
         if connection.greeted:
             connection.become_ready()
         elif self._start_timeout <= 0:
-            connection.fail(DlockError(_NO_ANSWER))
+            connection.fail(DlockError(NO_ANSWER))
         elif connection.output_ended:
             connection.keeper_wakes_at = clock()
             if process.poll() is not None:
@@ -81,11 +80,8 @@ class Keeper(threading.Thread):
     def _watch(self, request: Request, now: float, elapsed: float) -> None:
         connection = self._connection
         if connection.ready:
-            request.timeout -= elapsed
-        if request.abandoned:
-            connection.withdraw(request)
-        elif request.timeout <= 0:
-            request.fail(DlockError(_NO_ANSWER))
+            request.pass_time(elapsed)
+        if request.over:
             connection.withdraw(request)
         elif request.in_use and request.error is None:
             connection.enforce_deadline(request, now)

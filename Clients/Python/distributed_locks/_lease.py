@@ -122,7 +122,7 @@ class _Canceller:
         if sys.version_info >= (3, 11):
             self._earlier_cancellations = task.cancelling()
         # A callback runs while the task is suspended, so the cancellation arrives inside the block.
-        request.wake = partial(call_in_loop, task.get_loop(), self._cancel_if_lost)
+        request.on_change(partial(call_in_loop, task.get_loop(), self._cancel_if_lost))
         if request.error is not None:
             request.wake()
 

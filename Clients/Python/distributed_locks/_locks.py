@@ -187,4 +187,4 @@ class LockScope:
     def __del__(self) -> None:
         # No `try` can catch a KeyboardInterrupt at the first instruction of __exit__. The keeper then releases.
         if self._request is not None:
-            self._request.abandoned = True
+            self._request.abandon()

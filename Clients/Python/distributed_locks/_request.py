@@ -1,21 +1,43 @@
-"""The state of one request, without I/O."""
+"""The state of one request: a value without I/O, which only its own methods change.
+
+    waiting ──▶ held ──▶ releasing ──▶ over
+       │         ↻ renewed              ▲
+       │         └─────▶ lost ──────────┤
+       └────────────────────────────────┘
+
+A loss is final, but ends nothing: the work may still run. After a KeyboardInterrupt, each step can be repeated.
+"""
 
 from __future__ import annotations
 
 import copy
+import enum
 import itertools
 import math
 from collections.abc import Callable
 from typing import Any
 
-from ._errors import LockError, LockLostError, error_from
+from ._errors import DlockError, LockError, LockLostError, error_from
 from ._options import Names, Options, encode_fields
 
 # How many seconds dlock may take before it counts as stopped.
 ANSWER_TIMEOUT = 15.0
 START_TIMEOUT = 60.0
+NO_ANSWER = "dlock does not answer. See whether its process is stopped."
 
 _ids = itertools.count(1)
+
+
+class _Phase(enum.Enum):
+    WAITING = enum.auto()
+    HELD = enum.auto()
+    LOST = enum.auto()
+    RELEASING = enum.auto()
+    OVER = enum.auto()
+
+
+# Before Python 3.12, a member is slow to look up in its class.
+_WAITING, _HELD, _LOST, _RELEASING, _OVER = _Phase
 
 
 def nothing() -> None:
@@ -23,31 +45,39 @@ def nothing() -> None:
 
 
 class Request:
+    """The caller of a method that changes it holds the connection's mutex, unless that method says otherwise."""
+
     def __init__(self, names: Names, options: Options) -> None:
         self.id = next(_ids)
         self.names = names
         self._fields = encode_fields(names, options)
-        self.timeout = _answer_timeout(options.get("timeout"))  # The keeper counts it down.
+        self._phase = _WAITING
+        self._seconds_to_answer = _answer_timeout(options.get("timeout"))
+        self._deadline_reason = "expired"
+        self._wake: Callable[[], None] = nothing
         self.grant: dict[str, Any] = {}
         self.deadline = math.inf
-        self._deadline_reason = "expired"
         self.error: LockError | None = None
-        self.released = False
-        self.ended = False
-        self.abandoned = False  # Asks the keeper to release it. May be set without the mutex.
-        self.wake: Callable[[], None] = nothing  # Called on any thread, with the mutex held.
+        self.abandoned = False
+
+    @property
+    def waiting(self) -> bool:
+        return self._phase is _WAITING
 
     @property
     def answered(self) -> bool:
         """Whether the latest step, the acquisition or the release, has its result."""
-        if self.error is not None:
-            return True
-        return self.ended if self.released else bool(self.grant)
+        return self._phase is not _WAITING and self._phase is not _RELEASING
 
     @property
     def in_use(self) -> bool:
         """Whether work may be running under it, even after a loss."""
-        return bool(self.grant) and not self.released
+        return (self._phase is _HELD or self._phase is _LOST) and not self.abandoned
+
+    @property
+    def over(self) -> bool:
+        """Whether nobody needs the locks or an answer any more."""
+        return self._phase is _OVER or self.abandoned
 
     def acquire_line(self, clock: float) -> bytes:
         return b'{"op":"acquire","id":%d,"clock":%.6f,%b}\n' % (self.id, clock, self._fields)
@@ -55,37 +85,59 @@ class Request:
     def release_line(self) -> bytes:
         return b'{"op":"release","id":%d}\n' % self.id
 
+    def on_change(self, wake: Callable[[], None]) -> None:
+        """`wake` is called on any thread, after an answer or a loss."""
+        self._wake = wake
+
+    def wake(self) -> None:
+        self._wake()
+
     def apply(self, event: dict[str, Any]) -> None:
         """Applying the latest events a second time changes nothing."""
         kind = event["event"]
-        if kind in ("held", "renewed") and event.get("deadline") is not None:
-            self.deadline = float(event["deadline"])
-            self._deadline_reason = event.get("reason", "expired")
         if kind == "held":
-            self.timeout = math.inf
-            self.grant = event
-            self.wake()
+            self._set_deadline(event)
+            self._hold(event)
+        elif kind == "renewed":
+            self._set_deadline(event)
         elif kind == "lost":
             self.fail(error_from("lost", event))
         elif kind == "ended":
-            if event.get("error"):
-                self.fail(error_from(event["error"], event))
-            self.end()
+            self._handle_end(event)
+
+    def begin_release(self) -> bool:
+        """Returns whether the answer matters. After a loss it does not."""
+        if self.error is not None:
+            return False
+        self._seconds_to_answer = ANSWER_TIMEOUT
+        self._phase = _RELEASING
+        return True
 
     def end(self) -> None:
-        self.ended = True
-        self.wake()
+        self._phase = _OVER
+        self._wake()
 
-    def begin_release(self) -> None:
-        self.timeout = ANSWER_TIMEOUT
-        self.released = True
+    def abandon(self) -> None:
+        """Asks the keeper to end it. Needs no mutex."""
+        self.abandoned = True
+
+    def pass_time(self, seconds: float) -> None:
+        """Fails a step that dlock has not answered in time."""
+        if self.answered:
+            return
+        self._seconds_to_answer -= seconds
+        if self._seconds_to_answer <= 0:
+            self.fail(DlockError(NO_ANSWER))
 
     def fail(self, error: LockError) -> None:
-        if self.error is None:
+        """The first error stays."""
+        if self.error is None and self._phase is not _OVER:
             self.error = error
-        self.wake()
+        self._phase = _LOST if self._phase in (_HELD, _LOST) else _OVER
+        self._wake()
 
     def lose(self, reason: str, cause: str) -> None:
+        """A signal handler may call it without the mutex."""
         self.fail(LockLostError(f"The lock {self.names!r} was lost: {cause}. Stop the work that it protected.", reason))
 
     def expire(self) -> None:
@@ -97,6 +149,25 @@ class Request:
     def raise_error(self) -> None:
         if self.error is not None:
             raise copy.copy(self.error)  # Threads must not share a traceback.
+
+    def _set_deadline(self, event: dict[str, Any]) -> None:
+        if event.get("deadline") is not None:
+            self.deadline = float(event["deadline"])
+            self._deadline_reason = event.get("reason", "expired")
+
+    def _hold(self, grant: dict[str, Any]) -> None:
+        if self._phase is _WAITING:
+            self.grant = grant
+            self._phase = _HELD
+        self._wake()
+
+    def _handle_end(self, event: dict[str, Any]) -> None:
+        if event.get("error"):
+            self.fail(error_from(event["error"], event))
+        elif self._phase is _RELEASING or self._phase is _OVER:
+            self.end()
+        else:
+            self.lose("dlock_ended", "the input of dlock was closed")
 
 
 def _answer_timeout(timeout: float | None) -> float:

@@ -39,7 +39,7 @@ class WaitingThreads:
             sleep(TICK_SECONDS)
             if not connection.inherited:
                 with connection.mutex:
-                    request.wake = nothing
+                    request.on_change(nothing)
                     connection.read()
 
     def leave(self, request: Request) -> None:
@@ -57,12 +57,12 @@ class WaitingThreads:
         self._queue[request] = None
         if self._first() is not request or self._connection.output_ended:
             calls: SimpleQueue[None] = SimpleQueue()
-            request.wake = partial(calls.put, None)
+            request.on_change(partial(calls.put, None))
             return partial(_wait_for_call, calls)
         if self._rung:
             self._connection.channel.silence_bell()
             self._rung = False
-        request.wake = self._ring
+        request.on_change(self._ring)
         return self._connection.channel.wait_for_output
 
     def _ring(self) -> None:
@@ -111,7 +111,7 @@ class WaitingTasks:
             with connection.mutex:
                 if request.answered:
                     return
-                request.wake = partial(_wake_task, woken)
+                request.on_change(partial(_wake_task, woken))
             await woken
 
 

@@ -14,7 +14,8 @@ def at_step(step, action):
     reached = []
 
     def profile(frame, event, argument):
-        is_ours = frame.f_globals.get("__package__") == "distributed_locks" and frame.f_code.co_name != "__del__"
+        in_finalizer = "__del__" in (frame.f_code.co_name, frame.f_back.f_code.co_name)
+        is_ours = frame.f_globals.get("__package__") == "distributed_locks" and not in_finalizer
         if is_ours and event in ("call", "c_return") and next(steps) == step:
             reached.append(step)
             action()

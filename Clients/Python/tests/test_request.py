@@ -1,0 +1,46 @@
+import unittest
+
+from distributed_locks._request import Request
+
+HELD = {"event": "held", "tokens": ["1"], "deadline": 10, "reason": "held_too_long"}
+LOST = {"event": "lost", "reason": "revoked"}
+ENDED = {"event": "ended"}
+
+
+def request_after(*events, **options):
+    request = Request("a", options)
+    for event in events:
+        request.apply(event)
+    return request
+
+
+class RequestTests(unittest.TestCase):
+    def test_a_release_waits_for_its_own_answer(self):
+        request = request_after(HELD)
+        self.assertTrue(request.begin_release())
+        request.apply(HELD)
+        self.assertFalse(request.answered or request.in_use)
+        request.apply(ENDED)
+        request.apply(ENDED)
+        self.assertTrue(request.answered and request.over)
+        self.assertIsNone(request.error)
+
+    def test_a_loss_is_final_but_ends_nothing(self):
+        request = request_after(HELD, LOST, HELD)
+        request.expire()
+        self.assertEqual(request.error.reason, "revoked")
+        self.assertTrue(request.in_use)
+        self.assertFalse(request.over)
+        self.assertFalse(request.begin_release())
+
+    def test_an_end_without_a_release_is_a_loss(self):
+        self.assertEqual(request_after(HELD, ENDED).error.reason, "dlock_ended")
+
+    def test_only_an_open_step_can_time_out(self):
+        request = request_after(HELD, timeout=1)
+        request.pass_time(1000)
+        self.assertTrue(request.in_use)
+        request.begin_release()
+        request.pass_time(1000)
+        self.assertEqual(request.error.kind, "dlock")
+        self.assertTrue(request.over)
