@@ -45,9 +45,9 @@ def deposit(locks: Locks, database: sqlite3.Connection, amount: int) -> int:
 
 
 def main() -> None:
-    store = sys.argv[1] if len(sys.argv) > 1 else None
+    locks = Locks(sys.argv[1]) if len(sys.argv) > 1 else Locks()
     path = sys.argv[2] if len(sys.argv) > 2 else ":memory:"
-    with Locks(store) as locks, closing(sqlite3.connect(path, timeout=60, isolation_level=None)) as database:
+    with locks, closing(sqlite3.connect(path, timeout=60, isolation_level=None)) as database:
         database.execute("CREATE TABLE IF NOT EXISTS accounts (id INTEGER PRIMARY KEY, balance INTEGER, fence INTEGER)")
         database.execute("INSERT OR IGNORE INTO accounts VALUES (?, 0, 0)", (ACCOUNT,))
         tokens = [deposit(locks, database, 10) for _ in range(3)]

@@ -1,4 +1,4 @@
-"""Fair, fenced locks for threads and asyncio. A child process, `dlock serve`, holds and renews them."""
+"""Fair, fenced locks for threads, asyncio and greenlets. A child process, `dlock serve`, holds and renews them."""
 
 from ._errors import (
     AccessDeniedError,

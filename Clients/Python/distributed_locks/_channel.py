@@ -6,65 +6,68 @@ A KeyboardInterrupt can come between a system call and the assignment of its res
 
 from __future__ import annotations
 
-import select
-import socket
+import _socket
 from collections.abc import Callable
-from contextlib import ExitStack, suppress
 
-from . import _fork
+from ._descriptor import Descriptor, DescriptorLost, socket_pair
 
-_NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)
+_NO_SIGPIPE = getattr(_socket, "MSG_NOSIGNAL", 0)
 _MAX_LINE_BYTES = 2**24
 
 
 class Channel:
-    """The caller holds the connection's mutex, except in the methods that wait.
+    """The caller holds the connection's mutex. Each use may raise DescriptorLost.
 
     It uses socket pairs, not pipes: a shutdown reaches the child even if another process has a copy of the descriptor.
     """
 
     def __init__(self) -> None:
-        self._sockets = ExitStack()
-        self._input, self.child_input = self._pair()
-        self._output, self.child_output = self._pair()
-        self._bell, self._bell_button = self._pair()
-        self._bell_button.setblocking(False)
-        self._readable = select.poll()
-        self._readable.register(self._output, select.POLLIN)
+        self._input, self.child_input = socket_pair(far_end_blocks=True)
+        try:
+            self._output, self.child_output = socket_pair(far_end_blocks=True)
+        except BaseException:
+            self._input.close()
+            self.child_input.close()
+            raise
         self._unsent: tuple[bytearray, list[int]] = (bytearray(), [])  # With the size of its part that was just sent.
         self._received: list[bytes] = []
         self.bytes_read = 0
-
-    def _pair(self) -> tuple[socket.socket, socket.socket]:
-        near, far = socket.socketpair()
-        self._sockets.enter_context(near)
-        self._sockets.enter_context(far)
-        _fork.close_in_forks(near, far)
-        near.setblocking(False)
-        far.setblocking(True)
-        return near, far
 
     @property
     def unsent_bytes(self) -> int:
         return len(self._unsent[0])
 
+    def is_own(self) -> bool:
+        """Needs no mutex."""
+        return self._input.is_own() and self._output.is_own()
+
     def queue(self, line: bytes) -> None:
         self._unsent[0].extend(line)
 
     def flush(self) -> None:
+        """Drops the lines if the child cannot get them. `receive` reports why."""
         try:
             while self._unsent[0]:
                 lines, sent = self._unsent
                 if not sent:
-                    sent.extend(map(self._input.send, [lines], [_NO_SIGPIPE]))
+                    sent.extend(map(self._input.socket().send, [lines], [_NO_SIGPIPE]))
                 self._unsent = (lines[sent[0] :], [])
         except BlockingIOError:
             pass
-        except ConnectionError:
-            self._unsent = (bytearray(), [])  # The end of the output reports the child's death.
+        except (ConnectionError, DescriptorLost):
+            self.drop_unsent()
+        except OSError:
+            if self._input.is_own():
+                raise
+            self.drop_unsent()
+
+    def drop_unsent(self) -> None:
+        self._unsent = (bytearray(), [])
 
     def receive(self, handle: Callable[[bytes], None]) -> bool:
         """Handles all waiting lines; after an interrupt, some of them again. Returns False at the end of the output."""
+        if not self._input.is_own():  # The child releases all locks before its output ends.
+            raise DescriptorLost
         while True:
             if self._received:
                 *lines, rest = b"".join(self._received).split(b"\n")
@@ -73,45 +76,33 @@ class Channel:
                 if len(rest) > _MAX_LINE_BYTES:
                     raise ValueError("The line has no end.")
                 self._received = [rest] if rest else []
-            if not self._readable.poll(0):
+            try:
+                self._received.extend(map(self._output.socket().recv, [65536]))
+            except BlockingIOError:
                 return True
-            self._received.extend(map(self._output.recv, [65536]))
+            except OSError:
+                if self._output.is_own():
+                    raise
+                raise DescriptorLost from None
             if not self._received[-1]:
                 return False
             self.bytes_read += len(self._received[-1])
 
-    def wait_for_output(self, seconds: float) -> None:
-        """Also returns after `ring`."""
-        _wait([self._output, self._bell], select.POLLIN, seconds)
+    def copy_output(self) -> Descriptor:
+        """For those who wait: the keeper cannot take a descriptor out of their `poll` before it closes it."""
+        return Descriptor(self._output.socket())
 
-    def wait_for_room(self, seconds: float) -> None:
-        _wait([self._input], select.POLLOUT, seconds)
+    def close_child_ends(self) -> None:
+        self.child_input.close()
+        self.child_output.close()
 
-    def ring(self) -> None:
-        with suppress(BlockingIOError):
-            self._bell_button.send(b"!")
-
-    def silence_bell(self) -> None:
-        with suppress(BlockingIOError):
-            self._bell.recv(4096)
-
-    def copy_output(self) -> socket.socket:
-        copy = self._output.dup()
-        _fork.close_in_forks(copy)
-        return copy
+    def shut_down(self) -> None:
+        """Makes the child release all locks, and exit."""
+        self._input.shut_down()
+        self._output.shut_down()
 
     def close(self) -> None:
-        for end in (self._input, self._output):
-            with suppress(OSError):
-                end.shutdown(socket.SHUT_RDWR)
-        self._sockets.close()
-
-
-def _wait(ends: list[socket.socket], event: int, seconds: float) -> None:
-    poll = select.poll()
-    for end in ends:
-        descriptor = end.fileno()
-        if descriptor < 0:  # The keeper has closed the channel.
-            return
-        poll.register(descriptor, event)
-    poll.poll(seconds * 1000)
+        self.shut_down()
+        self._input.close()
+        self._output.close()
+        self.close_child_ends()

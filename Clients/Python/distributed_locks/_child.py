@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import threading
-import time
 from collections.abc import Callable
 
-from ._connection import RECHECK_SECONDS, Connection, clock
+from ._connection import CHANNEL_CLOSED, RECHECK_SECONDS, Connection, clock
 from ._errors import InvalidRequestError, LockLostError, LockReleasedError, LocksClosedError
+from ._green import current_scheduler
 from ._keeper import Keeper
 from ._program import Program
-from ._request import ANSWER_TIMEOUT, Request
-from ._waiting import WaitingTasks, WaitingThreads
+from ._request import Request, nothing
+from ._tasks import WaitingTasks, require_asyncio
+from ._threads import WaitingThreads
+
+CANNOT_ACQUIRE = "A signal handler or a finalizer cannot acquire a lock. Let other code do it."
 
 
 class Child:
@@ -20,17 +22,29 @@ class Child:
         self._connection = Connection(program)
         self._threads = WaitingThreads(self._connection)
         self._tasks = WaitingTasks(self._connection)
-        self._keeper = Keeper(self._connection)
+        self._keeper = Keeper(self._connection, on_close=self._threads.close_empty_lines)
 
     def start(self) -> None:
-        self._keeper.start()
+        try:
+            self._keeper.start()
+        except RuntimeError:
+            self._connection.channel.close()
+            raise
+
+    @property
+    def uses_default_store(self) -> bool:
+        return self._connection.uses_default_store
+
+    def has_store_of(self, other: Child) -> bool:
+        """False in a fork: the parent can leave a block although this process never does."""
+        return not self._connection.inherited and self._connection.program.has_store_of(other._connection.program)
 
     def is_usable(self) -> bool:
         connection = self._connection
         if connection.inherited or connection.closing:
             return False
         if not connection.can_lock():
-            raise InvalidRequestError("A signal handler or a finalizer cannot acquire a lock. Let other code do it.")
+            raise InvalidRequestError(CANNOT_ACQUIRE)
         with connection.mutex:
             connection.read()
             return connection.failure is None
@@ -46,6 +60,7 @@ class Child:
 
     async def acquire_async(self, request: Request) -> None:
         """After an exception the caller must call `abandon`."""
+        request.bind(asyncio.current_task())
         with self._connection.mutex:
             self._connection.submit(request)
             self._tasks.flush_soon()
@@ -53,21 +68,26 @@ class Child:
         while not self._verify(request):
             await asyncio.sleep(RECHECK_SECONDS)
         request.raise_error()
+        request.bind(None)  # A lease outlives its task and its loop.
+        request.on_change(nothing)
 
     def check(self, request: Request) -> None:
         if self._connection.inherited:
-            raise LockLostError("This lease belongs to the parent process. Acquire a lock after the fork.", "forked")
+            message = f"The lock {request.title} belongs to the parent process. Acquire a lock after the fork."
+            raise request.named(LockLostError(message, "forked"))
         while request.in_use and not self._verify(request):
-            time.sleep(RECHECK_SECONDS)
+            current_scheduler().sleep(RECHECK_SECONDS)
         if not request.in_use and not isinstance(request.error, LockLostError):
-            raise LockReleasedError(f"The lock {request.names!r} has been released. Acquire it again.")
+            raise request.named(LockReleasedError(f"The lock {request.title} has been released. Acquire it again."))
         request.raise_error()
 
     def _verify(self, request: Request) -> bool:
         if self._connection.can_lock():
             with self._connection.mutex:
                 return self._connection.verify(request)
-        if clock() >= request.deadline:
+        if not self._connection.channel.is_own():
+            request.lose("dlock_ended", CHANNEL_CLOSED)
+        elif clock() >= request.deadline:
             request.expire()
         return True
 
@@ -82,6 +102,7 @@ class Child:
 
     async def release_async(self, request: Request) -> None:
         try:
+            require_asyncio(request)
             if self._begin_release(request, self._tasks.flush_soon):
                 await self._tasks.wait(request)
                 request.raise_error()
@@ -107,6 +128,7 @@ class Child:
     def abandon(self, request: Request) -> None:
         """Ends a request without waiting."""
         request.abandon()
+        request.bind(None)
         if self._connection.can_lock():
             with self._connection.mutex:
                 self._threads.leave(request)
@@ -130,5 +152,4 @@ class Child:
             return not any(request.in_use for request in connection.requests.values())
 
     def join(self) -> None:
-        if self._keeper.is_alive() and self._keeper is not threading.current_thread():
-            self._keeper.join(ANSWER_TIMEOUT)
+        self._keeper.join()

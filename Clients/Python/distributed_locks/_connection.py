@@ -9,15 +9,16 @@ from __future__ import annotations
 import json
 import math
 import sys
-import threading
 import time
+from _queue import SimpleQueue
 from functools import partial
-from queue import SimpleQueue
 from typing import Any
 
-from . import _fork
 from ._channel import Channel
-from ._errors import DlockError, LockError, LocksClosedError, error_from
+from ._descriptor import DescriptorLost
+from ._errors import DlockError, LockError, LocksClosedError
+from ._green import native_mutex
+from ._process import current_process
 from ._program import Program
 from ._request import Request
 
@@ -28,34 +29,41 @@ clock = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_M
 _BACKLOG_BYTES = 4096
 _BACKLOG_SECONDS = 1.0
 RECHECK_SECONDS = 0.005
+TICK_SECONDS = 0.5
+CHANNEL_CLOSED = "this program has closed the descriptors that lead to dlock"
 _MAX_UNSENT_BYTES = 2**24
 _DECODER = json.JSONDecoder()
 
 
 class Connection:
+    # eventlet's patch replaces each mutex that it finds in a `__dict__`.
+    __slots__ = ("__dict__", "mutex")
+
     def __init__(self, program: Program) -> None:
         self.program = program
-        self.mutex = threading.RLock()
+        self.mutex = native_mutex()
         self.channel = Channel()
         self.requests: dict[int, Request] = {}
         self.greeted = False
+        self.uses_default_store = False
         self.ready = False  # The keeper has sent the requests that waited for the greeting.
         self.closing = False
         self.output_ended = False
         self.failure: LockError | None = None  # Why it takes no more requests.
         self.keeper_calls: SimpleQueue[None] = SimpleQueue()
         self.keeper_wakes_at = math.inf
-        self._generation = _fork.generation
+        self._process = current_process()
+        self._child_reads = True
         self._backlog_read_at = -math.inf
         self._clock_sent_at = -math.inf
 
     @property
     def inherited(self) -> bool:
-        return self._generation != _fork.generation
+        return self._process.is_parent()
 
     def can_lock(self) -> bool:
         """False in a fork, at the interpreter's end, and in a signal handler or finalizer that has interrupted a step."""
-        return not (self.inherited or sys.is_finalizing() or self.mutex._is_owned())  # type: ignore[attr-defined]
+        return not (self.inherited or sys.is_finalizing() or self.mutex._is_owned())
 
     def call_keeper(self) -> None:
         if not self.inherited:
@@ -90,9 +98,12 @@ class Connection:
     def withdraw(self, request: Request) -> None:
         """Ends a request in any state, and ignores the answer."""
         request.end()
-        if request.id in self.requests:
-            self._send(request.release_line())
-            self._forget(request)
+        self._close_request(request)
+
+    def withdraw_unneeded(self) -> None:
+        for request in list(self.requests.values()):
+            if request.over or request.orphaned:
+                self.withdraw(request)
 
     def fail_waits(self, error: LockError) -> None:
         for request in list(self.requests.values()):
@@ -100,15 +111,15 @@ class Connection:
                 request.fail(error)
                 self.withdraw(request)
 
-    def fail(self, error: LockError) -> None:
+    def fail(self, error: LockError, cause: str = "the dlock process has ended") -> None:
         """Gives up the child. Leases in use stay in `requests`, which keeps the input open."""
         if self.failure is None:
             self.failure = error
         self.fail_waits(self.failure)
         for request in list(self.requests.values()):
-            request.lose("dlock_ended", "the dlock process has ended")
+            request.lose("dlock_ended", cause)
             if request.over:
-                self._forget(request)
+                self.withdraw(request)
         self.call_keeper()
 
     def verify(self, request: Request) -> bool:
@@ -132,12 +143,18 @@ class Connection:
         before = self.channel.bytes_read
         try:
             is_open = self.channel.receive(self._handle)
+        except DescriptorLost:
+            self.fail(DlockError(f"The request has failed: {CHANNEL_CLOSED}. Try again."), CHANNEL_CLOSED)
+            self.output_ended = True
+            return
         except (ValueError, LookupError, TypeError):
             self.fail(self.program.unusable("does not speak version 1 of the protocol"))
             is_open = False
         if self.channel.bytes_read - before >= _BACKLOG_BYTES:
             self._backlog_read_at = clock()
         if not is_open:
+            self._child_reads = False
+            self.channel.drop_unsent()
             if self.greeted:  # Otherwise the keeper reports the exit code.
                 self.fail(DlockError("The dlock process has ended. Try again: the next request starts a new one."))
             self.output_ended = True
@@ -155,6 +172,8 @@ class Connection:
         request.apply(event)
         if kind == "ended":
             self._forget(request)
+        elif kind == "released" and request.error is not None:
+            self._close_request(request)  # A lost lease may never be released, and open requests are limited.
         elif request.deadline < self.keeper_wakes_at:
             self.call_keeper()
         if kind == "renewed" and clock() >= self._clock_sent_at + 1:
@@ -163,26 +182,31 @@ class Connection:
 
     def _handle_greeting(self, event: dict[str, Any]) -> None:
         if event["event"] == "error":
-            self.fail(error_from(event["error"], event))
+            self.fail(self.program.refusal(event))
         elif event["event"] == "hello" and event["protocol"] == 1:
+            self.uses_default_store = event.get("default_store") is True
             self.greeted = True
             self.call_keeper()
         else:
             raise ValueError("The greeting is unknown.")
 
     def flush(self) -> None:
-        if self.failure is None:
-            self.channel.flush()
-            if self.channel.unsent_bytes:
-                self.call_keeper()
+        self.channel.flush()
+        if self.channel.unsent_bytes:
+            self.call_keeper()
 
     def _queue(self, line: bytes) -> None:
-        if self.ready and self.failure is None:
+        if self.ready and self._child_reads:
             self.channel.queue(line)
 
     def _send(self, line: bytes) -> None:
         self._queue(line)
         self.flush()
+
+    def _close_request(self, request: Request) -> None:
+        if request.id in self.requests:
+            self._send(request.release_line())
+            self._forget(request)
 
     def _forget(self, request: Request) -> None:
         self.requests.pop(request.id, None)

@@ -9,6 +9,13 @@ class LockError(Exception):
     """The base of all errors of this package. `kind` is stable; the message may change."""
 
     kind = "unknown"
+    names: tuple[str | bytes, ...] = ()
+    """The names of the request. Empty if the error is about no request."""
+
+    @property
+    def name(self) -> str | bytes | None:
+        """The first of `names`."""
+        return next(iter(self.names), None)
 
 
 class LockBusyError(LockError):
@@ -81,6 +88,16 @@ _CLASSES: dict[str, type[LockError]] = {
     "invalid": InvalidRequestError,
     "unsupported": InvalidRequestError,
 }
+
+
+def cannot_open(cause: Exception) -> DlockError:
+    return DlockError(f"dlock cannot be used: {cause}. Check the limits on open files, threads, processes and memory.")
+
+
+def unsupported(message: str) -> InvalidRequestError:
+    error = InvalidRequestError(message)
+    error.kind = "unsupported"
+    return error
 
 
 def error_from(kind: str, event: dict[str, Any]) -> LockError:

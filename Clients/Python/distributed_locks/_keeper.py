@@ -3,48 +3,102 @@
 from __future__ import annotations
 
 import subprocess
-import threading
+from _queue import Empty
+from collections.abc import Callable
 from contextlib import suppress
-from queue import Empty
+from threading import get_native_id
 
-from ._connection import RECHECK_SECONDS, Connection, clock
+from ._channel import Channel
+from ._connection import RECHECK_SECONDS, TICK_SECONDS, Connection, clock
 from ._errors import DlockError, LocksClosedError
-from ._request import NO_ANSWER, START_TIMEOUT, Request
+from ._green import current_scheduler, native_popen, start_native_thread
+from ._request import ANSWER_TIMEOUT, NO_ANSWER, START_TIMEOUT, Request
 
-TICK_SECONDS = 0.5
 _MAX_GAP_SECONDS = 2 * TICK_SECONDS
+_JOIN_POLL_SECONDS = 0.001
+
+running_keepers: set[Keeper] = set()
 
 
-class Keeper(threading.Thread):
-    """A daemon, with no exit handler: other threads may work under their locks until the process ends."""
+class Keeper:
+    """Its thread is native, also under gevent and eventlet, and does not delay the exit."""
 
-    def __init__(self, connection: Connection) -> None:
-        super().__init__(name="distributed_locks", daemon=True)
+    def __init__(self, connection: Connection, on_close: Callable[[], None]) -> None:
+        """`on_close` is called with the mutex held, when the channel has been closed."""
         self._connection = connection
+        self._on_close = on_close
+        self._popen = native_popen()
+        self._process: subprocess.Popen[bytes] | None = None
+        self._thread: int | None = None
+        self._finished = False
         self._start_timeout = START_TIMEOUT
         self._ticked_at = clock()
 
+    def start(self) -> None:
+        start_native_thread(self.run, ())
+
+    def join(self) -> None:
+        scheduler = current_scheduler()
+        deadline = clock() + ANSWER_TIMEOUT
+        while not self._finished and self._thread != get_native_id() and clock() < deadline:
+            scheduler.sleep(_JOIN_POLL_SECONDS)
+
+    def own_child(self) -> tuple[int, Channel] | None:
+        """The pid and the channel of the child, unless it is the parent's or was never ready."""
+        if self._process is None or self._connection.inherited or not self._connection.ready:
+            return None
+        return self._process.pid, self._connection.channel
+
     def run(self) -> None:
+        try:
+            self._thread = get_native_id()
+            running_keepers.add(self)
+            self._keep()
+        except BaseException as error:  # noqa: BLE001 (the callers get it)
+            self._fail(error)
+            self._outlast_leases()
+        self._close()
+
+    def _keep(self) -> None:
         connection = self._connection
-        process = self._spawn()
-        if process is not None:
-            while self._tick(process):
-                self._sleep()
+        try:
+            self._process = connection.program.start(self._popen, connection.channel)
+        except DlockError as error:
+            with connection.mutex:
+                connection.fail(error)
+            return
+        while self._tick(self._process):
+            self._sleep()
+
+    def _fail(self, error: BaseException) -> None:
+        cause = f"the thread of distributed_locks has failed with {error!r}"
+        failure = DlockError(f"The request has failed: {cause}. The next request starts a new thread.")
+        failure.__cause__ = error
+        with self._connection.mutex:
+            self._connection.fail(failure, cause)
+
+    def _outlast_leases(self) -> None:
+        """Work may still run under the lost leases, and closing the input would release their locks."""
+        connection = self._connection
+        while True:
+            with connection.mutex:
+                connection.withdraw_unneeded()
+                connection.channel.flush()
+                if not connection.requests:
+                    return
+            self._wait_for_call(TICK_SECONDS)
+
+    def _close(self) -> None:
+        connection = self._connection
         with connection.mutex:
             connection.fail(LocksClosedError())
             connection.output_ended = True
             connection.channel.close()
-        if process is not None:
-            process.wait()
-
-    def _spawn(self) -> subprocess.Popen[bytes] | None:
-        connection = self._connection
-        try:
-            return connection.program.start(connection.channel)
-        except DlockError as error:
-            with connection.mutex:
-                connection.fail(error)
-            return None
+            self._on_close()
+        if self._process is not None:
+            self._process.wait()
+        running_keepers.discard(self)
+        self._finished = True
 
     def _tick(self, process: subprocess.Popen[bytes]) -> bool:
         """Returns whether the child is still needed."""
@@ -63,11 +117,14 @@ class Keeper(threading.Thread):
                 self._watch_start(process, elapsed)
             for request in list(connection.requests.values()):
                 self._watch(request, now, elapsed)
+            connection.withdraw_unneeded()
             return bool(connection.requests) or (connection.failure is None and not connection.closing)
 
     def _watch_start(self, process: subprocess.Popen[bytes], elapsed: float) -> None:
         connection = self._connection
         self._start_timeout -= elapsed
+        if connection.failure is not None:
+            return
         if connection.greeted:
             connection.become_ready()
         elif self._start_timeout <= 0:
@@ -81,18 +138,20 @@ class Keeper(threading.Thread):
         connection = self._connection
         if connection.ready:
             request.pass_time(elapsed)
-        if request.over:
-            connection.withdraw(request)
-        elif request.in_use and request.error is None:
+        if request.held:
             connection.enforce_deadline(request, now)
             connection.keeper_wakes_at = min(connection.keeper_wakes_at, request.deadline)
 
     def _sleep(self) -> None:
         connection = self._connection
         if connection.channel.unsent_bytes:
-            connection.channel.wait_for_room(10 * RECHECK_SECONDS)
+            self._wait_for_call(2 * RECHECK_SECONDS)
         else:
-            with suppress(Empty):
-                connection.keeper_calls.get(timeout=max(connection.keeper_wakes_at - clock(), RECHECK_SECONDS))
-        while not connection.keeper_calls.empty():
-            connection.keeper_calls.get()
+            self._wait_for_call(max(connection.keeper_wakes_at - clock(), RECHECK_SECONDS))
+
+    def _wait_for_call(self, seconds: float) -> None:
+        calls = self._connection.keeper_calls
+        with suppress(Empty):
+            calls.get(timeout=seconds)
+        while not calls.empty():
+            calls.get()

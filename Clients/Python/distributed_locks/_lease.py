@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING
 from ._child import Child
 from ._errors import InvalidRequestError, LockError, LockLostError
 from ._request import Request
-from ._waiting import call_in_loop
+from ._tasks import call_in_loop, require_asyncio
+from ._warnings import enter_block
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -62,7 +63,7 @@ class Lease:
         await self._child.release_async(self._request)
 
     def __repr__(self) -> str:
-        return f"<Lease {self._request.names!r} token={self.token}>"
+        return f"<Lease {self._request.title} token={self.token}>"
 
     def __enter__(self) -> Self:
         try:
@@ -70,7 +71,11 @@ class Lease:
         except BaseException:
             self._child.abandon(self._request)
             raise
+        self._enter_block()
         return self
+
+    def _enter_block(self) -> None:
+        enter_block(self._child, self._request)
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
         try:
@@ -80,13 +85,19 @@ class Lease:
                 raise
 
     async def __aenter__(self) -> Self:
+        try:
+            require_asyncio(self._request)
+        except LockError:
+            self._child.abandon(self._request)
+            raise
         self.__enter__()
         self._cancel_task_on_loss()
         return self
 
     def _cancel_task_on_loss(self) -> None:
         if self._canceller is not None:
-            raise InvalidRequestError("This lease is already in an 'async with' block. Use check() in other tasks.")
+            message = "This lease is already in an 'async with' block. Use check() in other tasks."
+            raise self._request.named(InvalidRequestError(message))
         task = asyncio.current_task()
         if task is not None:
             self._canceller = _Canceller(task, self._request)
@@ -121,6 +132,7 @@ class _Canceller:
         self._cancelled = False
         if sys.version_info >= (3, 11):
             self._earlier_cancellations = task.cancelling()
+        request.bind(task)
         # A callback runs while the task is suspended, so the cancellation arrives inside the block.
         request.on_change(partial(call_in_loop, task.get_loop(), self._cancel_if_lost))
         if request.error is not None:
@@ -128,10 +140,11 @@ class _Canceller:
 
     def _cancel_if_lost(self) -> None:
         if self._request.error is not None and self._request.in_use and not self._cancelled:
-            self._cancelled = self._task.cancel()
+            self._cancelled = self._task.cancel(str(self._request.error))
 
     def undo(self) -> bool:
         """Returns whether the loss, and nothing else, has cancelled the task."""
+        self._request.bind(None)
         if sys.version_info >= (3, 11) and self._cancelled:
             return self._task.uncancel() <= self._earlier_cancellations
         return self._cancelled

@@ -4,18 +4,26 @@ from __future__ import annotations
 
 import asyncio
 import os
-from typing import TYPE_CHECKING
+import sys
+from typing import TYPE_CHECKING, Any
 
-from . import _fork
-from ._child import Child
-from ._errors import DlockError, InvalidRequestError, LockBusyError, LocksClosedError
+from ._child import CANNOT_ACQUIRE, Child
+from ._errors import DlockError, InvalidRequestError, LockBusyError, LockError, LocksClosedError, cannot_open
+from ._exit import release_at_exit
 from ._lease import Lease
-from ._options import Names, Options, TryOptions, without_waiting
+from ._options import Names, Options, TryOptions
+from ._process import current_process
 from ._program import Program
 from ._request import Request
+from ._tasks import require_asyncio
+from ._warnings import waits_for_own_block, warn_of_default_store, warn_of_own_block
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
+
+_OMITTED: Any = object()
+
+release_at_exit()
 
 
 class Locks:
@@ -26,12 +34,17 @@ class Locks:
     """
 
     _child: Child | None = None
+    _url_is_none = False
+    _has_warned_of_nesting = False
 
-    def __init__(self, url: str | os.PathLike[str] | None = None, *, dlock: str | os.PathLike[str] | None = None) -> None:
+    def __init__(self, url: str | os.PathLike[str] | None = _OMITTED, *, dlock: str | os.PathLike[str] | None = None) -> None:
+        self._url_is_none = url is None  # Most likely an environment variable that is not set.
+        if url is _OMITTED:
+            url = None
         if isinstance(url, os.PathLike):
             url = os.path.abspath(url)
         if url is not None and (not isinstance(url, str) or not url.strip() or "\0" in url):
-            raise InvalidRequestError("The store must be a URL or a folder. Pass None for the default store of dlock.")
+            raise InvalidRequestError("The store must be a URL or a folder. Omit it for the default store of dlock.")
         self._program = Program(None if dlock is None else os.fspath(dlock), url)
         self._closed = False
 
@@ -44,7 +57,8 @@ class Locks:
         Args:
             timeout: Seconds to wait. The default is no limit.
             ttl: Seconds of the lease, which dlock renews; 30 by default.
-            hold_at_most: Seconds after which the locks are released, even if this program hangs.
+            hold_at_most: Seconds after which the locks are released, even if this program hangs. The lease
+                counts as lost a third of that time earlier, but at most 5 s.
             shared: Hold the names as a reader.
             permits: Hold one of this many permits.
             one_of: Hold `count` of these resources, in the order that `pick` names.
@@ -63,14 +77,14 @@ class Locks:
     def try_acquire(self, names: Names, **options: Unpack[TryOptions]) -> Lease | None:
         """Like `acquire`, but returns None if it would have to wait for others."""
         try:
-            return self._acquire(Request(names, without_waiting(options)))
+            return self._acquire(_try_request(names, options))
         except LockBusyError:
             return None
 
     async def try_acquire_async(self, names: Names, **options: Unpack[TryOptions]) -> Lease | None:
         """Like `acquire_async`, but returns None if it would have to wait for others."""
         try:
-            return await self._acquire_async(Request(names, without_waiting(options)))
+            return await self._acquire_async(_try_request(names, options))
         except LockBusyError:
             return None
 
@@ -103,25 +117,42 @@ class Locks:
             self._child.close_soon()
 
     def _acquire(self, request: Request) -> Lease:
-        child = self._running_child()
+        child = self._child_for(request, blocks_thread=True)
         try:
             child.acquire(request)
-            return Lease(child, request)
-        except BaseException:
-            child.abandon(request)
+            return self._lease(child, request)
+        except BaseException as error:
+            _give_up(child, request, error)
             raise
 
     async def _acquire_async(self, request: Request) -> Lease:
-        child = self._running_child()
+        require_asyncio(request)
+        child = self._child_for(request, blocks_thread=False)
         try:
             await child.acquire_async(request)
-            return Lease(child, request)
-        except BaseException:
-            child.abandon(request)
+            return self._lease(child, request)
+        except BaseException as error:
+            _give_up(child, request, error)
             raise
 
+    def _child_for(self, request: Request, *, blocks_thread: bool) -> Child:
+        try:
+            child = self._running_child()
+        except LockError as error:
+            request.named(error)
+            raise
+        if not self._has_warned_of_nesting and waits_for_own_block(child, request, blocks_thread=blocks_thread):
+            self._has_warned_of_nesting = True
+            warn_of_own_block(request)
+        return child
+
+    def _lease(self, child: Child, request: Request) -> Lease:
+        if self._url_is_none and child.uses_default_store:
+            warn_of_default_store()
+        return Lease(child, request)
+
     def _mark_closed(self) -> Child | None:
-        with _fork.opening:
+        with current_process().opening:
             self._closed = True
             return self._child
 
@@ -129,7 +160,9 @@ class Locks:
         known = self._child
         if known is not None and known.is_usable():
             return known
-        with _fork.opening:
+        if sys.is_finalizing():  # No thread can start any more.
+            raise InvalidRequestError(CANNOT_ACQUIRE)
+        with current_process().opening:
             if self._closed:
                 raise LocksClosedError()
             if self._child is not None and self._child is not known:
@@ -137,7 +170,7 @@ class Locks:
             try:
                 return self._start_child()
             except (OSError, RuntimeError) as error:
-                raise DlockError(f"dlock cannot be started: {error}. See the limits on open files and threads.") from error
+                raise _start_failure(error) from error
 
     def _start_child(self) -> Child:
         child = Child(self._program)
@@ -152,10 +185,32 @@ class Locks:
         return child
 
 
+def _try_request(names: Names, options: TryOptions) -> Request:
+    request = Request(names, {**options, "timeout": 0})
+    if options.get("timeout") is not None:
+        raise request.named(InvalidRequestError("A try does not wait. Use acquire() with a timeout."))
+    return request
+
+
+def _give_up(child: Child, request: Request, error: BaseException) -> None:
+    child.abandon(request)
+    if isinstance(error, LockError) and not error.names:
+        request.named(error)
+
+
+def _start_failure(error: OSError | RuntimeError) -> DlockError:
+    if "interpreter shutdown" in str(error):
+        return DlockError(
+            "dlock cannot be started: this version of Python starts no thread once the main thread has ended. "
+            "Make a first request before that."
+        )
+    return cannot_open(error)
+
+
 class LockScope:
     """The result of `Locks.lock`, for one `with` or `async with` statement."""
 
-    _request: Request | None = None
+    _request: Request
     _lease: Lease
 
     def __init__(self, locks: Locks, request: Request) -> None:
@@ -167,10 +222,12 @@ class LockScope:
         try:
             return self._unused.pop()  # Only one thread can succeed.
         except IndexError:
-            raise InvalidRequestError("The result of lock() serves one block. Call lock() again.") from None
+            message = "The result of lock() serves one block. Call lock() again."
+            raise self._request.named(InvalidRequestError(message)) from None
 
     def __enter__(self) -> Lease:
         self._lease = self._locks._acquire(self._take_request())
+        self._lease._enter_block()
         return self._lease
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
@@ -178,6 +235,7 @@ class LockScope:
 
     async def __aenter__(self) -> Lease:
         self._lease = await self._locks._acquire_async(self._take_request())
+        self._lease._enter_block()
         self._lease._cancel_task_on_loss()
         return self._lease
 
@@ -186,5 +244,5 @@ class LockScope:
 
     def __del__(self) -> None:
         # No `try` can catch a KeyboardInterrupt at the first instruction of __exit__. The keeper then releases.
-        if self._request is not None:
+        if hasattr(self, "_request"):  # An interrupt can also end __init__.
             self._request.abandon()

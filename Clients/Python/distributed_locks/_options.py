@@ -6,6 +6,7 @@ dlock judges the values. This only refuses what could make a line unreadable, si
 from __future__ import annotations
 
 import json
+import reprlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Literal, TypedDict, Union
 
@@ -33,33 +34,39 @@ class Options(TryOptions, total=False):
     timeout: float | None
 
 
+def _shown(value: object) -> str:
+    if isinstance(value, int) and abs(value) > _MAX_NUMBER:
+        return "one of this size"
+    return reprlib.repr(value)
+
+
 def _seconds(option: str, value: object) -> float:
     if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 <= value <= _MAX_NUMBER:
-        raise InvalidRequestError(f"{option} must be a finite number of seconds, and not negative.")
+        raise InvalidRequestError(f"{option} must be a finite number of seconds, and not negative; not {_shown(value)}.")
     return value
 
 
 def _count(option: str, value: object) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or not 0 < value <= _MAX_NUMBER:
-        raise InvalidRequestError(f"{option} must be a positive integer.")
+        raise InvalidRequestError(f"{option} must be a positive integer, not {_shown(value)}.")
     return value
 
 
 def _flag(option: str, value: object) -> bool:
     if not isinstance(value, bool):
-        raise InvalidRequestError(f"{option} must be True or False.")
+        raise InvalidRequestError(f"{option} must be True or False, not {_shown(value)}.")
     return value
 
 
 def _text(option: str, value: object) -> str:
     if not isinstance(value, str):
-        raise InvalidRequestError(f"{option} must be a string.")
+        raise InvalidRequestError(f"{option} must be a string, not {_shown(value)}.")
     return value
 
 
 def _texts(option: str, value: object) -> list[str]:
     if isinstance(value, str) or not isinstance(value, Sequence):
-        raise InvalidRequestError(f"{option} must be a list of strings.")
+        raise InvalidRequestError(f"{option} must be a list of strings, not {_shown(value)}.")
     return [_text(f"Each item of {option}", item) for item in value]
 
 
@@ -100,6 +107,23 @@ def encode_fields(names: Names, options: Mapping[str, object]) -> bytes:
     return _to_bytes(_ENCODER.encode(fields)[1:-1])
 
 
+def name_tuple(names: Names) -> tuple[str | bytes, ...]:
+    """Leaves out what is no name."""
+    if isinstance(names, (str, bytes)):
+        return (names,)
+    if not isinstance(names, Sequence):
+        return ()
+    return tuple(name for name in names if isinstance(name, (str, bytes)))
+
+
+def with_option_names(message: str) -> str:
+    """Replaces the quoted fields in a message of dlock by the options that the caller wrote."""
+    for option, (field, _) in _FIELDS.items():
+        if field != option:
+            message = message.replace(f'"{field}"', f'"{option}"')
+    return message
+
+
 def _to_bytes(members: str) -> bytes:
     try:
         encoded = members.encode()
@@ -108,9 +132,3 @@ def _to_bytes(members: str) -> bytes:
     if len(encoded) > _MAX_BYTES:
         raise InvalidRequestError("The request is larger than 1 MiB. Use fewer or shorter names.")
     return encoded
-
-
-def without_waiting(options: TryOptions) -> Options:
-    if options.get("timeout") is not None:
-        raise InvalidRequestError("A try does not wait. Use acquire() with a timeout.")
-    return {**options, "timeout": 0}

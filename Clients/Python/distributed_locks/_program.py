@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import subprocess
 import sys
+from typing import Any
 
-from . import _fork
 from ._channel import Channel
-from ._errors import DlockError
+from ._descriptor import DescriptorLost
+from ._errors import DlockError, LockError, cannot_open, error_from
+from ._process import current_process
 
 _INSTALL = (
     "Install the wheel of swift-distributed-locks, which contains dlock; or put dlock 0.5.0 or later on PATH; "
     "or pass Locks(dlock=...)."
 )
+_EXHAUSTED = (errno.EAGAIN, errno.EMFILE, errno.ENFILE, errno.ENOMEM)
 _BUNDLED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin", "dlock")
 
 
@@ -27,23 +31,42 @@ class Program:
         is_relative = url is not None and not url.startswith("/") and "://" not in url
         self._folder = os.getcwd() if is_relative else None
 
-    def start(self, channel: Channel) -> subprocess.Popen[bytes]:
+    def has_store_of(self, other: Program) -> bool:
+        return self._url == other._url and self._folder == other._folder
+
+    def start(self, popen: type[subprocess.Popen[bytes]], channel: Channel) -> subprocess.Popen[bytes]:
         environment = dict(os.environ)
         if self._url is not None:
             environment["DLOCK_STORE"] = self._url
-        try:
-            # A fork would inherit the pipe whose end Popen waits for.
-            with _fork.spawning, channel.child_input, channel.child_output:
-                return subprocess.Popen(
+        with current_process().spawning:  # A fork would inherit the pipe whose end Popen waits for.
+            try:
+                return popen(
                     [self._path, "serve", f"--owner={os.getpid()}", f"--label={_label()}"],
-                    stdin=channel.child_input.fileno(),
-                    stdout=channel.child_output.fileno(),
+                    stdin=channel.child_input.socket().fileno(),
+                    stdout=channel.child_output.socket().fileno(),
                     env=environment,
                     cwd=self._folder,
                     start_new_session=True,
                 )
-        except (OSError, ValueError) as error:
-            raise self.unusable(f"cannot be started ({error})") from None
+            except DescriptorLost:
+                raise DlockError("This program has closed its descriptors while dlock started. Try again.") from None
+            except (OSError, ValueError) as error:
+                raise self._start_failure(error) from None
+            finally:
+                channel.close_child_ends()
+
+    def refusal(self, event: dict[str, Any]) -> LockError:
+        """The error for a first line that is no greeting."""
+        if self._url is not None and "url_problem" in event:
+            event = {**event, "message": f"The URL passed to Locks() is wrong: {event['url_problem']}"}
+        return error_from(event["error"], event)
+
+    def _start_failure(self, error: OSError | ValueError) -> DlockError:
+        if isinstance(error, OSError) and error.errno in _EXHAUSTED:
+            return cannot_open(error)
+        if isinstance(error, OSError) and self._folder is not None and error.filename == self._folder:
+            return DlockError(f"The folder passed to Locks() is relative to a directory that cannot be used ({error}).")
+        return self.unusable(f"cannot be started ({error})")
 
     def unusable(self, problem: str) -> DlockError:
         return DlockError(f"{self._path} {problem}. {_INSTALL}")

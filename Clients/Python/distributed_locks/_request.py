@@ -10,22 +10,25 @@ A loss is final, but ends nothing: the work may still run. After a KeyboardInter
 
 from __future__ import annotations
 
+import asyncio
 import copy
 import enum
 import itertools
 import math
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypeVar
 
-from ._errors import DlockError, LockError, LockLostError, error_from
-from ._options import Names, Options, encode_fields
+from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, error_from
+from ._options import Names, Options, encode_fields, name_tuple, with_option_names
 
 # How many seconds dlock may take before it counts as stopped.
 ANSWER_TIMEOUT = 15.0
 START_TIMEOUT = 60.0
 NO_ANSWER = "dlock does not answer. See whether its process is stopped."
+_MAX_MARGIN_SECONDS = 5.0  # Of hold_at_most.
 
 _ids = itertools.count(1)
+_Error = TypeVar("_Error", bound=LockError)
 
 
 class _Phase(enum.Enum):
@@ -49,16 +52,30 @@ class Request:
 
     def __init__(self, names: Names, options: Options) -> None:
         self.id = next(_ids)
-        self.names = names
-        self._fields = encode_fields(names, options)
+        self.names = name_tuple(names)
+        self.options = options
+        try:
+            self._fields = encode_fields(names, options)
+        except InvalidRequestError as error:
+            self.named(error)
+            raise
         self._phase = _WAITING
         self._seconds_to_answer = _answer_timeout(options.get("timeout"))
         self._deadline_reason = "expired"
         self._wake: Callable[[], None] = nothing
+        self._task: asyncio.Task[object] | None = None
         self.grant: dict[str, Any] = {}
         self.deadline = math.inf
         self.error: LockError | None = None
         self.abandoned = False
+
+    @property
+    def title(self) -> str:
+        return repr(self.names[0] if len(self.names) == 1 else list(self.names))
+
+    @property
+    def held(self) -> bool:
+        return self._phase is _HELD and not self.abandoned
 
     @property
     def waiting(self) -> bool:
@@ -78,6 +95,18 @@ class Request:
     def over(self) -> bool:
         """Whether nobody needs the locks or an answer any more."""
         return self._phase is _OVER or self.abandoned
+
+    @property
+    def orphaned(self) -> bool:
+        """Whether its task can never go on. A task that has finished may have passed its block on to another."""
+        task = self._task
+        if task is None or not task.get_loop().is_closed():
+            return False
+        return not task.done() and self._task is task  # Until the loop was closed, the task could unbind itself.
+
+    def bind(self, task: asyncio.Task[object] | None) -> None:
+        """Sets the task that waits for it, or runs its block. Needs no mutex."""
+        self._task = task
 
     def acquire_line(self, clock: float) -> bytes:
         return b'{"op":"acquire","id":%d,"clock":%.6f,%b}\n' % (self.id, clock, self._fields)
@@ -138,17 +167,29 @@ class Request:
 
     def lose(self, reason: str, cause: str) -> None:
         """A signal handler may call it without the mutex."""
-        self.fail(LockLostError(f"The lock {self.names!r} was lost: {cause}. Stop the work that it protected.", reason))
+        self.fail(LockLostError(f"The lock {self.title} was lost: {cause}. Stop the work that it protected.", reason))
 
     def expire(self) -> None:
         if self._deadline_reason == "held_too_long":
-            self.lose(self._deadline_reason, "hold_at_most is about to pass")
+            self.lose(self._deadline_reason, self._limit_text())
         else:
             self.lose(self._deadline_reason, "no renewal was confirmed in time")
 
     def raise_error(self) -> None:
         if self.error is not None:
-            raise copy.copy(self.error)  # Threads must not share a traceback.
+            error = self.named(copy.copy(self.error))  # Threads must not share a traceback.
+            if self.error.__cause__ is not None:
+                raise error from self.error.__cause__
+            raise error
+
+    def named(self, error: _Error) -> _Error:
+        error.names = self.names
+        return error
+
+    def _limit_text(self) -> str:
+        limit = self.options.get("hold_at_most") or 0
+        margin = min(limit / 3, _MAX_MARGIN_SECONDS)
+        return f"with hold_at_most={limit:g}, the work has to end within {round(limit - margin, 3):g} s"
 
     def _set_deadline(self, event: dict[str, Any]) -> None:
         if event.get("deadline") is not None:
@@ -162,7 +203,9 @@ class Request:
         self._wake()
 
     def _handle_end(self, event: dict[str, Any]) -> None:
-        if event.get("error"):
+        if event.get("error") == "invalid":
+            self.fail(InvalidRequestError(with_option_names(event.get("message", "invalid"))))
+        elif event.get("error"):
             self.fail(error_from(event["error"], event))
         elif self._phase is _RELEASING or self._phase is _OVER:
             self.end()

@@ -18,9 +18,32 @@ from pathlib import Path
 from unittest import mock
 
 from distributed_locks import Locks
+from distributed_locks._keeper import running_keepers
 
 DLOCK = os.environ.get("DLOCK", "dlock")
 WAIT = 120
+PRELUDE = """
+import json, os, signal, subprocess, sys, threading, time
+from distributed_locks import *
+
+STORE, DLOCK, WAIT = {store!r}, {dlock!r}, {wait}
+locks = Locks(STORE, dlock=DLOCK)
+
+def is_free(name, wait=0):
+    command = [DLOCK, "run", "--store", STORE, f"--wait={{wait}}s" if wait else "--no-wait", name, "--", "true"]
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True).returncode == 0
+
+def wait_for_waiters(name, count):
+    while len(json.loads(subprocess.check_output([DLOCK, "status", "--json", "--store", STORE, name]))["waiters"]) != count:
+        time.sleep(0.01)
+
+def outcome(call, *arguments, **options):
+    try:
+        call(*arguments, **options)
+    except LockError as error:
+        return getattr(error, "reason", error.kind)
+    return "ok"
+"""
 
 
 def wait_until(condition):
@@ -48,6 +71,7 @@ class LocksTest(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         self.store = str(self.folder / "store")
         self.dlock = self.script("dlock", f'echo $$ >"$0.pid"; echo "$@" >"$0.arguments"; exec {shlex.quote(DLOCK)} "$@"')
+        self.earlier_keepers = set(running_keepers)
         self.threads = ThreadPoolExecutor(16)
         self.addCleanup(self.threads.shutdown)
         self.locks = self.open(self.dlock)
@@ -72,10 +96,13 @@ class LocksTest(unittest.TestCase):
     def stop_ticks(self):
         """A missed wake-up then hangs the test, where a tick would hide it."""
         self.patch("_keeper.TICK_SECONDS", 10 * WAIT)
-        self.patch("_waiting.TICK_SECONDS", 10 * WAIT)
+        self.patch("_threads.TICK_SECONDS", 10 * WAIT)
 
     def child(self):
         return int((self.folder / "dlock.pid").read_text())
+
+    def wait_for_keepers_to_end(self):
+        wait_until(lambda: running_keepers <= self.earlier_keepers)
 
     def kill_child(self):
         os.kill(self.child(), signal.SIGKILL)
@@ -101,10 +128,9 @@ class LocksTest(unittest.TestCase):
     def assert_becomes_free(self, name):
         self.rival.acquire(name, timeout=WAIT).release()
 
-    def run_program(self, text):
-        """Runs `text` in a new interpreter that has `locks`, and returns the words that it prints."""
-        start = "import os, signal, sys, threading\nfrom distributed_locks import *\n"
-        start += f"locks = Locks({self.store!r}, dlock={DLOCK!r})\n"
+    def run_program(self, text, before_import=""):
+        """Runs `text` in a new interpreter that has `locks` and `is_free`, and returns the words that it prints."""
+        start = textwrap.dedent(before_import) + PRELUDE.format(store=self.store, dlock=DLOCK, wait=WAIT)
         command = [sys.executable, "-B", "-W", "ignore::DeprecationWarning", "-c", start + textwrap.dedent(text)]
         result = subprocess.run(command, cwd=Path(__file__).parents[1], capture_output=True, text=True, timeout=WAIT, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)

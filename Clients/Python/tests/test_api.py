@@ -25,7 +25,8 @@ class APITests(LocksTest):
         with self.locks.try_acquire("a"):
             self.assertIsNone(self.locks.try_acquire("a"))
             self.assertRaises(LockBusyError, self.locks.acquire, "a", timeout=0)
-            self.assertRaises(LockTimeoutError, self.locks.acquire, "a", timeout=0.05)
+            with self.assertWarns(RuntimeWarning):
+                self.assertRaises(LockTimeoutError, self.locks.acquire, "a", timeout=0.05)
 
     def test_readers_and_permits(self):
         with self.locks.lock("a", shared=True), self.locks.lock("a", shared=True):

@@ -45,7 +45,7 @@ class AsyncioTests(LocksTest):
             gate.wait()
             return popen(*arguments, **options)
 
-        self.patch("_program.subprocess.Popen", slow_popen)
+        self.patch("_green.subprocess.Popen", slow_popen)
         asyncio.get_running_loop().call_soon(gate.set)
         async with self.locks.lock("a"):
             pass
@@ -75,6 +75,27 @@ class AsyncioTests(LocksTest):
             await asyncio.to_thread(self.wait_for_waiters, "a", 1)
             task.cancel()
             await asyncio.to_thread(self.wait_for_waiters, "a", 0)
+
+    @in_loop
+    async def test_requests_for_a_name_are_granted_in_the_order_of_the_calls(self):
+        order = []
+
+        async def work(number):
+            async with self.locks.lock("a"):
+                order.append(number)
+
+        for _ in range(2):  # Before and after the greeting.
+            await asyncio.gather(*map(work, range(30)))
+        self.assertEqual(order, list(range(30)) * 2)
+
+    @in_loop
+    async def test_a_try_follows_a_release_that_nobody_awaited(self):
+        for _ in range(30):
+            lease = await self.locks.try_acquire_async("a")
+            self.assertIsNotNone(lease)
+            with suppress(asyncio.CancelledError):
+                async with lease:
+                    asyncio.current_task().cancel()  # Strikes during the release, as a cancel scope of anyio does.
 
     @in_loop
     async def test_a_forced_release_cancels_the_block(self):

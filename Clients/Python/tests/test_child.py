@@ -1,6 +1,5 @@
 import asyncio
 import os
-import threading
 
 from distributed_locks import DlockError, LockLostError, Locks, LocksClosedError
 
@@ -81,11 +80,10 @@ class ChildTests(LocksTest):
 
     def test_dropped_locks_leave_nothing_after_the_last_release(self):
         descriptors = len(os.listdir("/dev/fd"))
-        threads = set(threading.enumerate())
         lease = Locks(self.store, dlock=self.dlock).acquire("a")
         self.assertTrue(self.status("a")["held"])
         asyncio.run(lease.release_async())
-        wait_until(lambda: set(threading.enumerate()) <= threads)
+        self.wait_for_keepers_to_end()
         self.assertFalse(exists(self.child()))
         self.assertLessEqual(len(os.listdir("/dev/fd")), descriptors)
 

@@ -8,7 +8,7 @@ from distributed_locks import AccessDeniedError, InvalidRequestError, LockError,
 from distributed_locks._connection import Connection
 from distributed_locks._keeper import Keeper
 from distributed_locks._program import Program
-from distributed_locks._request import Request
+from distributed_locks._request import Request, nothing
 
 
 class ConnectionTests(unittest.TestCase):
@@ -20,7 +20,7 @@ class ConnectionTests(unittest.TestCase):
             self.addCleanup(patch.stop)
         self.connection = Connection(Program(None, None))
         self.addCleanup(self.connection.channel.close)
-        self.keeper = Keeper(self.connection)
+        self.keeper = Keeper(self.connection, on_close=nothing)
         self.submit()
         self.emit("hello", protocol=1)
         self.tick()
@@ -36,7 +36,7 @@ class ConnectionTests(unittest.TestCase):
 
     def emit(self, event, times=1, **fields):
         line = json.dumps({"event": event, "id": self.request.id, **fields}) + "\n"
-        self.connection.channel.child_output.sendall(line.encode() * times)
+        self.connection.channel.child_output.socket().sendall(line.encode() * times)
 
     def state_at(self, now):
         self.now = now
@@ -57,7 +57,7 @@ class ConnectionTests(unittest.TestCase):
         self.emit("of_a_later_release")
         self.emit("renewed", deadline=30)
         self.assertEqual(self.state_at(25), "held")
-        sent = self.connection.channel.child_input.recv(4096).splitlines()
+        sent = self.connection.channel.child_input.socket().recv(4096).splitlines()
         self.assertEqual([json.loads(line) for line in sent[1:]], [{"op": "clock", "clock": 25}])
 
     def test_a_renewal_may_follow_a_full_channel(self):
@@ -77,6 +77,20 @@ class ConnectionTests(unittest.TestCase):
             self.assertIsNone(self.request.error)
             self.tick()
         self.assertEqual(self.request.error.kind, "dlock")
+
+    def sent(self):
+        return [json.loads(line)["op"] for line in self.connection.channel.child_input.socket().recv(4096).splitlines()]
+
+    def test_a_lost_request_stays_open_until_dlock_has_released_its_locks(self):
+        self.emit("lost", reason="held_too_long")
+        self.tick()
+        self.assertEqual(self.sent(), ["acquire"])
+        self.emit("released")
+        self.tick()
+        self.assertEqual(self.sent(), ["release"])
+        self.assertFalse(self.connection.requests)
+        self.assertTrue(self.request.in_use)
+        self.assertEqual(self.state_at(0), "held_too_long")
 
     def test_errors_keep_their_kinds(self):
         classes = {"unreachable": StoreError, "denied": AccessDeniedError, "unsupported": InvalidRequestError, "new": LockError}

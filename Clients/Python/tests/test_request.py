@@ -30,7 +30,7 @@ class RequestTests(unittest.TestCase):
         request.expire()
         self.assertEqual(request.error.reason, "revoked")
         self.assertTrue(request.in_use)
-        self.assertFalse(request.over)
+        self.assertFalse(request.held or request.over)
         self.assertFalse(request.begin_release())
 
     def test_an_end_without_a_release_is_a_loss(self):
@@ -39,8 +39,14 @@ class RequestTests(unittest.TestCase):
     def test_only_an_open_step_can_time_out(self):
         request = request_after(HELD, timeout=1)
         request.pass_time(1000)
-        self.assertTrue(request.in_use)
+        self.assertTrue(request.held)
         request.begin_release()
         request.pass_time(1000)
         self.assertEqual(request.error.kind, "dlock")
         self.assertTrue(request.over)
+
+    def test_the_limit_says_when_the_work_has_to_end(self):
+        for limit, text in [(3, "hold_at_most=3, .* within 2 s"), (60, "hold_at_most=60, .* within 55 s")]:
+            request = request_after(HELD, hold_at_most=limit)
+            request.expire()
+            self.assertRegex(str(request.error), text)

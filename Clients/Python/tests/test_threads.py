@@ -80,7 +80,7 @@ class ThreadTests(LocksTest):
         self.assertGreater(step, 50)
 
     def test_a_signal_handler_can_release_at_any_step(self):
-        self.patch("_waiting.TICK_SECONDS", 0.01)
+        self.patch("_threads.TICK_SECONDS", 0.01)
         for step in itertools.count():
             with self.locks.lock("b", timeout=WAIT) as lease, at_step(step, lease.release) as reached:
                 self.locks.acquire("a").release()

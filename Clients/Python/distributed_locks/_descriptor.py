@@ -1,0 +1,111 @@
+"""A socket that is used only while its number still names it.
+
+A program can close all descriptors, as a daemon does, and then get the same numbers for its own files.
+"""
+
+from __future__ import annotations
+
+import _socket
+import errno
+import fcntl
+import os
+import sys
+from collections.abc import Callable
+from functools import partial
+
+from ._process import current_process
+
+_SO_COOKIE = 57  # Linux: a number that no other socket has.
+_FIRST_NUMBER = 3  # A program that has closed its standard streams may still write to them.
+
+
+class DescriptorLost(Exception):
+    """The program has closed a descriptor of the client."""
+
+
+class _Socket(_socket.socket):
+    """gevent and eventlet do not patch `_socket`."""
+
+    def __del__(self) -> None:
+        self.detach()  # The inherited finalizer would close the number, whoever has it now.
+
+
+class Descriptor:
+    """Only `close` closes it. `is_own` and `shut_down` use no global, so they also work at the interpreter's end."""
+
+    _CLOSED = (errno.EBADF, errno.ENOTSOCK)
+    _BOTH_WAYS = _socket.SHUT_RDWR
+
+    def __init__(self, source: _socket.socket, *, blocking: bool = False) -> None:
+        """Duplicates `source`."""
+        self._socket = _Socket(fileno=fcntl.fcntl(source, fcntl.F_DUPFD_CLOEXEC, _FIRST_NUMBER))
+        self._socket.setblocking(blocking)
+        self._identify = _identifier(self._socket)
+        self._identity = self._identify()
+        self.watched_by_hub = False
+        current_process().descriptors.add(self)
+
+    def is_own(self) -> bool:
+        try:
+            if self._identify() == self._identity:
+                return True
+        except OSError as error:
+            if error.errno not in self._CLOSED:  # A signal handler may have raised it.
+                raise
+        self._socket.detach()
+        return False
+
+    def socket(self) -> _socket.socket:
+        """The result is for one call, at once."""
+        if not self.is_own():
+            raise DescriptorLost
+        return self._socket
+
+    def shut_down(self) -> None:
+        """Also ends all copies, in all processes."""
+        try:
+            if self.is_own():
+                self._socket.shutdown(self._BOTH_WAYS)
+        except OSError:
+            pass  # macOS refuses it if the other end is closed.
+
+    def close(self) -> None:
+        if self.is_own():
+            self._socket.close()
+
+    def close_in_fork(self) -> None:
+        """A waiting greenlet survives a fork, and closes its descriptors when the hub has let go of them."""
+        if not self.watched_by_hub:
+            self.close()
+
+
+def socket_pair(*, far_end_blocks: bool = False) -> tuple[Descriptor, Descriptor]:
+    """Returns the near and the far end."""
+    near, far = _socket.socketpair()
+    try:
+        near_copy = Descriptor(near)
+        try:
+            return near_copy, Descriptor(far, blocking=far_end_blocks)
+        except BaseException:
+            near_copy.close()
+            raise
+    finally:
+        near.close()
+        far.close()
+
+
+def _identifier(socket: _socket.socket) -> Callable[[], object]:
+    """The cookie is faster than `fstat`, and keeps the GIL."""
+    if sys.platform == "linux":
+        cookie = partial(socket.getsockopt, _socket.SOL_SOCKET, _SO_COOKIE, 8)
+        try:
+            cookie()
+            return cookie
+        except OSError:
+            pass  # Linux before 4.12, or a sandbox.
+    return partial(_inode, os.fstat, socket)
+
+
+def _inode(fstat: Callable[[int], os.stat_result], socket: _socket.socket) -> tuple[int, int]:
+    status = fstat(socket.fileno())
+    return status.st_dev, status.st_ino

@@ -1,0 +1,124 @@
+"""Keeps the client independent of the patches of gevent and eventlet, which may come before or after the import.
+
+The keeper is always a native thread, and the mutexes are native too: no greenlet yields while it holds one. Only a
+caller's wait goes through the hub.
+"""
+
+from __future__ import annotations
+
+import functools
+import importlib
+import importlib.util
+import subprocess
+import sys
+import types
+from _queue import SimpleQueue
+from collections.abc import Callable
+from select import POLLIN
+from threading import get_native_id
+from typing import Any
+
+
+def _gevent_has_patched() -> bool:
+    monkey = sys.modules.get("gevent.monkey")
+    return monkey is not None and bool(monkey.saved)
+
+
+def _eventlet_has_patched() -> bool:
+    patcher = sys.modules.get("eventlet.patcher")
+    return patcher is not None and bool(patcher.already_patched)
+
+
+def _original(module: str, name: str) -> Any:
+    if _gevent_has_patched():
+        return sys.modules["gevent.monkey"].get_original(module, name)
+    if _eventlet_has_patched():
+        return getattr(sys.modules["eventlet.patcher"].original(module), name)
+    return getattr(importlib.import_module(module), name)
+
+
+start_native_thread: Callable[[Callable[[], None], tuple[()]], int] = _original("_thread", "start_new_thread")
+native_mutex: Callable[[], Any] = _original("_thread", "RLock")
+native_sleep: Callable[[float], None] = _original("time", "sleep")
+native_waitpid: Callable[[int, int], tuple[int, int]] = _original("os", "waitpid")
+_native_poll = _original("select", "poll")
+
+
+def native_popen() -> type[subprocess.Popen[bytes]]:
+    """gevent's Popen works only in the main thread, and runs the hooks of a fork."""
+    if _gevent_has_patched() or _eventlet_has_patched():
+        return _unpatched_popen()
+    return subprocess.Popen
+
+
+@functools.cache
+def _unpatched_popen() -> type[subprocess.Popen[bytes]]:
+    # The original class is of no use, since gevent also removes what it needs from its module.
+    spec: Any = importlib.util.find_spec("subprocess")
+    module: Any = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(module)
+    module.os = types.SimpleNamespace(**vars(module.os))
+    for name in ("read", "close", "waitpid"):
+        setattr(module.os, name, _original("os", name))
+    popen: type[subprocess.Popen[bytes]] = module.Popen
+    return popen
+
+
+class Scheduler:
+    """How a native thread waits. The subclasses let other greenlets run meanwhile."""
+
+    thread: int | None = None
+    """The only native thread that may use its queues, or None if all may."""
+
+    def new_queue(self) -> SimpleQueue[None]:
+        return SimpleQueue()
+
+    def sleep(self, seconds: float) -> None:
+        native_sleep(seconds)
+
+    def wait_readable(self, descriptors: list[int], seconds: float) -> None:
+        _poll(_native_poll(), descriptors, seconds)
+
+
+class _GreenScheduler(Scheduler):
+    def __init__(self, library: str) -> None:
+        self.thread = get_native_id()
+        self._library = library
+
+    def new_queue(self) -> Any:
+        return importlib.import_module(f"{self._library}.queue").Queue()
+
+    def sleep(self, seconds: float) -> None:
+        sys.modules[self._library].sleep(seconds)
+
+
+class _GeventScheduler(_GreenScheduler):
+    def wait_readable(self, descriptors: list[int], seconds: float) -> None:
+        _poll(importlib.import_module("gevent.select").poll(), descriptors, seconds)
+
+
+class _EventletScheduler(_GreenScheduler):
+    def wait_readable(self, descriptors: list[int], seconds: float) -> None:
+        importlib.import_module("eventlet.green.select").select(descriptors, [], [], seconds)
+
+
+_NATIVE = Scheduler()
+
+
+def current_scheduler() -> Scheduler:
+    """A signal handler can run in the hub, which cannot yield."""
+    if _gevent_has_patched():
+        gevent = sys.modules["gevent"]
+        if gevent.getcurrent() is not gevent.get_hub():
+            return _GeventScheduler("gevent")
+    elif _eventlet_has_patched():
+        eventlet = sys.modules["eventlet"]
+        if eventlet.getcurrent() is not eventlet.hubs.get_hub().greenlet:
+            return _EventletScheduler("eventlet")
+    return _NATIVE
+
+
+def _poll(poll: Any, descriptors: list[int], seconds: float) -> None:
+    for descriptor in descriptors:
+        poll.register(descriptor, POLLIN)
+    poll.poll(seconds * 1000)

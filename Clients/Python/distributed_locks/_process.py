@@ -1,0 +1,74 @@
+"""Keeps a forked process away from its parent's locks.
+
+A fork from C, as in uWSGI, runs no hook. So each use compares the pid.
+"""
+
+from __future__ import annotations
+
+import weakref
+from os import getpid, register_at_fork
+from typing import Protocol
+
+from ._green import native_mutex
+
+
+class _Inheritable(Protocol):
+    def close_in_fork(self) -> None: ...
+
+
+class Process:
+    """What belongs to one process. In a fork, its mutexes may be locked for ever."""
+
+    # eventlet's patch replaces each mutex that it finds in a `__dict__`.
+    __slots__ = ("_is_parent", "_pid", "descriptors", "opening", "spawning")
+
+    def __init__(self) -> None:
+        self._pid = getpid()
+        self._is_parent = False
+        self.descriptors: weakref.WeakSet[_Inheritable] = weakref.WeakSet()
+        # Both delay a fork. They are two, so that an event loop never waits while a program loads.
+        self.opening = native_mutex()
+        self.spawning = native_mutex()
+
+    def is_parent(self) -> bool:
+        """Whether the caller runs in a fork of this process."""
+        if self._pid == getpid():
+            return self._is_parent  # In a new pid namespace, a fork can have its parent's pid.
+        current_process()
+        return True
+
+    def leave_to_parent(self) -> None:
+        self._is_parent = True
+        for descriptor in list(self.descriptors):
+            descriptor.close_in_fork()
+
+
+_processes: dict[int, Process] = {}
+
+
+def current_process() -> Process:
+    pid = getpid()
+    process = _processes.get(pid)
+    if process is None:
+        process = _processes.setdefault(pid, Process())  # All threads get the same one.
+        _leave_all(except_pid=pid)
+    return process
+
+
+def _leave_all(except_pid: int | None = None) -> None:
+    for pid in list(_processes):
+        parent = None if pid == except_pid else _processes.pop(pid, None)
+        if parent is not None:
+            parent.leave_to_parent()
+
+
+# One hook for each mutex: if a signal interrupts one, the other is still released.
+register_at_fork(
+    before=lambda: current_process().opening.acquire(),
+    after_in_parent=lambda: current_process().opening.release(),
+)
+register_at_fork(
+    before=lambda: current_process().spawning.acquire(),
+    after_in_parent=lambda: current_process().spawning.release(),
+)
+register_at_fork(after_in_child=_leave_all)

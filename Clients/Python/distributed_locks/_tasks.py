@@ -1,0 +1,105 @@
+"""How tasks wait for an answer."""
+
+from __future__ import annotations
+
+import asyncio
+import weakref
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+
+from ._connection import Connection
+from ._descriptor import DescriptorLost
+from ._errors import cannot_open, unsupported
+from ._request import Request
+
+_BATCH_BYTES = 512  # With larger batches, dlock and the loop would take turns instead of working at the same time.
+
+
+def require_asyncio(request: Request) -> None:
+    if asyncio._get_running_loop() is None:
+        message = "The async methods need asyncio; trio is not supported. Use the synchronous methods in a thread."
+        raise request.named(unsupported(message))
+
+
+class WaitingTasks:
+    """Each event loop that has waited once reads from then on."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self._readers: weakref.WeakValueDictionary[int, _LoopReader] = weakref.WeakValueDictionary()
+        self._flushing_loop: asyncio.AbstractEventLoop | None = None
+
+    def flush_soon(self) -> None:
+        """The requests of one turn of the loop share writes. The caller holds the mutex, and waits next."""
+        connection = self._connection
+        loop = asyncio.get_running_loop()
+        if loop is self._flushing_loop:
+            if connection.channel.unsent_bytes >= _BATCH_BYTES:
+                connection.flush()
+            return
+        if id(loop) not in self._readers and not connection.output_ended:
+            self._add_reader(loop)
+        loop.call_soon(self._flush)
+        self._flushing_loop = loop
+
+    def _add_reader(self, loop: asyncio.AbstractEventLoop) -> None:
+        try:
+            self._readers[id(loop)] = _LoopReader(loop, self._connection)
+        except DescriptorLost:
+            self._connection.read()  # Fails all requests.
+        except OSError as error:
+            raise cannot_open(error) from error
+
+    def _flush(self) -> None:
+        self._flushing_loop = None
+        if not self._connection.inherited:
+            with self._connection.mutex:
+                self._connection.flush()
+
+    async def wait(self, request: Request) -> None:
+        connection = self._connection
+        loop = asyncio.get_running_loop()
+        while not request.answered:
+            woken = loop.create_future()
+            with connection.mutex:
+                if request.answered:
+                    return
+                request.on_change(partial(_wake_task, woken))
+            await woken
+
+
+class _LoopReader:
+    """Only its loop keeps it alive."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, connection: Connection) -> None:
+        self._loop = loop
+        self._connection = connection
+        self._output = connection.channel.copy_output()
+        self._number = self._output.socket().fileno()
+        weakref.finalize(self, self._output.close).atexit = False
+        loop.add_reader(self._number, self._read)
+
+    def _read(self) -> None:
+        if self._connection.inherited:
+            return
+        with self._connection.mutex:
+            self._connection.read()
+        # The loop would not have called this if the program had replaced the reader of that number.
+        if self._connection.output_ended or not self._output.is_own():
+            self._loop.remove_reader(self._number)
+
+
+def _wake_task(woken: asyncio.Future[None]) -> None:
+    if woken.done():
+        return
+    loop = woken.get_loop()
+    if asyncio._get_running_loop() is loop:
+        woken.set_result(None)
+    else:
+        call_in_loop(loop, partial(_wake_task, woken))
+
+
+def call_in_loop(loop: asyncio.AbstractEventLoop, callback: Callable[[], None]) -> None:
+    with suppress(RuntimeError):  # The loop is closed.
+        loop.call_soon_threadsafe(callback)

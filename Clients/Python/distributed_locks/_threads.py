@@ -1,0 +1,142 @@
+"""How threads and greenlets wait for an answer."""
+
+from __future__ import annotations
+
+from _queue import Empty, SimpleQueue
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from threading import get_native_id
+
+from ._connection import TICK_SECONDS, Connection
+from ._descriptor import DescriptorLost
+from ._doorbell import Doorbell
+from ._errors import DlockError, cannot_open
+from ._green import Scheduler, current_scheduler
+from ._request import Request, nothing
+
+
+class WaitingThreads:
+    """All native threads wait in one line. The greenlets of each hub have their own."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self._lines: dict[int | None, _Line] = {}
+
+    def wait(self, request: Request) -> None:
+        """After an exception the caller must call `leave`."""
+        connection = self._connection
+        scheduler = current_scheduler()
+        self._refuse_fork()
+        with connection.mutex:
+            sleep = self._next_sleep(request, scheduler)
+        while sleep is not None:
+            sleep(TICK_SECONDS)
+            self._refuse_fork()
+            with connection.mutex:
+                request.on_change(nothing)
+                connection.read()
+                sleep = self._next_sleep(request, scheduler)
+
+    def leave(self, request: Request) -> None:
+        """The caller holds the mutex."""
+        for line in self._lines.values():
+            line.leave(request)
+        if self._connection.output_ended:
+            self.close_empty_lines()
+
+    def close_empty_lines(self) -> None:
+        """The caller holds the mutex."""
+        for thread, line in list(self._lines.items()):
+            if line.is_empty:
+                line.close()
+                del self._lines[thread]
+
+    def _next_sleep(self, request: Request, scheduler: Scheduler) -> Callable[[float], None] | None:
+        if request.answered:
+            self.leave(request)
+            return None
+        if scheduler.thread not in self._lines:
+            self.close_empty_lines()  # Their threads may have ended.
+            self._lines[scheduler.thread] = _Line(self._connection)
+        return self._lines[scheduler.thread].prepare_sleep(request, scheduler)
+
+    def _refuse_fork(self) -> None:
+        if self._connection.inherited:
+            for line in self._lines.values():
+                line.close_in_fork()
+            raise DlockError("The process has forked during a wait. Request the lock again.")
+
+
+class _Line:
+    """The one who has waited longest reads for all. The others sleep until their answer or their turn comes."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self._requests: dict[Request, None] = {}
+        self._doorbell: Doorbell | None = None
+        self._due: list[SimpleQueue[None]] = []  # Greenlets that the first one wakes for another thread.
+
+    @property
+    def is_empty(self) -> bool:
+        return not self._requests
+
+    def prepare_sleep(self, request: Request, scheduler: Scheduler) -> Callable[[float], None]:
+        self._requests[request] = None
+        if self._first() is request:
+            self._wake_due()
+            doorbell = self._working_doorbell()
+            if doorbell is not None:
+                doorbell.silence()
+                request.on_change(doorbell.ring)
+                return partial(doorbell.wait, scheduler, not self._connection.output_ended)
+        calls = scheduler.new_queue()
+        request.on_change(partial(self._call, calls, scheduler.thread))
+        return partial(_wait_for_call, calls)
+
+    def leave(self, request: Request) -> None:
+        was_first = self._first() is request
+        self._requests.pop(request, None)
+        successor = self._first()
+        if was_first and successor is not None:
+            successor.wake()
+
+    def close(self) -> None:
+        if self._doorbell is not None:
+            self._doorbell.close()
+            self._doorbell = None
+
+    def close_in_fork(self) -> None:
+        if self._doorbell is not None:
+            self._doorbell.close_in_fork()
+
+    def _first(self) -> Request | None:
+        return next(iter(self._requests), None)
+
+    def _working_doorbell(self) -> Doorbell | None:
+        """Returns None if the output is lost. The next `read` then fails the request."""
+        if self._doorbell is None or self._doorbell.broken:
+            self.close()
+            try:
+                self._doorbell = Doorbell(self._connection.channel)
+            except DescriptorLost:
+                self._connection.call_keeper()
+            except OSError as error:
+                raise cannot_open(error) from error
+        return self._doorbell
+
+    def _call(self, calls: SimpleQueue[None], thread: int | None) -> None:
+        if thread is None or thread == get_native_id():
+            calls.put(None)
+        elif self._doorbell is not None:
+            self._due.append(calls)
+            self._doorbell.ring()
+
+    def _wake_due(self) -> None:
+        while self._due:
+            self._due.pop().put(None)
+
+
+def _wait_for_call(calls: SimpleQueue[None], seconds: float) -> None:
+    with suppress(Empty):
+        calls.get(timeout=seconds)

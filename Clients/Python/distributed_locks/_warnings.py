@@ -1,0 +1,108 @@
+"""Warns of code that is allowed, but is most likely a mistake."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+import threading
+import warnings
+from contextvars import ContextVar
+from types import FrameType
+from typing import NamedTuple
+
+from ._child import Child
+from ._request import Request
+
+_MAX_BLOCKS = 64  # Only the innermost ones count, so that a request's cost is bounded.
+
+
+class _Block(NamedTuple):
+    child: Child
+    request: Request
+    thread: int  # Under gevent and eventlet, the greenlet.
+    task: int | None
+
+
+# A new task inherits these, but does not run inside them.
+_blocks: ContextVar[tuple[_Block, ...]] = ContextVar("distributed_locks.blocks", default=())
+_has_warned_of_store = False
+
+
+def enter_block(child: Child, request: Request) -> None:
+    """The block counts until its release."""
+    outer = [block for block in _blocks.get() if block.request.in_use]
+    block = _Block(child, request, threading.get_ident(), _task_id())
+    _blocks.set((*outer[1 - _MAX_BLOCKS :], block))
+
+
+def waits_for_own_block(child: Child, request: Request, *, blocks_thread: bool) -> bool:
+    held = [block for block in _blocks.get() if block.request.held]
+    if not held or request.options.get("timeout") == 0:
+        return False
+    enclosing = [block.request for block in held if block.child.has_store_of(child) and _encloses(block, blocks_thread)]
+    for name in _name_bytes(request):
+        if _must_wait(request, [holder for holder in enclosing if name in _name_bytes(holder)]):
+            return True
+    return False
+
+
+def warn_of_own_block(request: Request) -> None:
+    _warn(
+        f"The request for {request.title} waits for an enclosing block of the same task or thread. "
+        "Locks are not re-entrant: pass the lease to the inner code instead."
+    )
+
+
+def warn_of_default_store() -> None:
+    global _has_warned_of_store
+    if not _has_warned_of_store:
+        _has_warned_of_store = True
+        _warn(
+            "The URL passed to Locks() is None, so the locks are local files, which exclude no other machine or user. "
+            "Pass a URL, or write Locks() if you mean that."
+        )
+
+
+def _encloses(block: _Block, blocks_thread: bool) -> bool:
+    if block.thread != threading.get_ident():
+        return False
+    return blocks_thread or block.task is None or block.task == _task_id()
+
+
+def _must_wait(request: Request, holders: list[Request]) -> bool:
+    """Whether `holders`, which all have one name of the request, suffice to keep it waiting."""
+    if not holders:
+        return False
+    options = request.options
+    if resources := options.get("one_of"):
+        taken = {resource for holder in holders for resource in holder.grant.get("resources") or ()}
+        return bool(taken) and len(set(resources) - taken) < (options.get("count") or 1)
+    holders = [holder for holder in holders if not holder.options.get("one_of")]
+    if any(_is_exclusive(holder) for holder in holders):
+        return True
+    if permits := options.get("permits"):
+        return sum(1 for holder in holders if holder.options.get("permits")) >= permits
+    return bool(holders) and _is_exclusive(request)
+
+
+def _is_exclusive(request: Request) -> bool:
+    return not (request.options.get("shared") or request.options.get("permits"))
+
+
+def _name_bytes(request: Request) -> set[bytes]:
+    return {name.encode() if isinstance(name, str) else name for name in request.names}
+
+
+def _task_id() -> int | None:
+    loop = asyncio._get_running_loop()
+    return None if loop is None else id(asyncio.current_task(loop))
+
+
+def _warn(message: str) -> None:
+    """Points at the line that has called this package."""
+    level = 1
+    frame: FrameType | None = sys._getframe()
+    while frame is not None and frame.f_globals.get("__package__") == __package__:
+        frame = frame.f_back
+        level += 1
+    warnings.warn(message, RuntimeWarning, stacklevel=level)

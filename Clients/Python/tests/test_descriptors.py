@@ -1,0 +1,158 @@
+"""The program forks from C, or closes the client's descriptors and gets their numbers again."""
+
+import textwrap
+
+from .support import LocksTest
+
+HELPERS = """
+    import asyncio, ctypes, gc, socket, stat
+    from concurrent.futures import ThreadPoolExecutor
+    from distributed_locks._keeper import running_keepers
+
+    def sockets():
+        numbers = map(int, os.listdir("/dev/fd"))
+        paths = {number: f"/dev/fd/{number}" for number in numbers if number > 2}
+        return [number for number, path in paths.items() if os.path.exists(path) and stat.S_ISSOCK(os.stat(path).st_mode)]
+
+    def take_over(number):
+        "Gives the number to a socket with unread data. Returns a function that tells whether it was left alone."
+        own, peer = socket.socketpair()
+        peer.send(b"mine")
+        os.dup2(own.fileno(), number)
+
+        def is_untouched():
+            peer.send(b"!")
+            os.write(number, b"first")
+            return os.read(number, 100) == b"mine!" and peer.recv(100) == b"first" and own.fileno() >= 0
+
+        return is_untouched
+
+    def wait_for_keepers():
+        while running_keepers:
+            time.sleep(0.01)
+        gc.collect()
+
+    def fork_from_c():
+        # A keeper that wants the GIL at that moment would make the fork wait for it.
+        sys.setswitchinterval(WAIT)
+        time.sleep(0.01)
+        return ctypes.PyDLL(None).fork()
+"""
+
+
+class DescriptorTests(LocksTest):
+    def run_program(self, text):
+        return super().run_program(textwrap.dedent(HELPERS) + textwrap.dedent(text))
+
+    def test_a_fork_from_c_closes_its_copies_and_starts_its_own_child(self):
+        words = self.run_program("""
+            lease = locks.acquire("a")
+            if fork_from_c() == 0:
+                print(outcome(lease.check), len(sockets()), outcome(lease.release), locks.try_acquire("a"))
+                locks.acquire("b").release()
+                locks.close()
+                sys.exit()
+            print(os.wait()[1], outcome(lease.check), is_free("a"), outcome(lease.release))
+        """)
+        self.assertEqual(words, ["forked", "0", "ok", "None", "0", "ok", "False", "ok"])
+
+    def test_a_fork_from_c_that_only_exits_releases_nothing(self):
+        words = self.run_program("""
+            lease = locks.acquire("a")
+            if fork_from_c() == 0:
+                sys.exit()
+            print(os.wait()[1], is_free("a"), outcome(lease.release))
+        """)
+        self.assertEqual(words, ["0", "False", "ok"])
+
+    def test_a_fork_from_c_leaves_reused_numbers_alone(self):
+        words = self.run_program("""
+            locks.acquire("a").release()
+            if fork_from_c() == 0:
+                checks = [take_over(number) for number in sockets()]
+                locks.acquire("a").release()
+                print(all(check() for check in checks), flush=True)
+                os._exit(0)
+            os.wait()
+        """)
+        self.assertEqual(words, ["True"])
+
+    def test_closed_descriptors_lose_the_lease_and_the_next_request_works(self):
+        words = self.run_program("""
+            lease = locks.acquire("a")
+            os.closerange(3, 1000)
+            try:
+                lease.check()
+            except LockLostError as error:
+                print("closed the descriptors" in str(error))
+            print(outcome(lease.release), outcome(locks.acquire, "a", timeout=WAIT))
+        """)
+        self.assertEqual(words, ["True", "dlock_ended", "ok"])
+
+    def test_reused_numbers_are_left_alone(self):
+        for cookie in ("57", "-1"):  # Without the cookie, a socket is known by its inode.
+            words = self.run_program(f"""
+                sys.modules["distributed_locks._descriptor"]._SO_COOKIE = {cookie}
+                lease = locks.acquire("a")
+                checks = [take_over(number) for number in sockets()]
+                print(outcome(lease.check), outcome(lease.release))
+                locks.acquire("a", timeout=WAIT).release()
+                locks.close()
+                del lease, locks
+                wait_for_keepers()
+                print(len(checks), all(check() for check in checks))
+            """)
+            self.assertEqual(words, ["dlock_ended", "dlock_ended", "5", "True"])
+
+    def test_a_blocked_thread_fails_and_leaves_reused_numbers_alone(self):
+        words = self.run_program("""
+            lease = locks.acquire("a")
+            numbers = sockets()
+            rival = Locks(STORE, dlock=DLOCK).acquire("b")
+            waiter = ThreadPoolExecutor().submit(outcome, locks.acquire, "b")
+            wait_for_waiters("b", 1)
+            checks = [take_over(number) for number in numbers]
+            print(waiter.result(), outcome(lease.release), outcome(rival.release))
+            wait_for_keepers()
+            print(all(check() for check in checks))
+        """)
+        self.assertEqual(words, ["dlock", "dlock_ended", "ok", "True"])
+
+    def test_the_finalizer_of_an_event_loop_leaves_a_reused_number_alone(self):
+        words = self.run_program("""
+            locks.acquire("a").release()
+            loop = asyncio.new_event_loop()
+            before = sockets()
+            lease = loop.run_until_complete(locks.acquire_async("a"))
+            (number,) = set(sockets()) - set(before)
+            check = take_over(number)
+            loop.close()
+            gc.collect()
+            print(check(), outcome(lease.release))
+        """)
+        self.assertEqual(words, ["True", "ok"])
+
+    def test_the_loss_of_any_one_descriptor_is_noticed_or_harmless(self):
+        words = self.run_program("""
+            for index in range(5):
+                before = sockets()
+                with Locks(STORE, dlock=DLOCK) as locks:
+                    lease = locks.acquire("a", timeout=WAIT)
+                    check = take_over(sorted(set(sockets()) - set(before))[index])
+                    checked = outcome(lease.check)
+                    assert checked != "ok" or not is_free("a")
+                    assert outcome(lease.release) == checked
+                    locks.acquire("a", timeout=WAIT).release()
+                wait_for_keepers()
+                assert check()
+                print(checked)
+        """)
+        self.assertEqual(sorted(words), ["dlock_ended"] * 2 + ["ok"] * 3)
+
+    def test_the_numbers_of_closed_standard_streams_stay_free(self):
+        words = self.run_program("""
+            os.close(0)
+            with locks.lock("a"):
+                print(os.open(os.devnull, os.O_RDONLY))
+        """)
+        self.assertEqual(words, ["0"])

@@ -1,0 +1,118 @@
+"""gevent and eventlet, if this Python has them."""
+
+import importlib.util
+import textwrap
+import unittest
+
+from .support import LocksTest
+
+PATCHES = {
+    "gevent": "import gevent as green, gevent.monkey; gevent.monkey.patch_all()\n",
+    "eventlet": "import warnings; warnings.simplefilter('ignore'); import eventlet as green; green.monkey_patch()\n",
+}
+
+
+class Green:
+    library = ""
+
+    def setUp(self):
+        if importlib.util.find_spec(self.library) is None:
+            raise unittest.SkipTest(f"{self.library} is not installed.")
+        super().setUp()
+
+    def assert_prints(self, expected, text):
+        """Patches before the import, after it, and after a first lock. Without ticks, a missed wake-up hangs."""
+        patch = PATCHES[self.library]
+        no_ticks = "for name in ('_keeper', '_threads'): sys.modules[f'distributed_locks.{name}'].TICK_SECONDS = 10 * WAIT\n"
+        text = textwrap.dedent(text)
+        self.assertEqual(self.run_program(no_ticks + text, before_import=patch), expected)
+        self.assertEqual(self.run_program(no_ticks + patch + text), expected)
+        self.assertEqual(self.run_program(no_ticks + "locks.acquire('first').release()\n" + patch + text), expected)
+
+    def test_a_killed_or_timed_out_greenlet_leaves_nothing_and_the_next_one_reads(self):
+        self.assert_prints(["ok"], """
+            lease = Locks(STORE, dlock=DLOCK).acquire("a")
+            with green.Timeout(0.05, False):
+                locks.acquire("a")
+            waiters = [green.spawn(outcome, locks.acquire, "a") for _ in range(3)]
+            wait_for_waiters("a", 3)
+            waiters[1].kill()
+            waiters[0].kill()
+            wait_for_waiters("a", 1)
+            lease.release()
+            print(waiters[2].get() if hasattr(waiters[2], "get") else waiters[2].wait())
+        """)
+
+    def test_the_keeper_wakes_all_greenlets(self):
+        self.assert_prints(["closed"] * 3, """
+            lease = locks.acquire("a")
+            waiters = [threading.Thread(target=lambda: print(outcome(locks.acquire, "a"))) for _ in range(3)]
+            for waiter in waiters:
+                waiter.start()
+            wait_for_waiters("a", 3)
+            locks._child.close_soon()
+            for waiter in waiters:
+                waiter.join()
+        """)
+
+    def test_greenlets_and_native_threads_take_turns(self):
+        self.assert_prints(["True", "60"], """
+            tokens = []
+            def work():
+                for _ in range(10):
+                    with locks.lock("a") as lease:
+                        tokens.append(lease.token)
+                        time.sleep(0.001)
+                        tokens.append(lease.token)
+            def work_natively():
+                if green.__name__ == "gevent":
+                    green.get_hub().threadpool.apply(work)
+                else:
+                    __import__("eventlet.tpool").tpool.execute(work)
+            workers = [threading.Thread(target=target) for target in [work_natively] * 2 + [work] * 4]
+            for worker in workers:
+                worker.start()
+            for worker in workers:
+                worker.join()
+            locks.close()
+            print(tokens == sorted(tokens), len(set(tokens)))
+        """)
+
+    def test_a_signal_handler_in_the_hub_can_release(self):
+        self.assert_prints(["ok", "True"], """
+            lease = locks.acquire("a")
+            outcomes = []
+            signal.signal(signal.SIGALRM, lambda *_: outcomes.append(outcome(lease.release)))
+            signal.setitimer(signal.ITIMER_REAL, 0.02)
+            while not outcomes:
+                time.sleep(0.05)
+            print(*outcomes, is_free("a"))
+        """)
+
+    def test_a_waiting_greenlet_fails_in_a_fork_and_goes_on_in_the_parent(self):
+        self.assert_prints(["dlock", "ok", "ok"], """
+            sys.modules["distributed_locks._threads"].TICK_SECONDS = 0.05
+            lease = locks.acquire("a")
+            outcomes = []
+            green.spawn(lambda: outcomes.append(outcome(locks.acquire, "a")))
+            wait_for_waiters("a", 1)
+            def print_outcome():
+                while not outcomes:
+                    time.sleep(0.01)
+                print(*outcomes, flush=True)
+            if (pid := os.fork()) == 0:
+                print_outcome()
+                print(outcome(locks.acquire, "b"), flush=True)
+                os._exit(0)
+            os.waitpid(pid, 0)
+            lease.release()
+            print_outcome()
+        """)
+
+
+class GeventTests(Green, LocksTest):
+    library = "gevent"
+
+
+class EventletTests(Green, LocksTest):
+    library = "eventlet"

@@ -1,0 +1,151 @@
+"""Errors and warnings explain themselves."""
+
+import asyncio
+import errno
+import os
+import pickle
+import subprocess
+import warnings
+from contextlib import ExitStack, contextmanager, suppress
+from datetime import timedelta
+from unittest import mock
+
+from distributed_locks import DlockError, InvalidRequestError, LockError, Locks, LockTimeoutError
+
+from .support import DLOCK, LocksTest
+
+BRIEF = 0.01
+
+
+@contextmanager
+def recorded_warnings():
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("ignore")
+        warnings.simplefilter("always", RuntimeWarning)
+        yield caught
+
+
+class ErrorTests(LocksTest):
+    def error_of(self, call, *arguments, **options):
+        with self.assertRaises(LockError) as caught:
+            call(*arguments, **options)
+        return caught.exception
+
+    def test_each_error_has_the_names(self):
+        lease = self.locks.acquire(["a", b"b"])
+        errors = [
+            self.error_of(self.locks.acquire, ["a", b"b"], timeout=0),
+            self.error_of(self.locks.acquire, ["a", b"b"], ttl="1"),
+            self.error_of(self.locks.try_acquire, ["a", b"b"], timeout=1),
+            self.error_of(self.open(self.folder / "missing").acquire, ["a", b"b"]),
+        ]
+        lease.release()
+        errors.append(self.error_of(lease.check))
+        self.locks.close()
+        errors.append(self.error_of(self.locks.acquire, ["a", b"b"]))
+        for error in pickle.loads(pickle.dumps(errors)):
+            self.assertEqual((error.name, error.names), ("a", ("a", b"b")), error)
+
+    def test_an_error_names_the_option_and_the_value_that_the_caller_wrote(self):
+        self.assertIn('"hold_at_most" must', str(self.error_of(self.locks.acquire, "a", hold_at_most=0)))
+        self.assertRegex(str(self.error_of(self.locks.acquire, "a", ttl=timedelta(1))), "ttl must .*timedelta")
+
+    def test_a_wrong_url_is_blamed_on_its_source(self):
+        message = str(self.error_of(self.open(DLOCK, "nonsense://x").acquire, "a"))
+        self.assertIn("passed to Locks()", message)
+        self.assertNotIn("DLOCK_STORE", message)
+        with mock.patch.dict(os.environ, DLOCK_STORE="nonsense://x"), Locks(dlock=DLOCK) as locks:
+            self.assertIn("DLOCK_STORE", str(self.error_of(locks.acquire, "a")))
+
+    def test_a_limit_of_the_system_is_not_blamed_on_the_installation(self):
+        with mock.patch.object(subprocess, "Popen", side_effect=OSError(errno.EMFILE, "Too many open files")):
+            self.assertRaisesRegex(DlockError, "Too many open files. Check the limits", self.locks.acquire, "a")
+
+    def test_another_async_library_is_refused_and_leaves_no_lock(self):
+        coroutines = [
+            self.locks.lock("a").__aenter__(),
+            self.locks.acquire("b").__aenter__(),
+            self.locks.acquire("c").release_async(),
+        ]
+        for coroutine in coroutines:
+            with self.assertRaisesRegex(InvalidRequestError, "trio") as caught:
+                coroutine.send(None)
+            self.assertEqual(caught.exception.kind, "unsupported")
+        self.assert_becomes_free(["a", "b", "c"])
+
+
+class NestingTests(LocksTest):
+    def warns(self, outer_options, names="a", **options):
+        self.locks._has_warned_of_nesting = False
+        with recorded_warnings() as caught, ExitStack() as stack:
+            for outer in outer_options:
+                stack.enter_context(self.locks.lock("a", **outer))
+            with suppress(LockTimeoutError):
+                self.locks.acquire(names, timeout=BRIEF, **options).release()
+        return bool(caught)
+
+    def test_only_a_request_that_has_to_wait_for_its_own_block_warns(self):
+        reader, permit, pool = {"shared": True}, {"permits": 2}, {"one_of": ["x", "y"]}
+        self.assertTrue(self.warns([{}], ["b", b"a"]))
+        self.assertTrue(self.warns([{}], **reader))
+        self.assertTrue(self.warns([reader]))
+        self.assertTrue(self.warns([permit, permit], **permit))
+        self.assertTrue(self.warns([pool], **pool, count=2))
+        self.assertFalse(self.warns([]))
+        self.assertFalse(self.warns([{}], "b"))
+        self.assertFalse(self.warns([reader], **reader))
+        self.assertFalse(self.warns([permit], **permit))
+        self.assertFalse(self.warns([pool], **pool))
+
+    def test_the_warning_comes_once_and_points_at_the_caller(self):
+        with recorded_warnings() as caught, self.locks.acquire("a"):
+            for _ in range(2):
+                with suppress(LockTimeoutError):
+                    self.locks.acquire("a", timeout=BRIEF)
+        self.assertEqual([warning.filename for warning in caught], [__file__])
+        self.assertIn("'a'", str(caught[0].message))
+
+    def test_a_try_another_thread_another_store_and_a_plain_lease_do_not_warn(self):
+        with recorded_warnings() as caught:
+            with self.locks.lock("a"):
+                self.locks.try_acquire("a")
+                self.threads.submit(self.locks.acquire, "a", timeout=BRIEF).exception()
+                self.open(DLOCK, self.store + "2").acquire("a").release()
+            lease = self.locks.acquire("a")
+            self.assertRaises(LockTimeoutError, self.locks.acquire, "a", timeout=BRIEF)
+            lease.release()
+        self.assertEqual(caught, [])
+
+    def test_a_task_warns_of_its_own_block_but_not_of_its_parents(self):
+        async def wait():
+            with suppress(LockTimeoutError):
+                await self.locks.acquire_async("a", timeout=BRIEF)
+
+        async def work():
+            async with self.locks.lock("a"):
+                await asyncio.create_task(wait())
+                self.assertEqual(caught, [])
+                await wait()
+
+        with recorded_warnings() as caught:
+            asyncio.run(work())
+        self.assertEqual([warning.filename for warning in caught], [__file__])
+
+
+class DefaultStoreTests(LocksTest):
+    def warnings_of(self, arguments, *, is_default=True):
+        """The child greets as told, but always uses the test's folder."""
+        field = ',"default_store":true' if is_default else ""
+        greeting = f"""echo '{{"event":"hello","protocol":1{field}}}'"""
+        dlock = self.script("greeter", f'{greeting}; DLOCK_STORE={self.store} exec {DLOCK} "$@"')
+        self.patch("_warnings._has_warned_of_store", False)
+        with recorded_warnings() as caught:
+            for _ in range(2):
+                with Locks(*arguments, dlock=dlock) as locks, locks.lock("a"):
+                    pass
+        return [warning.filename for warning in caught]
+
+    def test_only_an_explicit_none_that_falls_back_to_local_files_warns_once(self):
+        self.assertEqual(self.warnings_of([None]), [__file__])
+        self.assertEqual(self.warnings_of([]), [])
+        self.assertEqual(self.warnings_of([None], is_default=False), [])
