@@ -24,11 +24,15 @@ require_command() {
     install_package "$package" "$program"
 }
 
+update_package_lists() {
+    [ -n "${has_package_lists:-}" ] || as_root apt-get update -qq
+    has_package_lists=true
+}
+
 # install_package PACKAGE PURPOSE: with apt. A server in it is not started as a service (that is what RUNLEVEL is for).
 install_package() {
     echo "installing $1 (for $2)"
-    [ -n "${has_package_lists:-}" ] || as_root apt-get update -qq
-    has_package_lists=true
+    update_package_lists
     as_root env RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive \
         apt-get install -y -qq --no-install-recommends "$1" >/dev/null
 }
@@ -108,6 +112,46 @@ require_client_tests() {
     require_command node nodejs
     require_command setpriv util-linux
     require_test_packages
+    require_host_tests
+}
+
+# The servers, frameworks and bundlers in which Clients/HostTests runs the clients.
+require_host_tests() {
+    local gevent=gevent==26.9.0
+    require_python_packages .venv-hosts 'gunicorn[gevent]==27.0.1' "$gevent" eventlet==0.41.4
+    require_command uwsgi_python3 uwsgi-plugin-python3   # PyPI has only its source
+    require_command esbuild esbuild
+    [ -n "${DLOCK_SOAK:-}" ] || return 0
+    require_python_packages .venv-celery 'celery[redis]==5.7.0' "$gevent" redis==8.1.0
+    require_command redis-server redis-server   # Celery's broker
+    require_command npm npm
+    # The tests of what is missing are skipped.
+    conda_package node18 nodejs=18 || true
+    unpack_jest
+}
+
+# Unpacks Debian's Jest with its modules into .build-tools/jest. apt refuses to install it beside a Node that is not Debian's.
+unpack_jest() {
+    local folder=$PWD/.build-tools/jest package
+    [ -e "$folder/complete" ] && return 0
+    if ! command -v apt-get >/dev/null 2>&1; then
+        echo "not installed: Jest. It is taken from Debian's packages, and needs apt." >&2
+        return 0
+    fi
+    echo "unpacking into .build-tools/jest: jest"
+    update_package_lists
+    rm -rf "$folder"
+    mkdir -p "$folder/packages/partial"
+    # With an empty list of installed packages, apt downloads all dependencies.
+    apt-get install -y -qq --download-only --no-install-recommends -o Debug::NoLocking=true -o Dir::State::status=/dev/null \
+        -o Dir::Cache="$folder/packages" -o Dir::Cache::archives="$folder/packages" jest >/dev/null
+    for package in "$folder"/packages/*_all.deb; do dpkg-deb --extract "$package" "$folder"; done
+    rm -rf "$folder/packages"
+    # Only Debian's Node looks for modules in a folder called nodejs, and has the variable that Debian's patch of Jest reads.
+    ln -s nodejs "$folder/usr/share/node_modules"
+    sed -i 's/, \.\.\.process\.config\.variables\.node_relative_path.*)]/]/' \
+        "$folder"/usr/share/nodejs/jest-{config/build/Defaults,resolve/build/resolver,resolve/build/nodeModulesPaths}.js
+    touch "$folder/complete"
 }
 
 # What the tests of the Redis store run against and beside: four servers, and other people's clients.

@@ -1,0 +1,43 @@
+"""The npm tarball, installed in a project: by `import`, by `require` and in Jest."""
+
+from javascript import JavaScriptTest
+from support import ROOT
+
+
+class TarballTest(JavaScriptTest):
+    node = "node"
+
+    def setUp(self):
+        super().setUp()
+        self.node = self.program(self.node)
+        npm = self.program("npm")
+        self.environment["npm_config_cache"] = str(self.folder / "npm")
+        self.run_to_end(ROOT / "scripts/lib/make-npm-tarball.sh", self.folder)
+        [tarball] = self.folder.glob("*.tgz")
+        (self.folder / "package.json").write_text("{}")
+        self.run_to_end(npm, "install", "--offline", "--no-audit", tarball)
+
+    def test_import(self):
+        self.copy_programs("imports.mjs", "work.mjs")
+        self.expect_locks_to_work(self.node, "imports.mjs")
+
+    def test_require(self):
+        self.copy_programs("requires.cjs", "work.mjs")
+        self.expect_locks_to_work(self.node, "requires.cjs")
+
+    def test_jest_with_its_default_settings(self):
+        jest = self.program(".build-tools/jest/usr/share/nodejs/jest/bin/jest.js")
+        self.copy_programs("jest.test.js")
+        self.environment["TMPDIR"] = str(self.folder)
+
+        def start_jest(name):
+            self.environment["LOCK_NAME"] = name
+            return [self.start(self.node, jest)]
+
+        self.expect_turns(2, start_jest)
+
+
+class TarballInNode18Test(TarballTest):
+    """The oldest Node that the package supports. It cannot `require` an ES module."""
+
+    node = ".build-tools/node18/bin/node"
