@@ -9,9 +9,10 @@ from __future__ import annotations
 import _socket
 from collections.abc import Callable
 
-from ._descriptor import Descriptor, DescriptorLost, socket_pair
+from ._descriptor import Descriptor, socket_pair
 
 _NO_SIGPIPE = getattr(_socket, "MSG_NOSIGNAL", 0)
+_CHUNK_BYTES = 2**16
 _MAX_LINE_BYTES = 2**24
 
 
@@ -37,6 +38,9 @@ class Channel:
     def unsent_bytes(self) -> int:
         return len(self._unsent[0])
 
+    def check_input(self) -> None:
+        self._input.socket()
+
     def is_own(self) -> bool:
         """Needs no mutex."""
         return self._input.is_own() and self._output.is_own()
@@ -44,8 +48,8 @@ class Channel:
     def queue(self, line: bytes) -> None:
         self._unsent[0].extend(line)
 
-    def flush(self) -> None:
-        """Drops the lines if the child cannot get them. `receive` reports why."""
+    def flush(self) -> bool:
+        """Returns whether nothing is left to send."""
         try:
             while self._unsent[0]:
                 lines, sent = self._unsent
@@ -53,40 +57,47 @@ class Channel:
                     sent.extend(map(self._input.socket().send, [lines], [_NO_SIGPIPE]))
                 self._unsent = (lines[sent[0] :], [])
         except BlockingIOError:
-            pass
-        except (ConnectionError, DescriptorLost):
-            self.drop_unsent()
+            return False
+        except ConnectionError:
+            self.drop_unsent()  # The end of the output reports the child's death.
         except OSError:
-            if self._input.is_own():
-                raise
-            self.drop_unsent()
+            self.check_input()  # Another thread may have closed it just now.
+            raise
+        return True
 
     def drop_unsent(self) -> None:
         self._unsent = (bytearray(), [])
 
-    def receive(self, handle: Callable[[bytes], None]) -> bool:
-        """Handles all waiting lines; after an interrupt, some of them again. Returns False at the end of the output."""
-        if not self._input.is_own():  # The child releases all locks before its output ends.
-            raise DescriptorLost
+    def receive(self, handle: Callable[[bytes], None], *, once: bool) -> bool:
+        """Handles the waiting lines; after an interrupt, some of them again. Returns False at the end of the output.
+
+        With `once`, it saves the last read, which would find nothing or the end.
+        """
+        if self._received:
+            self._handle_lines(handle)
         while True:
-            if self._received:
-                *lines, rest = b"".join(self._received).split(b"\n")
-                for line in lines:
-                    handle(line)
-                if len(rest) > _MAX_LINE_BYTES:
-                    raise ValueError("The line has no end.")
-                self._received = [rest] if rest else []
             try:
-                self._received.extend(map(self._output.socket().recv, [65536]))
+                self._received.extend(map(self._output.socket().recv, [_CHUNK_BYTES]))
             except BlockingIOError:
                 return True
             except OSError:
-                if self._output.is_own():
-                    raise
-                raise DescriptorLost from None
-            if not self._received[-1]:
+                self._output.socket()  # Another thread may have closed it just now.
+                raise
+            size = len(self._received[-1])
+            if size == 0:
                 return False
-            self.bytes_read += len(self._received[-1])
+            self.bytes_read += size
+            self._handle_lines(handle)
+            if once and size < _CHUNK_BYTES:
+                return True
+
+    def _handle_lines(self, handle: Callable[[bytes], None]) -> None:
+        *lines, rest = b"".join(self._received).split(b"\n")
+        for line in lines:
+            handle(line)
+        if rest and len(rest) > _MAX_LINE_BYTES:
+            raise ValueError("The line has no end.")
+        self._received = [rest] if rest else []
 
     def copy_output(self) -> Descriptor:
         """For those who wait: the keeper cannot take a descriptor out of their `poll` before it closes it."""

@@ -10,7 +10,7 @@ from ._errors import InvalidRequestError, LockLostError, LockReleasedError, Lock
 from ._green import current_scheduler
 from ._keeper import Keeper
 from ._program import Program
-from ._request import Request, nothing
+from ._request import Request
 from ._tasks import WaitingTasks, require_asyncio
 from ._threads import WaitingThreads
 
@@ -37,42 +37,43 @@ class Child:
 
     def has_store_of(self, other: Child) -> bool:
         """False in a fork: the parent can leave a block although this process never does."""
-        return not self._connection.inherited and self._connection.program.has_store_of(other._connection.program)
+        return not self._connection.is_inherited() and self._connection.program.has_store_of(other._connection.program)
 
     def is_usable(self) -> bool:
         connection = self._connection
-        if connection.inherited or connection.closing:
+        if connection.closing:
             return False
         if not connection.can_lock():
+            if connection.is_inherited():
+                return False
             raise InvalidRequestError(CANNOT_ACQUIRE)
-        with connection.mutex:
-            connection.read()
-            return connection.failure is None
+        return connection.locked(connection.takes_requests)
 
     def acquire(self, request: Request) -> None:
         """After an exception the caller must call `abandon`."""
-        with self._connection.mutex:
-            self._connection.submit(request)
-            self._connection.flush()
+        self._connection.locked(self._submit, request, self._connection.flush)
         self._threads.wait(request)
-        request.raise_error()
-        self.check(request)
+        if not self._connection.is_fresh(request):
+            request.raise_error()
+            self.check(request)
 
     async def acquire_async(self, request: Request) -> None:
         """After an exception the caller must call `abandon`."""
         request.bind(asyncio.current_task())
-        with self._connection.mutex:
-            self._connection.submit(request)
-            self._tasks.flush_soon()
+        self._connection.locked(self._submit, request, self._tasks.flush_soon)
         await self._tasks.wait(request)
-        while not self._verify(request):
-            await asyncio.sleep(RECHECK_SECONDS)
-        request.raise_error()
+        if not self._connection.is_fresh(request):
+            while not self._verify(request):
+                await asyncio.sleep(RECHECK_SECONDS)
+            request.raise_error()
         request.bind(None)  # A lease outlives its task and its loop.
-        request.on_change(nothing)
+
+    def _submit(self, request: Request, flush: Callable[[], None]) -> None:
+        self._connection.submit(request)
+        flush()
 
     def check(self, request: Request) -> None:
-        if self._connection.inherited:
+        if self._connection.is_inherited():
             message = f"The lock {request.title} belongs to the parent process. Acquire a lock after the fork."
             raise request.named(LockLostError(message, "forked"))
         while request.in_use and not self._verify(request):
@@ -83,8 +84,7 @@ class Child:
 
     def _verify(self, request: Request) -> bool:
         if self._connection.can_lock():
-            with self._connection.mutex:
-                return self._connection.verify(request)
+            return self._connection.locked(self._connection.verify, request)
         if not self._connection.channel.is_own():
             request.lose("dlock_ended", CHANNEL_CLOSED)
         elif clock() >= request.deadline:
@@ -112,29 +112,32 @@ class Child:
 
     def _begin_release(self, request: Request, flush: Callable[[], None]) -> bool:
         """Returns whether the caller is the one to wait for the result."""
-        if not request.in_use or self._connection.inherited:
-            return False
-        if not self._connection.can_lock():
+        if self._connection.can_lock():
+            return self._connection.locked(self._send_release, request, flush)
+        if request.in_use and not self._connection.is_inherited():
             self.abandon(request)
             request.raise_error()
+        return False
+
+    def _send_release(self, request: Request, flush: Callable[[], None]) -> bool:
+        if not request.in_use:
             return False
-        with self._connection.mutex:
-            if not request.in_use:
-                return False
-            self._connection.release(request)
-            flush()
-            return True
+        self._connection.release(request)
+        flush()
+        return True
 
     def abandon(self, request: Request) -> None:
         """Ends a request without waiting."""
         request.abandon()
         request.bind(None)
         if self._connection.can_lock():
-            with self._connection.mutex:
-                self._threads.leave(request)
-                self._connection.withdraw(request)
+            self._connection.locked(self._withdraw, request)
         else:
             self._connection.call_keeper()
+
+    def _withdraw(self, request: Request) -> None:
+        self._threads.leave(request)
+        self._connection.withdraw(request)
 
     def close_soon(self) -> None:
         """Takes no mutex, so a finalizer may call it."""
@@ -143,13 +146,13 @@ class Child:
 
     def close(self) -> bool:
         """Returns whether the child ends now, and not after a later release."""
-        connection = self._connection
         self.close_soon()
-        if not connection.can_lock():
-            return False
-        with connection.mutex:
-            connection.fail_waits(LocksClosedError())
-            return not any(request.in_use for request in connection.requests.values())
+        return self._connection.can_lock() and self._connection.locked(self._fail_waits)
+
+    def _fail_waits(self) -> bool:
+        """Returns whether no lease is in use."""
+        self._connection.fail_waits(LocksClosedError())
+        return not any(request.in_use for request in self._connection.requests.values())
 
     def join(self) -> None:
         self._keeper.join()

@@ -11,8 +11,9 @@ import math
 import sys
 import time
 from _queue import SimpleQueue
+from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 from ._channel import Channel
 from ._descriptor import DescriptorLost
@@ -31,8 +32,10 @@ _BACKLOG_SECONDS = 1.0
 RECHECK_SECONDS = 0.005
 TICK_SECONDS = 0.5
 CHANNEL_CLOSED = "this program has closed the descriptors that lead to dlock"
+_FRESH_SECONDS = 0.001
 _MAX_UNSENT_BYTES = 2**24
 _DECODER = json.JSONDecoder()
+_Result = TypeVar("_Result")
 
 
 class Connection:
@@ -41,6 +44,7 @@ class Connection:
 
     def __init__(self, program: Program) -> None:
         self.program = program
+        self.is_inherited = current_process().is_parent
         self.mutex = native_mutex()
         self.channel = Channel()
         self.requests: dict[int, Request] = {}
@@ -52,21 +56,28 @@ class Connection:
         self.failure: LockError | None = None  # Why it takes no more requests.
         self.keeper_calls: SimpleQueue[None] = SimpleQueue()
         self.keeper_wakes_at = math.inf
-        self._process = current_process()
+        self.submitted_at = clock()
         self._child_reads = True
+        self._read_at = -math.inf
         self._backlog_read_at = -math.inf
         self._clock_sent_at = -math.inf
 
-    @property
-    def inherited(self) -> bool:
-        return self._process.is_parent()
-
     def can_lock(self) -> bool:
         """False in a fork, at the interpreter's end, and in a signal handler or finalizer that has interrupted a step."""
-        return not (self.inherited or sys.is_finalizing() or self.mutex._is_owned())
+        return not (self.is_inherited() or sys.is_finalizing() or self.mutex._is_owned())
+
+    def locked(self, step: Callable[..., _Result], *arguments: object) -> _Result:
+        """Runs `step` under the mutex, which the caller does not hold."""
+        try:
+            with self.mutex:
+                return step(*arguments)
+        except BaseException:
+            if self.mutex._is_owned():  # In Python 3.9 and 3.14, a signal can strike between `with` and its block.
+                self.mutex.release()
+            raise
 
     def call_keeper(self) -> None:
-        if not self.inherited:
+        if not self.is_inherited():
             self.keeper_calls.put(None)
 
     # The caller of all further methods holds the mutex. After `submit` and `release` it must see to a `flush`.
@@ -79,12 +90,15 @@ class Connection:
         elif self.channel.unsent_bytes > _MAX_UNSENT_BYTES:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
+            if self.keeper_wakes_at == math.inf:
+                self.call_keeper()
             self.requests[request.id] = request
-            self._queue(request.acquire_line(clock()))
+            self.submitted_at = clock()
+            self._queue(request.acquire_line(self.submitted_at))
 
     def become_ready(self) -> None:
         self.ready = True
-        for request in self.requests.values():
+        for request in list(self.requests.values()):
             self._send(request.acquire_line(clock()))
 
     def release(self, request: Request) -> None:
@@ -126,6 +140,7 @@ class Connection:
         """Brings `request.error` up to date. Returns False if the caller must ask again in a moment."""
         now = clock()
         self.read()
+        self.check_input()
         self.enforce_deadline(request, now)
         return request.error is not None or clock() < request.deadline
 
@@ -137,15 +152,34 @@ class Connection:
         if not renewal_may_follow:
             request.expire()
 
-    def read(self) -> None:
+    def is_fresh(self, request: Request) -> bool:
+        """Whether a grant has only just been read, so that the work can start without another read. Needs no mutex."""
+        now = clock()
+        return request.held and now < request.deadline and now < self._read_at + _FRESH_SECONDS
+
+    def takes_requests(self) -> bool:
+        """A child that has died since a read just now might as well die after the request."""
+        if clock() >= self._read_at + _FRESH_SECONDS:
+            self.read()
+        self.check_input()
+        return self.failure is None
+
+    def check_input(self) -> None:
+        """If the input is closed, the child releases all locks before its output ends."""
+        try:
+            self.channel.check_input()
+        except DescriptorLost:
+            self._lose_channel()
+
+    def read(self, *, once: bool = False) -> None:
         if self.output_ended:
             return
+        self._read_at = clock()
         before = self.channel.bytes_read
         try:
-            is_open = self.channel.receive(self._handle)
+            is_open = self.channel.receive(self._handle, once=once)
         except DescriptorLost:
-            self.fail(DlockError(f"The request has failed: {CHANNEL_CLOSED}. Try again."), CHANNEL_CLOSED)
-            self.output_ended = True
+            self._lose_channel()
             return
         except (ValueError, LookupError, TypeError):
             self.fail(self.program.unusable("does not speak version 1 of the protocol"))
@@ -153,12 +187,16 @@ class Connection:
         if self.channel.bytes_read - before >= _BACKLOG_BYTES:
             self._backlog_read_at = clock()
         if not is_open:
-            self._child_reads = False
-            self.channel.drop_unsent()
+            self._stop_sending()
             if self.greeted:  # Otherwise the keeper reports the exit code.
                 self.fail(DlockError("The dlock process has ended. Try again: the next request starts a new one."))
             self.output_ended = True
             self.call_keeper()
+
+    def _lose_channel(self) -> None:
+        if not self.output_ended:
+            self.fail(DlockError(f"The request has failed: {CHANNEL_CLOSED}. Try again."), CHANNEL_CLOSED)
+            self.output_ended = True
 
     def _handle(self, line: bytes) -> None:
         event, _ = _DECODER.raw_decode(line.decode())
@@ -191,9 +229,22 @@ class Connection:
             raise ValueError("The greeting is unknown.")
 
     def flush(self) -> None:
-        self.channel.flush()
-        if self.channel.unsent_bytes:
+        """The keeper sends what does not fit now."""
+        if not self.send_unsent():
             self.call_keeper()
+
+    def send_unsent(self) -> bool:
+        """Returns whether nothing is left to send."""
+        try:
+            return self.channel.flush()
+        except DescriptorLost:
+            self._stop_sending()
+            self._lose_channel()
+            return True
+
+    def _stop_sending(self) -> None:
+        self._child_reads = False
+        self.channel.drop_unsent()
 
     def _queue(self, line: bytes) -> None:
         if self.ready and self._child_reads:

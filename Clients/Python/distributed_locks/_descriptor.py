@@ -34,6 +34,7 @@ class Descriptor:
     """Only `close` closes it. `is_own` and `shut_down` use no global, so they also work at the interpreter's end."""
 
     _CLOSED = (errno.EBADF, errno.ENOTSOCK)
+    _LOST = DescriptorLost
     _BOTH_WAYS = _socket.SHUT_RDWR
 
     def __init__(self, source: _socket.socket, *, blocking: bool = False) -> None:
@@ -45,21 +46,23 @@ class Descriptor:
         self.watched_by_hub = False
         current_process().descriptors.add(self)
 
-    def is_own(self) -> bool:
+    def socket(self) -> _socket.socket:
+        """The result is for one call, at once."""
         try:
             if self._identify() == self._identity:
-                return True
+                return self._socket
         except OSError as error:
             if error.errno not in self._CLOSED:  # A signal handler may have raised it.
                 raise
         self._socket.detach()
-        return False
+        raise self._LOST
 
-    def socket(self) -> _socket.socket:
-        """The result is for one call, at once."""
-        if not self.is_own():
-            raise DescriptorLost
-        return self._socket
+    def is_own(self) -> bool:
+        try:
+            self.socket()
+        except self._LOST:
+            return False
+        return True
 
     def shut_down(self) -> None:
         """Also ends all copies, in all processes."""

@@ -23,7 +23,6 @@ class Doorbell:
         self.broken = False
 
     def ring(self) -> None:
-        self._rung = True
         try:
             self._button.socket().send(b"!")
         except BlockingIOError:
@@ -32,22 +31,22 @@ class Doorbell:
             self.broken = True
 
     def silence(self) -> None:
-        if self._rung:
-            with suppress(BlockingIOError, DescriptorLost):
-                self._bell.socket().recv(4096)
-            self._rung = False
+        if not self._rung:
+            return
+        with suppress(BlockingIOError, DescriptorLost):
+            if not self._bell.socket().recv(4096):  # The button was closed.
+                self.broken = True
 
     def wait(self, scheduler: Scheduler, for_output: bool, seconds: float) -> None:
-        watched = [self._bell, self._output] if for_output else [self._bell]
         try:
-            self._button.socket()  # Without it, the bell would stay readable.
-            numbers = [descriptor.socket().fileno() for descriptor in watched]
-            self._set_watched(scheduler.thread is not None)
-            scheduler.wait_readable(numbers, seconds)
+            bell = self._bell.socket().fileno()
+            numbers = [bell, self._output.socket().fileno()] if for_output else [bell]
+            self._bell.watched_by_hub = self._output.watched_by_hub = scheduler.thread is not None
+            self._rung = bell in scheduler.wait_readable(numbers, seconds)
         except DescriptorLost:
             self.broken = True
         finally:
-            self._set_watched(False)
+            self._bell.watched_by_hub = self._output.watched_by_hub = False
 
     def close(self) -> None:
         self.broken = True
@@ -57,7 +56,3 @@ class Doorbell:
     def close_in_fork(self) -> None:
         for descriptor in (self._button, self._bell, self._output):
             descriptor.close_in_fork()
-
-    def _set_watched(self, by_hub: bool) -> None:
-        self._bell.watched_by_hub = by_hub
-        self._output.watched_by_hub = by_hub

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import types
 from _queue import SimpleQueue
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from select import POLLIN
 from threading import get_native_id
 from typing import Any
@@ -76,8 +76,9 @@ class Scheduler:
     def sleep(self, seconds: float) -> None:
         native_sleep(seconds)
 
-    def wait_readable(self, descriptors: list[int], seconds: float) -> None:
-        _poll(_native_poll(), descriptors, seconds)
+    def wait_readable(self, descriptors: list[int], seconds: float) -> Container[int]:
+        """Returns those that are readable."""
+        return _poll(_native_poll(), descriptors, seconds)
 
 
 class _GreenScheduler(Scheduler):
@@ -93,13 +94,14 @@ class _GreenScheduler(Scheduler):
 
 
 class _GeventScheduler(_GreenScheduler):
-    def wait_readable(self, descriptors: list[int], seconds: float) -> None:
-        _poll(importlib.import_module("gevent.select").poll(), descriptors, seconds)
+    def wait_readable(self, descriptors: list[int], seconds: float) -> Container[int]:
+        return _poll(importlib.import_module("gevent.select").poll(), descriptors, seconds)
 
 
 class _EventletScheduler(_GreenScheduler):
-    def wait_readable(self, descriptors: list[int], seconds: float) -> None:
-        importlib.import_module("eventlet.green.select").select(descriptors, [], [], seconds)
+    def wait_readable(self, descriptors: list[int], seconds: float) -> Container[int]:
+        readable, _, _ = importlib.import_module("eventlet.green.select").select(descriptors, [], [], seconds)
+        return set(readable)
 
 
 _NATIVE = Scheduler()
@@ -107,6 +109,8 @@ _NATIVE = Scheduler()
 
 def current_scheduler() -> Scheduler:
     """A signal handler can run in the hub, which cannot yield."""
+    if "greenlet" not in sys.modules:
+        return _NATIVE
     if _gevent_has_patched():
         gevent = sys.modules["gevent"]
         if gevent.getcurrent() is not gevent.get_hub():
@@ -118,7 +122,7 @@ def current_scheduler() -> Scheduler:
     return _NATIVE
 
 
-def _poll(poll: Any, descriptors: list[int], seconds: float) -> None:
+def _poll(poll: Any, descriptors: list[int], seconds: float) -> Container[int]:
     for descriptor in descriptors:
         poll.register(descriptor, POLLIN)
-    poll.poll(seconds * 1000)
+    return dict(poll.poll(seconds * 1000))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import subprocess
 from _queue import Empty
 from collections.abc import Callable
@@ -16,6 +17,8 @@ from ._request import ANSWER_TIMEOUT, NO_ANSWER, START_TIMEOUT, Request
 
 _MAX_GAP_SECONDS = 2 * TICK_SECONDS
 _JOIN_POLL_SECONDS = 0.001
+# An idle keeper stops its ticks. uWSGI's master forks without the GIL, and the worker hangs if another thread had it.
+_IDLE_SECONDS = 2.0
 
 running_keepers: set[Keeper] = set()
 
@@ -45,7 +48,7 @@ class Keeper:
 
     def own_child(self) -> tuple[int, Channel] | None:
         """The pid and the channel of the child, unless it is the parent's or was never ready."""
-        if self._process is None or self._connection.inherited or not self._connection.ready:
+        if self._process is None or self._connection.is_inherited() or not self._connection.ready:
             return None
         return self._process.pid, self._connection.channel
 
@@ -83,7 +86,7 @@ class Keeper:
         while True:
             with connection.mutex:
                 connection.withdraw_unneeded()
-                connection.channel.flush()
+                connection.send_unsent()
                 if not connection.requests:
                     return
             self._wait_for_call(TICK_SECONDS)
@@ -109,8 +112,9 @@ class Keeper:
             elapsed = min(now - self._ticked_at, _MAX_GAP_SECONDS)
             self._ticked_at = now
             connection.keeper_wakes_at = now + TICK_SECONDS
-            connection.channel.flush()
+            connection.send_unsent()
             connection.read()
+            connection.check_input()
             if connection.closing:
                 connection.fail_waits(LocksClosedError())
             if not connection.ready:
@@ -118,6 +122,8 @@ class Keeper:
             for request in list(connection.requests.values()):
                 self._watch(request, now, elapsed)
             connection.withdraw_unneeded()
+            if not connection.requests and now >= connection.submitted_at + _IDLE_SECONDS:
+                connection.keeper_wakes_at = math.inf
             return bool(connection.requests) or (connection.failure is None and not connection.closing)
 
     def _watch_start(self, process: subprocess.Popen[bytes], elapsed: float) -> None:
@@ -146,10 +152,13 @@ class Keeper:
         connection = self._connection
         if connection.channel.unsent_bytes:
             self._wait_for_call(2 * RECHECK_SECONDS)
+        elif connection.keeper_wakes_at == math.inf:
+            self._wait_for_call(None)
+            self._ticked_at = clock()
         else:
             self._wait_for_call(max(connection.keeper_wakes_at - clock(), RECHECK_SECONDS))
 
-    def _wait_for_call(self, seconds: float) -> None:
+    def _wait_for_call(self, seconds: float | None) -> None:
         calls = self._connection.keeper_calls
         with suppress(Empty):
             calls.get(timeout=seconds)

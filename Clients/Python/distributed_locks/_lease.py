@@ -71,11 +71,8 @@ class Lease:
         except BaseException:
             self._child.abandon(self._request)
             raise
-        self._enter_block()
-        return self
-
-    def _enter_block(self) -> None:
         enter_block(self._child, self._request)
+        return self
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
         try:

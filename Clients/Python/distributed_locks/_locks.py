@@ -16,7 +16,7 @@ from ._process import current_process
 from ._program import Program
 from ._request import Request
 from ._tasks import require_asyncio
-from ._warnings import waits_for_own_block, warn_of_default_store, warn_of_own_block
+from ._warnings import enter_block, waits_for_own_block, warn_of_default_store, warn_of_own_block
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -227,7 +227,7 @@ class LockScope:
 
     def __enter__(self) -> Lease:
         self._lease = self._locks._acquire(self._take_request())
-        self._lease._enter_block()
+        enter_block(self._lease._child, self._request)
         return self._lease
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
@@ -235,7 +235,7 @@ class LockScope:
 
     async def __aenter__(self) -> Lease:
         self._lease = await self._locks._acquire_async(self._take_request())
-        self._lease._enter_block()
+        enter_block(self._lease._child, self._request)
         self._lease._cancel_task_on_loss()
         return self._lease
 

@@ -115,7 +115,7 @@ class Request:
         return b'{"op":"release","id":%d}\n' % self.id
 
     def on_change(self, wake: Callable[[], None]) -> None:
-        """`wake` is called on any thread, after an answer or a loss."""
+        """`wake` is called on any thread, after an answer or a loss. Needs no mutex."""
         self._wake = wake
 
     def wake(self) -> None:

@@ -40,6 +40,9 @@ class WaitingTasks:
             return
         if id(loop) not in self._readers and not connection.output_ended:
             self._add_reader(loop)
+        if len(connection.requests) == 1:  # Most likely no other line follows.
+            connection.flush()
+            return
         loop.call_soon(self._flush)
         self._flushing_loop = loop
 
@@ -53,20 +56,15 @@ class WaitingTasks:
 
     def _flush(self) -> None:
         self._flushing_loop = None
-        if not self._connection.inherited:
-            with self._connection.mutex:
-                self._connection.flush()
+        if not self._connection.is_inherited():
+            self._connection.locked(self._connection.flush)
 
     async def wait(self, request: Request) -> None:
-        connection = self._connection
-        loop = asyncio.get_running_loop()
         while not request.answered:
-            woken = loop.create_future()
-            with connection.mutex:
-                if request.answered:
-                    return
-                request.on_change(partial(_wake_task, woken))
-            await woken
+            woken = asyncio.get_running_loop().create_future()
+            request.on_change(partial(_wake_task, woken))
+            if not request.answered:  # Another thread may have read the answer before `on_change`.
+                await woken
 
 
 class _LoopReader:
@@ -75,16 +73,16 @@ class _LoopReader:
     def __init__(self, loop: asyncio.AbstractEventLoop, connection: Connection) -> None:
         self._loop = loop
         self._connection = connection
+        self._read_once = partial(connection.read, once=True)
         self._output = connection.channel.copy_output()
         self._number = self._output.socket().fileno()
         weakref.finalize(self, self._output.close).atexit = False
         loop.add_reader(self._number, self._read)
 
     def _read(self) -> None:
-        if self._connection.inherited:
+        if self._connection.is_inherited():
             return
-        with self._connection.mutex:
-            self._connection.read()
+        self._connection.locked(self._read_once)
         # The loop would not have called this if the program had replaced the reader of that number.
         if self._connection.output_ended or not self._output.is_own():
             self._loop.remove_reader(self._number)

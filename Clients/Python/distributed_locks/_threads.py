@@ -27,16 +27,16 @@ class WaitingThreads:
         """After an exception the caller must call `leave`."""
         connection = self._connection
         scheduler = current_scheduler()
-        self._refuse_fork()
-        with connection.mutex:
-            sleep = self._next_sleep(request, scheduler)
-        while sleep is not None:
+        has_slept = False
+        while not connection.is_inherited():
+            sleep = connection.locked(self._next_sleep, request, scheduler, has_slept)
+            if sleep is None:
+                return
             sleep(TICK_SECONDS)
-            self._refuse_fork()
-            with connection.mutex:
-                request.on_change(nothing)
-                connection.read()
-                sleep = self._next_sleep(request, scheduler)
+            has_slept = True
+        for line in self._lines.values():
+            line.close_in_fork()
+        raise DlockError("The process has forked during a wait. Request the lock again.")
 
     def leave(self, request: Request) -> None:
         """The caller holds the mutex."""
@@ -52,20 +52,20 @@ class WaitingThreads:
                 line.close()
                 del self._lines[thread]
 
-    def _next_sleep(self, request: Request, scheduler: Scheduler) -> Callable[[float], None] | None:
+    def _next_sleep(self, request: Request, scheduler: Scheduler, has_slept: bool) -> Callable[[float], None] | None:
+        if has_slept:
+            request.on_change(nothing)
+            self._connection.read(once=True)
         if request.answered:
             self.leave(request)
             return None
-        if scheduler.thread not in self._lines:
-            self.close_empty_lines()  # Their threads may have ended.
-            self._lines[scheduler.thread] = _Line(self._connection)
-        return self._lines[scheduler.thread].prepare_sleep(request, scheduler)
+        line = self._lines.get(scheduler.thread) or self._add_line(scheduler.thread)
+        return line.prepare_sleep(request, scheduler)
 
-    def _refuse_fork(self) -> None:
-        if self._connection.inherited:
-            for line in self._lines.values():
-                line.close_in_fork()
-            raise DlockError("The process has forked during a wait. Request the lock again.")
+    def _add_line(self, thread: int | None) -> _Line:
+        self.close_empty_lines()  # Their threads may have ended.
+        self._lines[thread] = _Line(self._connection)
+        return self._lines[thread]
 
 
 class _Line:
@@ -83,8 +83,9 @@ class _Line:
 
     def prepare_sleep(self, request: Request, scheduler: Scheduler) -> Callable[[float], None]:
         self._requests[request] = None
-        if self._first() is request:
-            self._wake_due()
+        if next(iter(self._requests)) is request:
+            while self._due:
+                self._due.pop().put(None)
             doorbell = self._working_doorbell()
             if doorbell is not None:
                 doorbell.silence()
@@ -95,11 +96,10 @@ class _Line:
         return partial(_wait_for_call, calls)
 
     def leave(self, request: Request) -> None:
-        was_first = self._first() is request
+        was_first = next(iter(self._requests), None) is request
         self._requests.pop(request, None)
-        successor = self._first()
-        if was_first and successor is not None:
-            successor.wake()
+        if was_first and self._requests:
+            next(iter(self._requests)).wake()
 
     def close(self) -> None:
         if self._doorbell is not None:
@@ -109,9 +109,6 @@ class _Line:
     def close_in_fork(self) -> None:
         if self._doorbell is not None:
             self._doorbell.close_in_fork()
-
-    def _first(self) -> Request | None:
-        return next(iter(self._requests), None)
 
     def _working_doorbell(self) -> Doorbell | None:
         """Returns None if the output is lost. The next `read` then fails the request."""
@@ -131,10 +128,6 @@ class _Line:
         elif self._doorbell is not None:
             self._due.append(calls)
             self._doorbell.ring()
-
-    def _wake_due(self) -> None:
-        while self._due:
-            self._due.pop().put(None)
 
 
 def _wait_for_call(calls: SimpleQueue[None], seconds: float) -> None:

@@ -8,7 +8,6 @@ import threading
 import warnings
 from contextvars import ContextVar
 from types import FrameType
-from typing import NamedTuple
 
 from ._child import Child
 from ._request import Request
@@ -16,11 +15,14 @@ from ._request import Request
 _MAX_BLOCKS = 64  # Only the innermost ones count, so that a request's cost is bounded.
 
 
-class _Block(NamedTuple):
-    child: Child
-    request: Request
-    thread: int  # Under gevent and eventlet, the greenlet.
-    task: int | None
+class _Block:
+    __slots__ = ("child", "request", "task", "thread")
+
+    def __init__(self, child: Child, request: Request) -> None:
+        self.child = child
+        self.request = request
+        self.thread = threading.get_ident()  # Under gevent and eventlet, the greenlet.
+        self.task = _task_id()
 
 
 # A new task inherits these, but does not run inside them.
@@ -30,13 +32,11 @@ _has_warned_of_store = False
 
 def enter_block(child: Child, request: Request) -> None:
     """The block counts until its release."""
-    outer = [block for block in _blocks.get() if block.request.in_use]
-    block = _Block(child, request, threading.get_ident(), _task_id())
-    _blocks.set((*outer[1 - _MAX_BLOCKS :], block))
+    _blocks.set((*_held_blocks()[1 - _MAX_BLOCKS :], _Block(child, request)))
 
 
 def waits_for_own_block(child: Child, request: Request, *, blocks_thread: bool) -> bool:
-    held = [block for block in _blocks.get() if block.request.held]
+    held = _held_blocks()
     if not held or request.options.get("timeout") == 0:
         return False
     enclosing = [block.request for block in held if block.child.has_store_of(child) and _encloses(block, blocks_thread)]
@@ -61,6 +61,10 @@ def warn_of_default_store() -> None:
             "The URL passed to Locks() is None, so the locks are local files, which exclude no other machine or user. "
             "Pass a URL, or write Locks() if you mean that."
         )
+
+
+def _held_blocks() -> list[_Block]:
+    return [block for block in _blocks.get() if block.request.held]
 
 
 def _encloses(block: _Block, blocks_thread: bool) -> bool:
