@@ -44,9 +44,3 @@ class UWSGITest(WebTest):
         self.keep_lock_from_import()
         self.start_uwsgi()
         self.expect_master_to_keep_its_lock(signal.SIGHUP, WORKERS)
-
-
-class UWSGIWithThreadsTest(UWSGITest):
-    """The default since uWSGI 2.0.27. Without it, the client's thread runs only during a request."""
-
-    options = ("--enable-threads",)
