@@ -1,4 +1,4 @@
-"""Lines to and from the child, without blocking.
+"""Lines to and from the child, without blocking unless asked to.
 
 A KeyboardInterrupt can come between a system call and the assignment of its result. So results are stored with
 `list.extend(map(call, ...))`, which runs no bytecode in between.
@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import _socket
 from collections.abc import Callable
+from select import POLLIN
 
 from ._descriptor import Descriptor, socket_pair
+from ._green import native_poll
 
 _NO_SIGPIPE = getattr(_socket, "MSG_NOSIGNAL", 0)
 _CHUNK_BYTES = 2**16
@@ -30,6 +32,8 @@ class Channel:
             self._input.close()
             self.child_input.close()
             raise
+        self._readable = native_poll()
+        self._readable.register(self._output.socket(), POLLIN)
         self._unsent: tuple[bytearray, list[int]] = (bytearray(), [])  # With the size of its part that was just sent.
         self._received: list[bytes] = []
         self.bytes_read = 0
@@ -67,6 +71,10 @@ class Channel:
 
     def drop_unsent(self) -> None:
         self._unsent = (bytearray(), [])
+
+    def wait_for_output(self, milliseconds: int) -> bool:
+        self._output.socket()
+        return bool(self._readable.poll(milliseconds))
 
     def receive(self, handle: Callable[[bytes], None], *, once: bool) -> bool:
         """Handles the waiting lines; after an interrupt, some of them again. Returns False at the end of the output.

@@ -51,7 +51,7 @@ class Child:
 
     def acquire(self, request: Request) -> None:
         """After an exception the caller must call `abandon`."""
-        self._connection.locked(self._submit, request, self._connection.flush)
+        self._connection.locked(self._submit, request, self._threads.flush)
         self._threads.wait(request)
         if not self._connection.is_fresh(request):
             request.raise_error()
@@ -93,7 +93,7 @@ class Child:
 
     def release(self, request: Request) -> None:
         try:
-            if self._begin_release(request, self._connection.flush):
+            if self._begin_release(request, self._threads.flush):
                 self._threads.wait(request)
                 request.raise_error()
         except BaseException:

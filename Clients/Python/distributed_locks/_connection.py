@@ -33,6 +33,7 @@ RECHECK_SECONDS = 0.005
 TICK_SECONDS = 0.5
 CHANNEL_CLOSED = "this program has closed the descriptors that lead to dlock"
 _FRESH_SECONDS = 0.001
+_PROMPT_MILLISECONDS = 2
 _MAX_UNSENT_BYTES = 2**24
 _DECODER = json.JSONDecoder()
 _Result = TypeVar("_Result")
@@ -192,6 +193,14 @@ class Connection:
                 self.fail(DlockError("The dlock process has ended. Try again: the next request starts a new one."))
             self.output_ended = True
             self.call_keeper()
+
+    def read_prompt_answer(self) -> None:
+        """Waits for a moment with the mutex held, which costs less than a wait that others can join."""
+        try:
+            if self.channel.wait_for_output(_PROMPT_MILLISECONDS) and not self.is_inherited():
+                self.read(once=True)
+        except DescriptorLost:
+            self._lose_channel()
 
     def _lose_channel(self) -> None:
         if not self.output_ended:

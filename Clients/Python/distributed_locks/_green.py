@@ -41,7 +41,7 @@ start_native_thread: Callable[[Callable[[], None], tuple[()]], int] = _original(
 native_mutex: Callable[[], Any] = _original("_thread", "RLock")
 native_sleep: Callable[[float], None] = _original("time", "sleep")
 native_waitpid: Callable[[int, int], tuple[int, int]] = _original("os", "waitpid")
-_native_poll = _original("select", "poll")
+native_poll: Callable[[], Any] = _original("select", "poll")
 
 
 def native_popen() -> type[subprocess.Popen[bytes]]:
@@ -78,7 +78,7 @@ class Scheduler:
 
     def wait_readable(self, descriptors: list[int], seconds: float) -> Container[int]:
         """Returns those that are readable."""
-        return _poll(_native_poll(), descriptors, seconds)
+        return _poll(native_poll(), descriptors, seconds)
 
 
 class _GreenScheduler(Scheduler):

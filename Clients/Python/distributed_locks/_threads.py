@@ -23,8 +23,17 @@ class WaitingThreads:
         self._connection = connection
         self._lines: dict[int | None, _Line] = {}
 
+    def flush(self) -> None:
+        """The caller holds the mutex, and waits next. A thread with the only open request is in nobody's way."""
+        connection = self._connection
+        connection.flush()
+        if len(connection.requests) == 1 and connection.ready and current_scheduler().thread is None:
+            connection.read_prompt_answer()
+
     def wait(self, request: Request) -> None:
         """After an exception the caller must call `leave`."""
+        if request.answered:
+            return
         connection = self._connection
         scheduler = current_scheduler()
         has_slept = False
