@@ -1,24 +1,38 @@
 /** @import { Lease } from "../mod.d.ts" */
 
-/** @param {import("./request.js").Request} request @param {import("./protocol.js").Grant} grant @returns {Lease} */
+/** @param {import("./request.js").Request} request @param {import("./protocol.js").Grant} grant */
 export function leaseOf(request, grant) {
-    const tokens = grant.tokens.map(BigInt);
-    const resources = grant.resources ?? [];
-    const release = () => request.release();
-    return {
-        token: tokens[0],
-        tokens,
-        guardToken: BigInt(grant.guard_tokens[0]),
-        resource: resources[0],
-        resources,
-        get signal() {
-            return request.signal;
+    return /** @type {Lease} */ (/** @type {unknown} */ (new HeldLease(request, grant)));
+}
+
+/** Documented as `Lease` in mod.d.ts. Its members are own properties, so that `{ ...lease }` has them. */
+class HeldLease {
+    #request;
+
+    /** All leases share this getter. One for each, as in an object literal, is slow in V8. */
+    static #SIGNAL = {
+        enumerable: true,
+        /** @this {HeldLease} */
+        get() {
+            return this.#request.signal;
         },
-        get releasePending() {
-            return request.isReleasePending;
-        },
-        check: () => request.check(),
-        release,
-        [Symbol.asyncDispose]: release,
     };
+
+    /** @param {import("./request.js").Request} request @param {import("./protocol.js").Grant} grant */
+    constructor(request, grant) {
+        this.#request = request;
+        this.tokens = grant.tokens.map(BigInt);
+        this.token = this.tokens[0];
+        this.guardToken = BigInt(grant.guard_tokens[0]);
+        this.resources = grant.resources ?? [];
+        this.resource = this.resources[0];
+        this.check = () => request.check();
+        this.release = () => request.release();
+        this[Symbol.asyncDispose] = this.release;
+        Object.defineProperty(this, "signal", HeldLease.#SIGNAL);
+    }
+
+    get releasePending() {
+        return this.#request.isReleasePending;
+    }
 }

@@ -85,22 +85,24 @@ export class Locks {
      * @param {Call} call @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body
      */
     async #run(call, names, options, body) {
-        const { request, lease } = await this.#acquire(call, names, options);
         // The body may wait for nothing but the lease's signal, as a leader does.
         const allowExit = startTimeout(Infinity, () => {});
-        let result;
         try {
-            result = await body(lease);
-        } catch (error) {
-            await releaseAfterFailure(request, call, error);
-            throw error;
+            const { request, lease } = await this.#acquire(call, names, options);
+            let result;
+            try {
+                result = await body(lease);
+            } catch (error) {
+                await releaseAfterFailure(request, call, error);
+                throw error;
+            }
+            await request.release("soon");
+            // A listener of the signal may have released first.
+            if (request.loss) throw request.loss;
+            return result;
         } finally {
             allowExit();
         }
-        await request.release("soon");
-        // A listener of the signal may have released first.
-        if (request.loss) throw request.loss;
-        return result;
     }
 
     /** @param {Call} call @param {Names} names @param {LockOptions} options */

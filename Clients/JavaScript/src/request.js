@@ -22,8 +22,8 @@ import { clearTimeout, setTimeout } from "./runtime.js";
 export const ANSWER_MS = 15_000;
 export const START_MS = 60_000;
 
-/** Timers do not count a suspension of the machine, so a deadline is tested at least this often. */
-const WATCH_MS = 1000;
+/** How often the session calls `watch`. Timers do not count a suspension of the machine, so one long timer won't do. */
+export const WATCH_MS = 1000;
 
 const DEADLINE_PASSED = "The lock is lost: its deadline has passed";
 const HELD_TOO_LONG = `${DEADLINE_PASSED} (held_too_long). ` +
@@ -151,11 +151,18 @@ export class Request {
         if (!this.#wasAnswered) throw this.#call.adopt(noAnswer());
     }
 
+    /** Aborts the signal if the deadline has passed. */
+    watch() {
+        this.#judge();
+        if (this.#isValid) this.#watchIfNear();
+    }
+
     get #isValid() {
         return this.state === "held" && !this.loss;
     }
 
     #judge() {
+        if (!this.#isValid) return;
         // An event that ends the hold also ends the wait for a renewal.
         if (!this.#link.hasPassed(() => this.#isValid ? this.#deadline : Infinity)) return;
         const reason = this.#deadlineReason;
@@ -173,17 +180,15 @@ export class Request {
     #setDeadline({ deadline, reason }) {
         this.#deadline = (deadline ?? Infinity) * 1000;
         this.#deadlineReason = reason;
-        this.#watch();
+        this.#watchIfNear();
     }
 
-    #watch() {
+    /** Most holds end long before their deadline, and need no timer. */
+    #watchIfNear() {
         this.#cancelTimer();
-        if (this.#deadline === Infinity) return;
         const remainingMs = Math.max(this.#deadline - this.#link.now(), 0);
-        const timer = setTimeout(() => {
-            this.#judge();
-            if (this.#isValid) this.#watch();
-        }, Math.min(remainingMs, WATCH_MS));
+        if (remainingMs > 2 * WATCH_MS) return;
+        const timer = setTimeout(() => this.watch(), remainingMs);
         timer.unref();
         this.#cancelTimer = () => clearTimeout(timer);
     }

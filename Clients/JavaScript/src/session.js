@@ -3,14 +3,12 @@ import { Clock } from "./clock.js";
 import { cannotStart, earlyExit, refusal, wrongProtocol } from "./command.js";
 import { DlockError, LocksClosedError } from "./errors.js";
 import { VERSION } from "./protocol.js";
-import { ANSWER_MS, Request } from "./request.js";
+import { ANSWER_MS, Request, WATCH_MS } from "./request.js";
 import { clearInterval, setInterval } from "./runtime.js";
 import { beforeThreadExit } from "./thread-exit.js";
 import { startTimeout } from "./timeout.js";
 
 /** @import { Hello, Refusal, RequestEvent } from "./protocol.js" */
-
-const CLOCK_INTERVAL_MS = 1000;
 
 /** One `dlock serve` process, and its open requests. */
 export class Session {
@@ -28,7 +26,7 @@ export class Session {
     #unsent = new Map();
     #clock = new Clock();
     /** An idle session has no timer, which a test runner would report as a leak. @type {NodeJS.Timeout | undefined} */
-    #clockTimer;
+    #ticker;
     #reportedMissed = 0;
     #wasRenewed = false;
     #caughtUpAt = -Infinity;
@@ -80,7 +78,7 @@ export class Session {
         };
         const request = new Request(link, call);
         this.#requests.set(id, request);
-        this.#clockTimer ??= setInterval(() => this.#reportClock(), CLOCK_INTERVAL_MS).unref();
+        this.#ticker ??= setInterval(() => this.#tick(), WATCH_MS).unref();
         const send = () => {
             request.wasSent(timeoutMs);
             this.#channel.send(`{"op":"acquire","id":${id},${fields},"clock":${this.#clock.now() / 1000}}`);
@@ -131,8 +129,8 @@ export class Session {
         this.#requests.delete(id);
         this.#unsent.delete(id);
         if (this.#requests.size > 0) return;
-        clearInterval(this.#clockTimer);
-        this.#clockTimer = undefined;
+        clearInterval(this.#ticker);
+        this.#ticker = undefined;
         this.#closeInputIfDone();
     }
 
@@ -143,6 +141,11 @@ export class Session {
         this.#ignoreThreadExit();
         this.#channel.closeInput();
         this.#disposed = this.#exited.then(() => this.#channel.dispose());
+    }
+
+    #tick() {
+        for (const request of this.#requests.values()) request.watch();
+        this.#reportClock();
     }
 
     #reportClock() {
