@@ -8,6 +8,7 @@ import { parentPort, workerData } from "node:worker_threads";
 
 const { command, shared, hasWaitAsync } = workerData;
 const { input, output, threadBell, ownerBell, isInputClosed, hasEnded, ping, catchUp } = shared;
+const READ_BYTES = 65536;
 const FULL_RING_RETRY_MS = 5;
 
 function pause(durationMs) {
@@ -96,7 +97,13 @@ async function listen(writer) {
 }
 
 async function relayOutput(stream) {
-    for await (const chunk of stream) {
+    // The default reader allocates 64 KiB for each read.
+    const reader = stream.getReader({ mode: "byob" });
+    let buffer = new ArrayBuffer(READ_BYTES);
+    while (true) {
+        const { done, value: chunk } = await reader.read(new Uint8Array(buffer));
+        if (done) break;
+        buffer = chunk.buffer;
         let rest = put(output, chunk);
         wakeOwner();
         while (rest.length > 0) {
