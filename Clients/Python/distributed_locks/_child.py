@@ -18,11 +18,13 @@ CANNOT_ACQUIRE = "A signal handler or a finalizer cannot acquire a lock. Let oth
 
 
 class Child:
+    _keeper_class: type[Keeper] = Keeper
+
     def __init__(self, program: Program) -> None:
         self._connection = Connection(program)
         self._threads = WaitingThreads(self._connection)
         self._tasks = WaitingTasks(self._connection)
-        self._keeper = Keeper(self._connection, on_close=self._threads.close_empty_lines)
+        self._keeper = self._keeper_class(self._connection, on_close=self._threads.close_empty_lines)
 
     def start(self) -> None:
         try:

@@ -57,7 +57,6 @@ class Connection:
         self.failure: LockError | None = None  # Why it takes no more requests.
         self.keeper_calls: SimpleQueue[None] = SimpleQueue()
         self.keeper_wakes_at = math.inf
-        self.submitted_at = clock()
         self._child_reads = True
         self._read_at = -math.inf
         self._backlog_read_at = -math.inf
@@ -91,11 +90,8 @@ class Connection:
         elif self.channel.unsent_bytes > _MAX_UNSENT_BYTES:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
-            if self.keeper_wakes_at == math.inf:
-                self.call_keeper()
             self.requests[request.id] = request
-            self.submitted_at = clock()
-            self._queue(request.acquire_line(self.submitted_at))
+            self._queue(request.acquire_line(clock()))
 
     def become_ready(self) -> None:
         self.ready = True

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import subprocess
 from _queue import Empty
 from collections.abc import Callable
@@ -17,8 +16,6 @@ from ._request import ANSWER_TIMEOUT, NO_ANSWER, START_TIMEOUT, Request
 
 _MAX_GAP_SECONDS = 2 * TICK_SECONDS
 _JOIN_POLL_SECONDS = 0.001
-# An idle keeper stops its ticks. uWSGI's master forks without the GIL, and the worker hangs if another thread had it.
-_IDLE_SECONDS = 2.0
 
 running_keepers: set[Keeper] = set()
 
@@ -122,9 +119,11 @@ class Keeper:
             for request in list(connection.requests.values()):
                 self._watch(request, now, elapsed)
             connection.withdraw_unneeded()
-            if not connection.requests and now >= connection.submitted_at + _IDLE_SECONDS:
-                connection.keeper_wakes_at = math.inf
-            return bool(connection.requests) or (connection.failure is None and not connection.closing)
+            return self._is_needed()
+
+    def _is_needed(self) -> bool:
+        connection = self._connection
+        return bool(connection.requests) or (connection.failure is None and not connection.closing)
 
     def _watch_start(self, process: subprocess.Popen[bytes], elapsed: float) -> None:
         connection = self._connection
@@ -152,13 +151,10 @@ class Keeper:
         connection = self._connection
         if connection.channel.unsent_bytes:
             self._wait_for_call(2 * RECHECK_SECONDS)
-        elif connection.keeper_wakes_at == math.inf:
-            self._wait_for_call(None)
-            self._ticked_at = clock()
         else:
             self._wait_for_call(max(connection.keeper_wakes_at - clock(), RECHECK_SECONDS))
 
-    def _wait_for_call(self, seconds: float | None) -> None:
+    def _wait_for_call(self, seconds: float) -> None:
         calls = self._connection.keeper_calls
         with suppress(Empty):
             calls.get(timeout=seconds)

@@ -16,6 +16,7 @@ from ._process import current_process
 from ._program import Program
 from ._request import Request
 from ._tasks import require_asyncio
+from ._uwsgi import MasterChild, in_uwsgi_master
 from ._warnings import enter_block, waits_for_own_block, warn_of_default_store, warn_of_own_block
 
 if TYPE_CHECKING:
@@ -173,7 +174,7 @@ class Locks:
                 raise _start_failure(error) from error
 
     def _start_child(self) -> Child:
-        child = Child(self._program)
+        child = MasterChild(self._program) if in_uwsgi_master() else Child(self._program)
         try:
             child.start()
             self._child = child

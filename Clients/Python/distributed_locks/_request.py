@@ -97,6 +97,11 @@ class Request:
         return self._phase is _OVER or self.abandoned
 
     @property
+    def needs_timer(self) -> bool:
+        """Whether somebody waits for an answer, or a task has to be cancelled at the deadline."""
+        return not self.answered or self._task is not None
+
+    @property
     def orphaned(self) -> bool:
         """Whether its task can never go on. A task that has finished may have passed its block on to another."""
         task = self._task

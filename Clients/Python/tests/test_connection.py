@@ -1,7 +1,6 @@
 """The test plays the child, on a clock that it moves."""
 
 import json
-import math
 import unittest
 from unittest import mock
 
@@ -92,17 +91,6 @@ class ConnectionTests(unittest.TestCase):
         self.assertFalse(self.connection.requests)
         self.assertTrue(self.request.in_use)
         self.assertEqual(self.state_at(0), "held_too_long")
-
-    def test_an_idle_keeper_sleeps_until_the_next_request(self):
-        self.now = 5
-        self.tick()
-        self.assertEqual(self.connection.keeper_wakes_at, 5.5)
-        self.connection.withdraw(self.request)
-        self.tick()
-        self.assertEqual(self.connection.keeper_wakes_at, math.inf)
-        self.keeper._wait_for_call(0)
-        self.submit()
-        self.assertFalse(self.connection.keeper_calls.empty())
 
     def test_errors_keep_their_kinds(self):
         classes = {"unreachable": StoreError, "denied": AccessDeniedError, "unsupported": InvalidRequestError, "new": LockError}

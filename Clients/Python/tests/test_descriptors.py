@@ -5,7 +5,7 @@ import textwrap
 from .support import LocksTest
 
 HELPERS = """
-    import asyncio, ctypes, gc, socket, stat
+    import asyncio, ctypes, gc, socket, stat, types
     from concurrent.futures import ThreadPoolExecutor
     from distributed_locks._keeper import running_keepers
 
@@ -33,15 +33,11 @@ HELPERS = """
         gc.collect()
 
     def fork_from_c():
-        "Only while the keeper sleeps: without its hooks, a fork is not safe beside a thread that wants the GIL."
-        connection = locks._child._connection
-        sys.modules["distributed_locks._keeper"].TICK_SECONDS = 10 * WAIT
-        while connection.keeper_wakes_at < connection.submitted_at + WAIT or not keeper_sleeps():
-            time.sleep(0.01)
         return ctypes.PyDLL(None).fork()
 
-    def keeper_sleeps():
-        return any(frame.f_code.co_name == "_wait_for_call" for frame in sys._current_frames().values())
+    def be_uwsgi_master():
+        "Without its hooks, a fork is only safe while the keeper pauses."
+        sys.modules["uwsgi"] = types.SimpleNamespace(worker_id=lambda: 0, masterpid=lambda pid=os.getpid(): pid)
 """
 
 
@@ -51,6 +47,7 @@ class DescriptorTests(LocksTest):
 
     def test_a_fork_from_c_closes_its_copies_and_starts_its_own_child(self):
         words = self.run_program("""
+            be_uwsgi_master()
             lease = locks.acquire("a")
             if fork_from_c() == 0:
                 print(outcome(lease.check), len(sockets()), outcome(lease.release), locks.try_acquire("a"))
@@ -63,6 +60,7 @@ class DescriptorTests(LocksTest):
 
     def test_a_fork_from_c_that_only_exits_releases_nothing(self):
         words = self.run_program("""
+            be_uwsgi_master()
             lease = locks.acquire("a")
             if fork_from_c() == 0:
                 sys.exit()
@@ -72,6 +70,7 @@ class DescriptorTests(LocksTest):
 
     def test_a_fork_from_c_leaves_reused_numbers_alone(self):
         words = self.run_program("""
+            be_uwsgi_master()
             locks.acquire("a").release()
             if fork_from_c() == 0:
                 checks = [take_over(number) for number in sockets()]
@@ -81,6 +80,35 @@ class DescriptorTests(LocksTest):
             os.wait()
         """)
         self.assertEqual(words, ["True"])
+
+    def test_no_thread_of_a_uwsgi_master_wants_the_gil_between_its_calls(self):
+        words = self.run_program("""
+            be_uwsgi_master()
+            sys.modules["distributed_locks._keeper"].TICK_SECONDS = 0.001
+
+            def fork_survives():
+                ctypes.PyDLL(None).usleep(30_000)  # Keeps the GIL.
+                if (pid := fork_from_c()) == 0:
+                    signal.alarm(WAIT // 2)
+                    os._exit(outcome(Locks(STORE, dlock=DLOCK).try_acquire, "c") != "ok")
+                return os.waitpid(pid, 0)[1] == 0
+
+            async def block():
+                async with locks.lock("b"):
+                    await asyncio.sleep(0.01)
+                    assert not locks._child._keeper._paused
+
+            lease = locks.acquire("a")
+            print(fork_survives())
+            print(outcome(locks.acquire, "a", timeout=0.01), fork_survives())
+            asyncio.run(block())
+            print(fork_survives())
+            locks.close()
+            print(outcome(lease.check), fork_survives())
+            lease.release()
+            print(len(running_keepers))
+        """)
+        self.assertEqual(words, ["True", "timed_out", "True", "True", "ok", "True", "0"])
 
     def test_closed_descriptors_lose_the_lease_and_the_next_request_works(self):
         words = self.run_program("""

@@ -1,0 +1,119 @@
+"""Pauses the keeper between the calls of a uWSGI master.
+
+The master forks from C at any time. If another thread has the GIL or waits for it then, the worker hangs. Without
+`--enable-threads` the master never gives up the GIL, so one tick of the keeper would hang all later workers.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sys
+from _queue import SimpleQueue
+from collections.abc import Callable
+
+from ._child import Child
+from ._connection import Connection, clock
+from ._green import native_sleep
+from ._keeper import Keeper
+from ._request import ANSWER_TIMEOUT, Request
+
+_POLL_SECONDS = 0.001
+
+
+def in_uwsgi_master() -> bool:
+    """Without a master, the first process forks the other workers before it becomes one. A mule is no worker either."""
+    uwsgi = sys.modules.get("uwsgi")
+    if uwsgi is None or not hasattr(uwsgi, "masterpid"):
+        return False
+    return uwsgi.worker_id() == 0 and uwsgi.masterpid() in (0, os.getpid())
+
+
+class PausingKeeper(Keeper):
+    """A held lease needs no keeper: `check` reads the channel itself."""
+
+    def __init__(self, connection: Connection, on_close: Callable[[], None]) -> None:
+        super().__init__(connection, on_close)
+        self._resumes: SimpleQueue[None] = SimpleQueue()
+        self._should_pause = False
+        self._paused = False
+
+    def resume(self) -> None:
+        """The caller holds the mutex."""
+        if self._should_pause:
+            self._should_pause = False
+            self._paused = False
+            self._resumes.put(None)
+
+    def pause(self) -> None:
+        """Returns when the thread has paused or ended, or at once if another call needs it."""
+        connection = self._connection
+        if not (connection.can_lock() and in_uwsgi_master() and connection.locked(self._ask_to_pause)):
+            return
+        deadline = clock() + ANSWER_TIMEOUT
+        while self._should_pause and not (self._paused or self._finished) and clock() < deadline:
+            native_sleep(_POLL_SECONDS)
+        native_sleep(_POLL_SECONDS)  # The thread may have lost the GIL just after it has set its flag.
+
+    def _ask_to_pause(self) -> bool:
+        connection = self._connection
+        if any(request.needs_timer for request in connection.requests.values()):
+            return False
+        self._should_pause = True
+        connection.call_keeper()
+        return True
+
+    def _wait_for_call(self, seconds: float) -> None:
+        super()._wait_for_call(seconds)
+        while self._should_pause and self._connection.locked(self._has_no_work):
+            self._paused = True
+            self._resumes.get()
+
+    def _has_no_work(self) -> bool:
+        return self._is_needed() and not self._connection.channel.unsent_bytes
+
+
+class MasterChild(Child):
+    _keeper_class = PausingKeeper
+    _keeper: PausingKeeper
+
+    def acquire(self, request: Request) -> None:
+        super().acquire(request)  # After an exception, `abandon` follows.
+        self._keeper.pause()
+
+    async def acquire_async(self, request: Request) -> None:
+        await super().acquire_async(request)
+        asyncio.get_running_loop().call_soon(self._keeper.pause)  # By then, a block has bound its task.
+
+    def release(self, request: Request) -> None:
+        super().release(request)
+        self._keeper.pause()
+
+    async def release_async(self, request: Request) -> None:
+        await super().release_async(request)
+        self._keeper.pause()
+
+    def abandon(self, request: Request) -> None:
+        super().abandon(request)
+        self._keeper.pause()
+
+    def close(self) -> bool:
+        ends_now = super().close()
+        self._keeper.pause()
+        return ends_now
+
+    def _submit(self, request: Request, flush: Callable[[], None]) -> None:
+        self._keeper.resume()
+        super()._submit(request, flush)
+
+    def _send_release(self, request: Request, flush: Callable[[], None]) -> bool:
+        self._keeper.resume()
+        return super()._send_release(request, flush)
+
+    def _withdraw(self, request: Request) -> None:
+        self._keeper.resume()
+        super()._withdraw(request)
+
+    def _fail_waits(self) -> bool:
+        self._keeper.resume()
+        return super()._fail_waits()
