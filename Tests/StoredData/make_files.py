@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Writes down what a `dlock` stores in a folder.
 
-    make_files.py DLOCK STORE_PROBE TARGET [GROUP]
+    make_files.py DLOCK TARGET [GROUP]
 
-DLOCK and STORE_PROBE are the programs of the version that is to write it. With the number of a GROUP it is a group's
-folder, which needs root.
+DLOCK is the program of the version that is to write it. With the number of a GROUP it is a group's folder, which needs
+root.
 """
 
+import json
 import os
 import shutil
 import subprocess
@@ -17,7 +18,7 @@ from pathlib import Path
 
 from scene import Client
 
-dlock, probe, target, group = sys.argv[1], sys.argv[2], Path(sys.argv[3]), sys.argv[4:]
+dlock, target, group = sys.argv[1], Path(sys.argv[2]), sys.argv[3:]
 store = Path(tempfile.mkdtemp())
 url = f"file://{store}?group={group[0]}" if group else f"file://{store}"
 processes: list[subprocess.Popen[str]] = []
@@ -42,10 +43,14 @@ def waiting(name: str, count: int) -> None:
     sys.exit(f"{name} has no {count} users")
 
 
-def say(process: subprocess.Popen[str], line: str, answer: str) -> None:
-    assert process.stdin and process.stdout
-    process.stdin.write(line + "\n")
-    while not process.stdout.readline().startswith(answer):
+def send(serve: subprocess.Popen[str], **request: object) -> None:
+    assert serve.stdin
+    serve.stdin.write(json.dumps(request) + "\n")
+
+
+def await_event(serve: subprocess.Popen[str], name: str) -> None:
+    assert serve.stdout
+    while json.loads(serve.stdout.readline())["event"] != name:
         pass
 
 
@@ -57,6 +62,7 @@ if group:
 client = Client(dlock, url)
 client.remember()
 client.deploy()
+client.replace()
 client.share()
 
 # Tokens of files that are gone.
@@ -67,15 +73,16 @@ run("run", "--hold-at-least", "1h", "--label", "slow", "kept", "--", "true")
 for count, options in enumerate((["--label", "first"], ["--shared", "--label", "second"], ["--permits", "3"]), 1):
     start(dlock, "run", *options, "plain", "--", "sleep", "1000")
     waiting("plain", count)
-# The probe cannot open the folder of a group.
-if not group:
-    # A queue in pages of its own.
-    sessions = [start(probe, str(store), "claims") for _ in range(2)]
-    for index in range(11):
-        say(sessions[index % 2], f"acquire {index} ring exclusive", f"asked {index}")
-    # A file that is idle.
-    say(sessions[0], "acquire idle idle exclusive", "granted idle")
-    say(sessions[0], "release idle", "released idle")
+# A queue in pages of its own.
+sessions = [start(dlock, "serve") for _ in range(2)]
+for count in range(1, 12):
+    send(sessions[count % 2], op="acquire", id=count, names=["ring"], clock=0)
+    waiting("ring", count)
+# A file that is idle.
+send(sessions[0], op="acquire", id=0, names=["idle"], clock=0)
+await_event(sessions[0], "held")
+send(sessions[0], op="release", id=0)
+await_event(sessions[0], "ended")
 
 client.report(target)
 # Git keeps neither pipes nor the times of files.

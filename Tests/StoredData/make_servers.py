@@ -39,6 +39,7 @@ def hold_leases(client: Client, folder: Path) -> None:
     """The scene of a store whose leases expire. Writes down those that no process keeps."""
     client.remember()
     client.deploy("--ttl", TTL)
+    client.replace()
     client.share("--ttl", TTL)
     client.overtake("hotfix", "--ttl", TTL)
     client.claim("backup", "--ttl", TTL, "--label", "pg_dump")
@@ -139,6 +140,7 @@ def make_zookeeper(dlock: str, folder: Path) -> None:
         clients = [client]
         client.remember()
         client.deploy()
+        client.replace()
         client.share()
         client.report(folder)
         for recipe, modes in RECIPES.items():

@@ -85,6 +85,13 @@ class Client:
         self.record("release", "déploiement, étape 1", *lease, "--sequence", "416", "--also", "schema")
         self.claim("release", *lease, "--sequence", "417", "--newest-only", "--label", "next")
 
+    def replace(self) -> None:
+        """A history with a run that was replaced, and the run that replaced it."""
+        # With the default lease, since a holder may learn of a waiter only at its renewal.
+        former = self.record("preview", "former", "--replaceable")
+        self.run("run", "--record", "--label", "newer", "preview", "--", "true")
+        former.wait()
+
     def share(self, *lease: str) -> None:
         """A pool with two holders, and the tickets of three waiters. In a second pool, a waiter goes next."""
         for label in ["train", "tune"]:
@@ -103,7 +110,7 @@ class Client:
     def report(self, folder: Path) -> None:
         """Writes down what `dlock` shows, and when."""
         folder.mkdir(parents=True, exist_ok=True)
-        for name in ["release", "gpu"]:
+        for name in ["release", "preview", "gpu"]:
             (folder / f"history-{name}.json").write_text(self.run("history", "--json", name) + "\n")
         (folder / "list.json").write_text(self.run("list", "--json") + "\n")
         write(folder / "time", "The time in microseconds since 1970", [[str(time.time_ns() // 1000)]])
