@@ -9,17 +9,21 @@ import { blockUntil, DLOCK, IS_DENO, isGone, MODULE, run, storeTest } from "./su
 
 const LOSS = { name: "LockLostError", reason: "dlock_ended" };
 
-/** Returns a lease, and the thread of its client. */
-async function acquireWithThread(locks) {
+/** Returns a lease, and a function that makes the thread of its client run the code `fault`. */
+async function acquireWithFault(locks, fault) {
     const { unref } = Worker.prototype;
+    const { encodeURIComponent: encode } = globalThis;
+    const listener = `parentPort.on("message", (text) => text && setTimeout(() => { ${fault} }));`;
     let thread;
     Worker.prototype.unref = function () {
         thread = this;
         unref.call(this);
     };
+    globalThis.encodeURIComponent = (source) => encode(source + listener);
     const lease = locks.acquire("a");
     Worker.prototype.unref = unref;
-    return { lease: await lease, thread };
+    globalThis.encodeURIComponent = encode;
+    return { lease: await lease, trigger: () => thread.postMessage("now") };
 }
 
 storeTest("the program's preloads run once", async (store) => {
@@ -32,9 +36,9 @@ storeTest("the program's preloads run once", async (store) => {
 if (IS_DENO) {
     storeTest("a blocked owner sees that the thread is dead, and waits fail", async (store) => {
         const locks = store.client();
-        const { lease, thread } = await acquireWithThread(locks);
+        const { lease, trigger } = await acquireWithFault(locks, "process.exit();");
         const wait = assert.rejects(locks.acquire("a"), { name: "DlockError" });
-        thread.terminate();
+        trigger();
         assert.throws(() => blockUntil(lease.check), LOSS);
         await wait;
         await assert.rejects(lease.release(), LOSS);
@@ -43,14 +47,8 @@ if (IS_DENO) {
 
     storeTest("an error in the thread is a loss, and keeps the lock until the release", async (store) => {
         const locks = store.client();
-        // Any message makes this thread throw.
-        const { encodeURIComponent: encode } = globalThis;
-        const fault = `parentPort.on("message", (text) => text && setTimeout(() => { throw new Error(text); }));`;
-        globalThis.encodeURIComponent = (source) => encode(source + fault);
-        const acquired = acquireWithThread(locks);
-        globalThis.encodeURIComponent = encode;
-        const { lease, thread } = await acquired;
-        thread.postMessage("fault");
+        const { lease, trigger } = await acquireWithFault(locks, `throw new Error("fault");`);
+        trigger();
         assert.throws(() => blockUntil(lease.check), LOSS);
         assert.equal(await locks.tryAcquire("a"), null);
         await assert.rejects(lease.release(), LOSS);
