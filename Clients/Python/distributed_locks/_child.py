@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from ._connection import CHANNEL_CLOSED, RECHECK_SECONDS, Connection, clock
+from ._connection import RECHECK_SECONDS, Connection, clock
 from ._errors import InvalidRequestError, LockLostError, LockReleasedError, LocksClosedError
 from ._green import current_scheduler
 from ._keeper import Keeper
 from ._program import Program
-from ._request import Request
+from ._request import CHANNEL_CLOSED, Request
 from ._tasks import WaitingTasks, require_asyncio
 from ._threads import WaitingThreads
 

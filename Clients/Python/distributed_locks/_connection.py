@@ -21,7 +21,7 @@ from ._errors import DlockError, LockError, LocksClosedError
 from ._green import native_mutex
 from ._process import current_process
 from ._program import Program
-from ._request import Request
+from ._request import CHANNEL_CLOSED, Request
 
 # Both count a suspension of the machine: the first on Linux, the second on macOS.
 clock = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
@@ -31,7 +31,6 @@ _BACKLOG_BYTES = 4096
 _BACKLOG_SECONDS = 1.0
 RECHECK_SECONDS = 0.005
 TICK_SECONDS = 0.5
-CHANNEL_CLOSED = "this program has closed the descriptors that lead to dlock"
 _FRESH_SECONDS = 0.001
 _PROMPT_MILLISECONDS = 2
 _MAX_UNSENT_BYTES = 2**24

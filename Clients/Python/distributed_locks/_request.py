@@ -25,6 +25,7 @@ from ._options import Names, Options, encode_fields, name_tuple, with_option_nam
 ANSWER_TIMEOUT = 15.0
 START_TIMEOUT = 60.0
 NO_ANSWER = "dlock does not answer. See whether its process is stopped."
+CHANNEL_CLOSED = "this program has closed the descriptors that lead to dlock"
 _MAX_MARGIN_SECONDS = 5.0  # Of hold_at_most.
 
 _ids = itertools.count(1)
@@ -214,8 +215,10 @@ class Request:
             self.fail(error_from(event["error"], event))
         elif self._phase is _RELEASING or self._phase is _OVER:
             self.end()
+        elif self._phase is _WAITING:
+            self.fail(DlockError(f"The request has failed: {CHANNEL_CLOSED}. Try again."))
         else:
-            self.lose("dlock_ended", "the input of dlock was closed")
+            self.lose("dlock_ended", CHANNEL_CLOSED)
 
 
 def _answer_timeout(timeout: float | None) -> float:

@@ -27,6 +27,10 @@ HELPERS = """
 
         return is_untouched
 
+    def take_over_all(numbers):
+        with locks._child._connection.mutex:  # Otherwise the client would free some of them meanwhile.
+            return [take_over(number) for number in numbers]
+
     def wait_for_keepers():
         while running_keepers:
             time.sleep(0.01)
@@ -73,7 +77,7 @@ class DescriptorTests(LocksTest):
             be_uwsgi_master()
             locks.acquire("a").release()
             if fork_from_c() == 0:
-                checks = [take_over(number) for number in sockets()]
+                checks = take_over_all(sockets())
                 locks.acquire("a").release()
                 print(all(check() for check in checks), flush=True)
                 os._exit(0)
@@ -127,7 +131,7 @@ class DescriptorTests(LocksTest):
             words = self.run_program(f"""
                 sys.modules["distributed_locks._descriptor"]._SO_COOKIE = {cookie}
                 lease = locks.acquire("a")
-                checks = [take_over(number) for number in sockets()]
+                checks = take_over_all(sockets())
                 print(outcome(lease.check), outcome(lease.release))
                 locks.acquire("a", timeout=WAIT).release()
                 locks.close()
@@ -144,7 +148,7 @@ class DescriptorTests(LocksTest):
             rival = Locks(STORE, dlock=DLOCK).acquire("b")
             waiter = ThreadPoolExecutor().submit(outcome, locks.acquire, "b")
             wait_for_waiters("b", 1)
-            checks = [take_over(number) for number in numbers]
+            checks = take_over_all(numbers)
             print(waiter.result(), outcome(lease.release), outcome(rival.release))
             wait_for_keepers()
             print(all(check() for check in checks))

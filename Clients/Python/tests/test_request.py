@@ -33,7 +33,8 @@ class RequestTests(unittest.TestCase):
         self.assertFalse(request.held or request.over)
         self.assertFalse(request.begin_release())
 
-    def test_an_end_without_a_release_is_a_loss(self):
+    def test_an_end_without_a_release_is_a_loss_or_fails_the_wait(self):
+        self.assertEqual(request_after(ENDED).error.kind, "dlock")
         self.assertEqual(request_after(HELD, ENDED).error.reason, "dlock_ended")
 
     def test_only_an_open_step_can_time_out(self):
