@@ -45,7 +45,7 @@ import Testing
             for _ in 0..<3 { group.addTask { try await old.upgrade(as: "admin") } }
         }
         // Older deployments may keep running their SQL.
-        for version in [1, 3, 4, 5] { try await old.connect().run(TestSchema.releasedSQL(version: version)) }
+        for version in [1, 3, 4, 5, 7] { try await old.connect().run(TestSchema.releasedSQL(version: version)) }
         #expect(try await catalog(of: old) == expected)
         #expect(try await version(of: old) == PostgresSchema.version)
     }

@@ -9,7 +9,7 @@ import Testing
     /// Today's examples, and those of released versions.
     private static let folders =
         ["Examples"]
-        + ["30a6b18", "4e0df35", "8d17889", "1b66d32"].map {
+        + ["30a6b18", "4e0df35", "8d17889", "1b66d32", "bfcbb10"].map {
             "Tests/Integration/DLockProcessTests/Promises/Examples/\($0)"
         }
 

@@ -85,6 +85,7 @@ import Testing
         }
         let tool = CommandLineTool()
         lines.formUnion(try await tool.poolFields(in: "a pool"))
+        lines.formUnion(try await tool.replacedFields(in: "a replaced run"))
         let job = try await tool.shell("dlock run --slot 1 job -- true && dlock status --json job").output
         lines.formUnion(try CommandLineTool.fields("status", "a job", [job]))
         try PromisedList.json.expect(in: lines)

@@ -5,10 +5,13 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// The restart marks that `dlock` of 1b66d32 has left: see `Tests/StoredData`.
+/// The restart marks that earlier versions of `dlock` have left: see `Tests/StoredData`.
 @Suite struct StoredRestartMarkTests {
-    @Test func `The grace counts from the stored mark`() async throws {
-        let lines = try StoredData("1b66d32/redis/keys").lines
+    private static let commits = ["1b66d32", "bfcbb10"]
+
+    @Test(arguments: commits)
+    func `The grace counts from the stored mark`(_ commit: String) async throws {
+        let lines = try StoredData("\(commit)/redis/keys").lines
         let mark = try #require(lines.first { $0[1].contains("dlock-restart") })
         let written = try #require(Int64(lines[0][1]))
         let behind = Duration.microseconds(written - WallClock.system.now.microseconds)
@@ -27,8 +30,9 @@ import Testing
         }
     }
 
-    @Test func `The marks of a cluster keep their keys`() throws {
-        let keys = try StoredData("1b66d32/redis/cluster-marks").lines.dropFirst().map { $0[1] }
+    @Test(arguments: commits)
+    func `The marks of a cluster keep their keys`(_ commit: String) throws {
+        let keys = try StoredData("\(commit)/redis/cluster-marks").lines.dropFirst().map { $0[1] }
         #expect(keys.count == 16)
         for key in keys {
             #expect(LockKeys.restartMark(prefix: "", slot: HashSlot.of(Array(key.utf8))).text == key)

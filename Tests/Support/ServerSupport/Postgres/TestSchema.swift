@@ -51,9 +51,9 @@ struct TestSchema: Sendable {
 
     func install() async throws { try await connect().run(SchemaScript().sql(for: .client)) }
 
-    /// Version 1 is that of 0.2.0, 3 that of 0.3.0, 4 that of 0.3.1, and 5 that of 0.4.0.
+    /// Version 1 is that of 0.2.0, 3 that of 0.3.0, 4 that of 0.3.1, 5 that of 0.4.0, and 7 that of 0.5.0.
     static func releasedSQL(version: Int) throws -> String {
-        let commit = try #require([1: "4e0df35", 3: "8d17889", 4: "60e0d98", 5: "1b66d32"][version])
+        let commit = try #require([1: "4e0df35", 3: "8d17889", 4: "60e0d98", 5: "1b66d32", 7: "bfcbb10"][version])
         return try StoredData.text("\(commit)/postgres/schema.sql")
     }
 

@@ -3,7 +3,7 @@ import DistributedLocks
 /// A record as `dlock history --json` shows it, without its outcome.
 struct ListedRecord: Decodable, Equatable {
     private enum CodingKeys: String, CodingKey {
-        case host, pid, user, label, sequence, resource, token, began
+        case host, pid, user, label, sequence, resource, token, began, replaced
         case waited = "waiting_seconds"
         case duration = "duration_seconds"
     }
@@ -18,6 +18,7 @@ struct ListedRecord: Decodable, Equatable {
     let began: String
     let waited: Double?
     let duration: Double?
+    let replaced: Bool?
 
     init(_ record: HoldRecord) {
         host = record.holder.host
@@ -30,6 +31,7 @@ struct ListedRecord: Decodable, Equatable {
         began = record.began.description
         waited = record.waited.map(Self.seconds)
         duration = record.duration.map(Self.seconds)
+        replaced = record.wasReplaced ? true : nil
     }
 
     private static func seconds(_ duration: Duration) -> Double { (duration / .milliseconds(1)).rounded() / 1_000 }

@@ -7,7 +7,7 @@ import Testing
 /// What `Tests/StoredData/scene.py` has left in a store, and what the `dlock` that wrote it showed.
 package struct StoredScene: Sendable {
     /// The commits that have written the scene.
-    package static let commits = ["8d17889", "1b66d32"]
+    package static let commits = ["8d17889", "1b66d32", "bfcbb10"]
 
     /// The folder below `Tests/StoredData`, for example `8d17889/redis`.
     package let folder: String
@@ -30,6 +30,9 @@ package struct StoredScene: Sendable {
         }
         return tokens
     }
+
+    /// Histories mark such runs since 0.5.0.
+    private var hasReplacedRun: Bool { Self.commits.drop { $0 != "bfcbb10" }.contains { folder.hasPrefix($0) } }
 
     /// What `dlock list` showed.
     private func listed() throws -> [ListedStatus] { try decode("list.json") }
@@ -121,6 +124,7 @@ package struct StoredScene: Sendable {
         #expect(try await pool.withResources(count: 2, timeout: waitTimeout) { pair, _ in pair } == [0, 1])
         try await expectLowerSequenceIsSuperseded(in: service)
         try await expectHistoryGoesOn(in: service)
+        if hasReplacedRun { try await expectReplacedRunIsKept(in: service) }
         try await expectJobs(in: service)
     }
 
@@ -148,6 +152,15 @@ package struct StoredScene: Sendable {
         #expect(records.compactMap(\.holder.sequence) == Array(409...418))
         #expect(records.suffix(3).map(\.outcome) == [.interrupted, .ended(code: 0), .ended(code: 0)])
         #expect(try records.prefix(7).map(ListedRecord.init) == Array(history(of: "release")[2..<9]))
+    }
+
+    private func expectReplacedRunIsKept(in service: LockService) async throws {
+        #expect(try await service.history(of: "preview").map(ListedRecord.init) == history(of: "preview"))
+        // The third record rewrites the page that has the mark.
+        try await service.lock("preview").withLock(timeout: waitTimeout) { lease in
+            try await service.record(lease) {}
+        }
+        #expect(try await service.history(of: "preview").map(\.wasReplaced) == [true, false, false])
     }
 
     private func expectJobs(in service: LockService) async throws {

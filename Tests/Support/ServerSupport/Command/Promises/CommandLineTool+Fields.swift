@@ -47,6 +47,14 @@ extension CommandLineTool {
         return try Self.fields("status", store, [status]).union(Self.fields("history", store, [history]))
     }
 
+    /// Of the history of a run that was replaced.
+    func replacedFields(in store: String) async throws -> Set<String> {
+        let former = try await hold("preview", "--record", "--replaceable")
+        try await run("run", "preview", "--", "true")
+        _ = try await former.finished()
+        return try Self.fields("history", store, [try await run("history", "--json", "preview").output])
+    }
+
     /// Of a waiter that goes next, behind a paused holder.
     func urgentFields(in store: String) async throws -> Set<String> {
         let holder = try await hold("hotfix", "--ttl", "10m")

@@ -17,13 +17,17 @@ enum PromisedList: String {
     case json = "JSON"
     case kubernetesJSON = "JSON on Kubernetes"
     case groupJSON = "JSON in a group's folder"
+    case serveRequests = "requests to dlock serve"
+    case serveEvents = "events of dlock serve"
+    case serveWords = "errors and reasons of dlock serve"
 
-    private static let released = ["712338d", "30a6b18", "4e0df35", "8d17889", "1b66d32"]
+    private static let released = ["712338d", "30a6b18", "4e0df35", "8d17889", "1b66d32", "bfcbb10"]
 
     /// Those that have this list.
     private var commits: [String] {
         switch self {
         case .kubernetesJSON, .groupJSON: Array(Self.released.drop { $0 != "8d17889" })
+        case .serveRequests, .serveEvents, .serveWords: Array(Self.released.drop { $0 != "bfcbb10" })
         default: Self.released
         }
     }
