@@ -27,7 +27,7 @@ import Testing
     func `The classic Deno program waits for its lock, and releases it`(_ store: TestedStore) async throws {
         try await ClientScene.with(store) { scene in
             let holder = try await scene.service.lock("my-lock").acquire(timeout: waitTimeout)
-            let rights = ["--allow-run=dlock", "--allow-read"]
+            let rights = ["--allow-run=dlock"]
             let process = try start(.deno, ["run"] + rights + ["Examples/deno/classic.js", scene.url])
             try await scene.waitForWaiters(1, of: "my-lock")
             #expect(process.output.isEmpty)

@@ -1,0 +1,50 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import ServerSupport
+
+/// The clients inside the servers, frameworks and bundlers that people use. The tests are in `Clients/HostTests`.
+@Suite(.timeLimit(.minutes(20))) struct ClientHostTests {
+    static let folder = "\(PackageRoot.path)/Clients/HostTests"
+
+    /// The files whose names start with `soak_` need long installations.
+    static func testFiles() throws -> [String] {
+        let prefixes = sized(["test_"], soak: ["test_", "soak_"])
+        let files = try FileManager.default.contentsOfDirectory(atPath: folder)
+        return files.filter { file in prefixes.contains { file.hasPrefix($0) } }.sorted()
+    }
+
+    @Test(arguments: try ClientHostTests.testFiles(), [TestedStore.folder, .redis])
+    func `The clients lock inside real hosts`(_ file: String, _ store: TestedStore) async throws {
+        try await run(file, on: store)
+    }
+
+    @Test func `The classic Deno program runs in a terminal on ZooKeeper too`() async throws {
+        try await run("test_classic.py", on: .zookeeper)
+    }
+
+    private func run(_ file: String, on store: TestedStore) async throws {
+        try await store.withURL(.patient) { url in
+            let variables = ["DLOCK=\(CommandLineTool.path)", "DLOCK_TEST_STORE=\(url)"]
+            let unittest = ["python3", "-B", "-m", "unittest", "discover", "-v", "-s", Self.folder, "-p", file]
+            let process = try PeerProcess(["env", "--default-signal"] + variables + unittest)
+            try await waitForSummary(of: process)
+            try await process.finished()
+            #expect(!process.errors.contains("Ran 0 tests"))
+
+            let skipped = process.errors.split(separator: "\n").first { $0.contains(" ... skipped ") }
+            if let skipped { try skipTest(String(skipped)) }
+        }
+    }
+
+    /// Gives each test of the file a timeout of its own.
+    private func waitForSummary(of process: PeerProcess) async throws {
+        var report = ""
+        while !report.contains("\nRan ") {
+            let previous = report
+            try await waitUntil("the end of a host test", details: { previous }) { process.errors != previous }
+            report = process.errors
+        }
+    }
+}
