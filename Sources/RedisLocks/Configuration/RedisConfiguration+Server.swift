@@ -55,7 +55,8 @@ extension RedisConfiguration: ServerConfiguration {
             addressMapOption,
         ] + URLOption.security + sentinelOptions
 
-    /// A path of a socket cannot be followed by a database, which is therefore an option.
+    /// A path of a socket cannot be followed by a database, which is therefore an option. redis-py takes it with a
+    /// host too.
     private static let databaseOption = {
         let range = 0...Int(Int32.max)
         let option = StoreOption(
@@ -63,13 +64,13 @@ extension RedisConfiguration: ServerConfiguration {
             takes: "a number from 0 to \(range.upperBound)",
             example: "1",
             usual: "0",
-            meaning: "the database, for a socket (redis+unix:///socket?db=1); with a host it is redis://host/1"
+            meaning: "the database; with a host it can also follow a slash: redis://host/1"
         )
         return URLOption<RedisConfiguration>(option) { (value, configuration) throws(LockError) in
-            guard configuration.isSocket else {
-                throw .invalid("the database goes after a slash: redis://host/2, not ?db=2")
-            }
             guard let number = decimal(value[...]), range.contains(number) else { throw option.invalidValue }
+            guard configuration.database == 0 || configuration.database == number else {
+                throw .invalid("the Redis URL names two databases; write either redis://host/2 or ?db=2")
+            }
             configuration.database = number
         } check: { (configuration) throws(LockError) in
             guard range.contains(configuration.database) else {

@@ -123,7 +123,7 @@ extension RedisConfiguration: AddressedConfiguration {}
         ("redis://\(String(repeating: "a", count: 254))", "at most 253"), ("redis://a,a:6379", "more than once"),
         ("redis://a/x", "a number"), ("redis://a/1/2", "a number"), ("redis://a/-1", "a number"),
         ("redis://a/2147483648", "from 0 to"), ("redis://a/99999999999", "a number"),
-        ("redis://a?db=1", "redis://host/2"),
+        ("redis://a/2?db=1", "two databases"),
         ("redis://a#x", "%23"), ("redis://a/1?prefix=a@b", "%40"), ("redis://u:a/b@c", "%2F"),
         ("redis://u:a?b@c", "%3F"),
         ("redis://u:a@b@c", "%40"), ("redis://a:b@c,d:e@f", "%40"), ("redis://@a", "no user"),
@@ -170,6 +170,8 @@ extension RedisConfiguration: AddressedConfiguration {}
         #expect(try label("redis://u:p@db1/2?prefix=x") == "redis://db1:6379/2")
         #expect(try label("rediss://db1,db2:7000?timeout=1s") == "rediss://db1:6379,db2:7000")
         #expect(try label("redis://u@[::1]?password-env=SECRET") == "redis://[::1]:6379")
+        #expect(try label("redis://a?db=3") == "redis://a:6379/3")
+        #expect(try label("redis://a/3?db=3") == "redis://a:6379/3")
         #expect(try label("unix://:p@/run/redis.sock?db=1&prefix=x") == "redis+unix:///run/redis.sock?db=1")
     }
 }
