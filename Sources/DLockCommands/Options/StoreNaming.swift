@@ -21,6 +21,9 @@ struct StoreChoice {
         case none(folder: String)
     }
 
+    /// The end of a message about the URL in `DLOCK_STORE`.
+    static let variableOrigin = " (from DLOCK_STORE)"
+
     let store: NamedStore
     /// The kind of store; `nil` for a folder that was named by its path.
     let kind: StoreKind?
@@ -34,7 +37,7 @@ struct StoreChoice {
     /// Refuses a store in which locks would exclude no other process.
     func checkIsShared() throws(LockError) {
         guard kind?.isWithinProcess == true else { return }
-        throw .invalid("locks in memory: end with this process; name a folder (--store or DLOCK_STORE)")
+        throw .invalid("locks in memory: end with this process; name a folder or a server as the store")
     }
 
     /// The warning for a service of systemd whose default folder is in `/tmp`. The service cannot tell whether its
@@ -90,7 +93,7 @@ extension StoreNaming {
             do {
                 return try Self.find(text, .variable, environment)
             } catch let error as LockError {
-                throw LockError.invalid("\(error) (from DLOCK_STORE)")
+                throw LockError.invalid("\(error)\(StoreChoice.variableOrigin)")
             }
         }
         guard let text = try file.read() else {

@@ -18,21 +18,43 @@ final class EventOutput: Sendable {
     var isFull: Bool { backlog.withLock { $0?.byteCount ?? 0 } > ServeLimits.unreadBytes }
 
     func send(_ event: ServeEvent) {
-        let line = event.line
+        send([event])
+    }
+
+    func send(_ events: [ServeEvent]) {
         backlog.withLock { backlog in
+            var unwritten = events[...]
             if backlog == nil {
-                // A pipe that has any room takes this much at once.
-                if line.utf8.count <= PIPE_BUF, hasRoom(withinMilliseconds: 0) { return write(line) }
+                writeWhileThereIsRoom(&unwritten)
+                if unwritten.isEmpty { return }
                 backlog = EventBacklog()
                 writers.start { await BlockingThread.perform(self.writeBacklog) }
             }
-            backlog?.append(event)
+            for event in unwritten { backlog?.append(event) }
         }
     }
 
     /// Waits until all events are written, for at most a second.
     func flush(on clock: LeaseClock) async {
         await writers.idle.wait(until: clock.now.advanced(by: .seconds(1)), on: clock)
+    }
+
+    /// Removes the events that it has written.
+    private func writeWhileThereIsRoom(_ events: inout ArraySlice<ServeEvent>) {
+        while !events.isEmpty {
+            var text = ""
+            var count = 0
+            for event in events {
+                let line = event.line
+                // A pipe that has any room takes this much at once.
+                guard text.utf8.count + line.utf8.count <= PIPE_BUF else { break }
+                text += line
+                count += 1
+            }
+            guard count > 0, hasRoom(withinMilliseconds: 0) else { return }
+            write(text)
+            events.removeFirst(count)
+        }
     }
 
     private func writeBacklog() {

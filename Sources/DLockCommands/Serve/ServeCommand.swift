@@ -36,7 +36,7 @@ struct ServeCommand: AsyncParsableCommand {
         do {
             try await serve(to: output)
         } catch let error as any ExitingError {
-            output.send(.error(ServeFailure(error)))
+            output.send(.error(ServeFailure(starting: error)))
             await output.flush(on: .continuous)
             throw ExitCode(error.exitCode)
         }
@@ -45,22 +45,24 @@ struct ServeCommand: AsyncParsableCommand {
     private func serve(to output: EventOutput) async throws {
         try SignalSource.checkPreparation()
         let owner = try ServeOwner(processID: owner)
-        let opened = try openStore(for: owner)
-        let session = ServeSession(opened.service, executor: opened.store.executor, send: output.send)
+        let choice = try store.choice
+        let opened = try openStore(choice, for: owner)
+        let events = EventBatcher(on: opened.store.executor) { output.send($0) }
+        let session = ServeSession(opened.service, store: opened.store, send: events.send)
         let inputEnded = Latch<Void>()
         let error = BlockingThread.start {
-            output.send(.hello)
+            output.send(.hello(isDefaultStore: choice.isDefault))
             owner.readRequests(pausingWhile: { output.isFull }, session.receive)
             inputEnded.open(())
         }
         guard error == 0 else { throw ChildLaunchError.thread(errno: error) }
         try await inputEnded.value()
         await session.close()
+        events.flush()
         await output.flush(on: opened.service.clock)
     }
 
-    private func openStore(for owner: ServeOwner) throws -> OpenedStore {
-        let choice = try store.choice
+    private func openStore(_ choice: StoreChoice, for owner: ServeOwner) throws -> OpenedStore {
         try choice.checkIsShared()
         let label = label.map { ByteString(ForeignText.decode($0)).text } ?? owner.programName
         let opened = try store.openStore(choice, quiet: false) { configuration in

@@ -6,30 +6,34 @@ final class ServeSession: Sendable {
     private struct OpenRequest {
         /// `nil` while it is being started.
         var task: Task<Void, any Error>?
+        let turn: RequestTurns.Turn?
     }
 
     let service: LockService
     let timers: Timers
+    let turns: RequestTurns
     let ownerClock = Mutex(OwnerClock())
     /// Must not block.
     let send: @Sendable (ServeEvent) -> Void
+    /// On the store's executor, a request needs the fewest thread switches.
     private let executor: (any TaskExecutor)?
     private let limit: Int
     private let requests = Mutex<[Int64: OpenRequest]>([:])
     private let running = BackgroundTasks()
 
-    /// On the store's `executor`, a request needs the fewest thread switches.
+    /// `store` is that of the service.
     init(
         _ service: LockService,
-        executor: (any TaskExecutor)?,
+        store: any LockStore,
         limit: Int = ServeLimits.openRequests,
         send: @escaping @Sendable (ServeEvent) -> Void
     ) {
         self.service = service
-        self.executor = executor
+        executor = store.executor
         self.limit = limit
         self.send = send
         timers = Timers(clock: service.clock)
+        turns = RequestTurns(service, servers: store as? any Reconnecting)
     }
 
     /// Only one thread at a time may call it.
@@ -39,8 +43,7 @@ final class ServeSession: Sendable {
             receive(.clock(acquire.clock))
             open(id, acquire)
         case .release(let id):
-            let task = requests.withLock { $0[id]?.task }
-            task?.cancel()
+            release(id)
         case .clock(let seconds):
             ownerClock.withLock { $0.report(seconds, at: service.clock.now) }
         case .bad(let id, let message):
@@ -66,17 +69,30 @@ final class ServeSession: Sendable {
         send(.ended(id: id, failure))
     }
 
+    private func release(_ id: Int64) {
+        // Under the mutex, so that a request that is ending cannot stay in its line.
+        let task = requests.withLock { requests in
+            let request = requests[id]
+            if let turn = request?.turn { turns.release(turn) }
+            return request?.task
+        }
+        task?.cancel()
+    }
+
     private func open(_ id: Int64, _ acquire: AcquireRequest) {
         guard !isOpen(id) else { return refuse(nil, "the id \(id) is in use until its event \"ended\"") }
         guard requests.withLock({ $0.count }) < limit else {
-            return refuse(id, "at most \(limit) requests can be open; release some locks first")
+            return send(.ended(id: id, .tooManyRequests(limit: limit)))
         }
-        requests.withLock { $0[id] = OpenRequest() }
+        let turn = turns.add(id, acquire.request)
+        let request = ServedRequest(id: id, acquire: acquire, turn: turn, start: service.clock.now, session: self)
+        requests.withLock { $0[id] = OpenRequest(turn: turn) }
         running.begin()
         let task = Task.begun(on: executor) { [self] in
-            let end = await ServedRequest(id: id, acquire: acquire, session: self).run()
+            let end = await request.run()
             // In this order, since the owner may reuse the id at once.
             requests.withLock { $0[id] = nil }
+            if let turn { turns.ended(turn) }
             send(end)
             running.end()
         }

@@ -42,6 +42,12 @@ struct HoldMachine {
         workEnd = limitWarning
     }
 
+    /// How much of `holdAtMost` the work may use. The rest is its time to stop.
+    static func workTime(holdAtMost: Duration) -> Duration {
+        let start = LeaseClock.Instant(offset: .zero)
+        return Self(holdAtMost: holdAtMost, at: start).limitWarning?.offset ?? holdAtMost
+    }
+
     mutating func update(
         state: LeaseState,
         validUntil: LeaseClock.Instant?,

@@ -3,20 +3,43 @@ import DistributedLocks
 /// An error, in the words of the protocol.
 struct ServeFailure: Equatable, Sendable {
     let kind: String
-    let reason: LossReason?
+    private(set) var reason: String?
     let message: String
+    /// What is wrong with the URL in `DLOCK_STORE`. It does not name the variable, which a client may have set itself.
+    private(set) var urlProblem: String?
 
     init(_ error: any Error) {
-        let error = error as? LockError ?? .invalid("\(error)")
-        kind = error.protocolWord
-        reason = if case .lost(_, let reason) = error { reason } else { nil }
-        message = error.description
+        let lockError = error as? LockError ?? .invalid("\(error)")
+        kind = lockError.protocolWord
+        message = lockError.description
+        if case .lost(_, let loss) = lockError { reason = loss.protocolWord }
+    }
+
+    /// The error that has kept `dlock serve` from starting.
+    init(starting error: any Error) {
+        self.init(error)
+        urlProblem = Self.urlProblem(in: error)
     }
 
     init(loss: LossReason, message: String) {
         kind = "lost"
-        reason = loss
+        reason = loss.protocolWord
         self.message = message
+    }
+
+    static func tooManyRequests(limit: Int) -> Self {
+        var failure = Self(LockError.invalid("at most \(limit) requests can be open; release some locks first"))
+        failure.reason = "too_many_requests"
+        return failure
+    }
+
+    private static func urlProblem(in error: any Error) -> String? {
+        if var disabled = error as? DisabledStoreError, disabled.source == "DLOCK_STORE" {
+            disabled.source = nil
+            return disabled.description
+        }
+        guard case LockError.invalid(let text) = error, text.hasSuffix(StoreChoice.variableOrigin) else { return nil }
+        return String(text.dropLast(StoreChoice.variableOrigin.count))
     }
 }
 

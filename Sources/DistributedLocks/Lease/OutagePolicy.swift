@@ -18,6 +18,12 @@ package struct OutagePolicy: Sendable {
     /// The ``Reconnecting/connectWait`` of a store without that facet.
     package static let defaultConnectWait = Duration.seconds(30)
 
+    /// The ``Reconnecting/requestTimeout`` of a store without that facet.
+    package static let defaultRequestTimeout = Duration.seconds(5)
+
+    /// How long a request that does not wait for a lock waits for the store's answer.
+    package var requestTimeout: Duration { servers?.requestTimeout ?? Self.defaultRequestTimeout }
+
     /// The limit of a request about a lock that this process does not hold, so that it does not know the lease's end.
     package var requestLimit: WaitLimit { limit(after: servers?.connectWait ?? Self.defaultConnectWait) }
 

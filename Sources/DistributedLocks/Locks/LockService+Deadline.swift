@@ -2,6 +2,9 @@ extension LockService {
     /// How stores word a reply that is only late.
     private static let lateAnswers = ["no answer in time", "no connection in time", "has succeeded in time"]
 
+    /// How errors name the store.
+    package var storeLabel: String { store.label }
+
     /// The error of a wait that has ended before the store has shown whether the lock is free.
     var unansweredWait: LockError { .unreachable(store: store.label, reason: "no answer in time") }
 
@@ -10,7 +13,7 @@ extension LockService {
         guard let deadline = limit.deadline, deadline <= clock.now else { return error }
         guard case LockError.unreachable(let store, let reason) = error else { return error }
         guard Self.lateAnswers.contains(where: { reason.contains($0) }) else { return error }
-        let advice = "if the server is healthy, the wait (--wait, timeout:) was too short for this connection"
+        let advice = "if the server is healthy, the timeout of the wait was too short for this connection"
         return LockError.unreachable(store: store, reason: "\(reason); \(advice)")
     }
 

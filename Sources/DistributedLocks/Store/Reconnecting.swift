@@ -3,6 +3,9 @@ package protocol Reconnecting: LockStore {
     /// How long a request without a time limit waits for a server.
     var connectWait: Duration { get }
 
+    /// How long the reply to one request may take.
+    var requestTimeout: Duration { get }
+
     /// Waits for a connection to the server of a name, as an acquire with this limit does. Sends nothing.
     ///
     /// - Throws: ``LockError`` at the limit, or at once if waiting does not help; `CancellationError`.

@@ -40,6 +40,7 @@ extension FaultyStore: Reconnecting {
     private var servers: (any Reconnecting)? { base as? any Reconnecting }
 
     package var connectWait: Duration { servers?.connectWait ?? OutagePolicy.defaultConnectWait }
+    package var requestTimeout: Duration { servers?.requestTimeout ?? OutagePolicy.defaultRequestTimeout }
 
     /// Sends nothing, so no fault applies; the request that follows gets it.
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {

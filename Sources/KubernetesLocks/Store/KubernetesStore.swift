@@ -147,6 +147,7 @@ public final class KubernetesStore: LockStore {
 
 extension KubernetesStore: Reconnecting {
     package var connectWait: Duration { api.cluster.configuration.connectWait }
+    package var requestTimeout: Duration { api.cluster.configuration.requestTimeout }
 
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
         _ = try await api.credentials.credentials()

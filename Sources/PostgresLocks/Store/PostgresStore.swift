@@ -150,6 +150,7 @@ private final class Receiver: Sendable {
 
 extension PostgresStore: Reconnecting {
     package var connectWait: Duration { client.configuration.connectWait }
+    package var requestTimeout: Duration { client.configuration.requestTimeout }
 
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
         let effort = AcquireEffort(waitLimit, now: clock.now, requestTimeout: client.configuration.requestTimeout)

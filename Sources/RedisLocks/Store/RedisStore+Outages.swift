@@ -3,6 +3,7 @@ import NetworkSupport
 
 extension RedisStore: Reconnecting {
     package var connectWait: Duration { configuration.connectWait }
+    package var requestTimeout: Duration { configuration.requestTimeout }
 
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
         let keys = try keys(of: name)

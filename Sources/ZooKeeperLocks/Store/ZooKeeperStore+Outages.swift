@@ -3,6 +3,7 @@ import NetworkSupport
 
 extension ZooKeeperStore: Reconnecting {
     package var connectWait: Duration { configuration.connectWait }
+    package var requestTimeout: Duration { configuration.requestTimeout }
 
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
         let effort = AcquireEffort(waitLimit, now: clock.now, requestTimeout: configuration.requestTimeout)

@@ -15,6 +15,8 @@ struct ServeProcess: Sendable {
         var error: String?
         var reason: String?
         var message: String?
+        var urlProblem: String?
+        var defaultStore: Bool?
     }
 
     /// A script whose shell is the owner, and lives until it is killed. The input stays open then.
@@ -82,6 +84,7 @@ struct ServeProcess: Sendable {
     /// The events so far of a request, or those without an id.
     func events(of id: Int?) throws -> [Event] {
         let decoder = JSONDecoder()
+        decoder.keyDecodingStrategy = .convertFromSnakeCase
         return try process.lines.map { try decoder.decode(Event.self, from: Data($0.utf8)) }.filter { $0.id == id }
     }
 

@@ -83,6 +83,21 @@ import Testing
         #expect(events.map(\.event) == ["error"])
         #expect(events.first?.error == "invalid")
         #expect(!(serve.process.output + serve.process.errors).contains("hunter2"))
+        let problem = try #require(events.first?.urlProblem)
+        #expect(events.first?.message == problem + " (from DLOCK_STORE)")
+    }
+
+    @Test(arguments: ["redis://", "zookeeper://", "postgres://app@"])
+    func `Behind a request that waits for a server, others fail with the cause`(scheme: String) async throws {
+        let serve = try ServeProcess("\(scheme)127.0.0.1:\(try Descriptors.freePort())/1?connect-wait=1h")
+        let first = try serve.request(["job"])
+        for timeout in [0, 3] {
+            let ended = try await serve.answer(to: serve.request(["job"], ["timeout_seconds": timeout]))
+            #expect(ended.error == "unreachable")
+            #expect(ended.message?.contains("earlier request") == false, "\(ended)")
+        }
+        try await serve.release(first)
+        try await serve.close()
     }
 
     // MARK: The owner

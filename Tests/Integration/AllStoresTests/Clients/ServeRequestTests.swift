@@ -10,7 +10,7 @@ import Testing
     {
         try await ClientScene.with(store) { scene in
             let serve = try ServeProcess(scene.url)
-            try await serve.event("hello", of: nil)
+            #expect(try await serve.event("hello", of: nil).defaultStore == nil)
             try await body(serve, scene)
             try await serve.close()
         }
@@ -28,6 +28,33 @@ import Testing
             try await serve.release(second)
             try await serve.event("held", of: writer)
             try await serve.release(writer)
+        }
+    }
+
+    @Test(arguments: TestedStore.allCases)
+    func `Requests that are written together are granted in their order`(_ store: TestedStore) async throws {
+        try await withServe(store) { serve, _ in
+            for options in [[:], ["permits": 1]] {
+                let name = "order-\(options.count)"
+                let ids = try (0..<sized(8, soak: 100)).map { _ in try serve.request([name], options) }
+                let attempt = try serve.request([name], options.merging(["timeout_seconds": 0]) { $1 })
+                #expect(try await serve.answer(to: attempt).error == "busy")
+                for id in ids {
+                    try await serve.event("held", of: id)
+                    try await serve.release(id)
+                }
+            }
+        }
+    }
+
+    @Test(arguments: TestedStore.allCases)
+    func `A try right after a cancellation finds the lock free`(_ store: TestedStore) async throws {
+        try await withServe(store) { serve, _ in
+            for _ in 0..<sized(5, soak: 100) {
+                let cancelled = try serve.request(["job"])
+                serve.process.send(#"{"op":"release","id":\#(cancelled)}"#)
+                try await serve.release(serve.hold(["job"], ["timeout_seconds": 0]))
+            }
         }
     }
 

@@ -25,7 +25,9 @@ struct EventOutputTests {
         try #require(pipe(&ends) == 0)
         defer { for end in ends { close(end) } }
         let output = EventOutput(to: ends[1])
-        for second in 1...20_000 { output.send(renewal(1, second)) }
+        for first in stride(from: 1, through: 20_000, by: 200) {
+            output.send((first..<first + 200).map { renewal(1, $0) })
+        }
         let last = ServeEvent.ended(id: 1, nil)
         output.send(last)
 
@@ -42,7 +44,7 @@ struct EventOutputTests {
         }
         await output.flush(on: .continuous)
         let text = received.withLock { $0 }
-        #expect(text.hasPrefix(renewal(1, 1).line))
+        #expect(text.hasPrefix((1...100).map { renewal(1, $0).line }.joined()))
         #expect(text.hasSuffix(renewal(1, 20_000).line + last.line))
         #expect(!text.contains(renewal(1, 19_999).line))
     }

@@ -27,7 +27,7 @@ final class ServeScene: Sendable {
         configuration.tokenOffset = tokenOffset
         rival = LockService(memory, configuration: configuration)
         let service = LockService(store, configuration: configuration)
-        session = ServeSession(service, executor: nil, limit: limit) { [log] event in
+        session = ServeSession(service, store: store, limit: limit) { [log] event in
             log.events.withLock { $0.append(event) }
         }
     }
@@ -50,7 +50,8 @@ final class ServeScene: Sendable {
         events.filter { $0.id == id }.compactMap { event in
             switch event {
             case .held: "held"
-            case .lost(_, let failure): "lost \(failure.reason?.protocolWord ?? "")"
+            case .lost(_, let failure): "lost \(failure.reason ?? "")"
+            case .released: "released"
             case .ended(_, let failure, let isPending): failure?.kind ?? (isPending ? "pending" : "ended")
             case .error(let failure): failure.kind
             case .hello, .renewed: nil
@@ -64,6 +65,15 @@ final class ServeScene: Sendable {
 
     func grant(of id: Int64) -> ServeEvent.Grant? {
         for case .held(id, let grant, _) in events { return grant }
+        return nil
+    }
+
+    /// That of the first loss or error.
+    func message(of id: Int64) -> String? {
+        for event in events {
+            if case .lost(id, let failure) = event { return failure.message }
+            if case .ended(id, let failure, _) = event { return failure?.message }
+        }
         return nil
     }
 

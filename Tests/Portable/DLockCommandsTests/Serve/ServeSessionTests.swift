@@ -82,9 +82,11 @@ struct ServeSessionTests {
         #expect(scene.deadline(of: 1) == ServeEvent.Deadline(seconds: 1_055, reason: .heldTooLong))
         await scene.clock.advance(by: .seconds(5))
         #expect(scene.story(of: 1) == ["held", "lost held_too_long"])
+        #expect(scene.message(of: 1)?.hasSuffix("the work has to end within 55 s") == true)
         #expect(try await scene.holders().count == 1)
         await scene.clock.advance(by: .seconds(1))
         #expect(try await scene.holders().isEmpty)
+        #expect(await scene.reaches("held", "lost held_too_long", "released", for: 1))
         await scene.session.close()
         #expect(scene.story(of: 1).last == "lost")
     }
@@ -97,6 +99,8 @@ struct ServeSessionTests {
         _ = try await scene.rival.forceRelease("b")
         #expect(await scene.reaches("held", "lost revoked", for: 1))
         #expect(try await scene.holders().count == 1)
+        _ = try await scene.rival.forceRelease("a")
+        #expect(await scene.reaches("held", "lost revoked", "released", for: 1))
         await scene.session.close()
     }
 
@@ -111,6 +115,7 @@ struct ServeSessionTests {
         await scene.clock.advance(by: .seconds(1))
         #expect(scene.story(of: nil) == ["invalid", "invalid", "invalid"])
         #expect(scene.story(of: 2) == ["invalid"])
+        #expect(scene.events.first { $0.id == 2 }?.line.contains(#""reason":"too_many_requests""#) == true)
         #expect(scene.story(of: 1) == ["held"])
         scene.release(1)
         #expect(await scene.reaches("held", "ended", for: 1))
@@ -181,5 +186,6 @@ struct ServeSessionTests {
         }
         #expect(ended.sorted() == Array(ids))
         #expect(ids.contains { scene.grant(of: $0) != nil })
+        #expect(scene.session.turns.isEmpty)
     }
 }

@@ -17,6 +17,7 @@ final class FacetStore: PromptReleasing, NoteReading, Reconnecting, ServerNaming
     var clock: LeaseClock { base.clock }
     var capabilities: StoreCapabilities { base.capabilities }
     var connectWait: Duration { .seconds(7) }
+    var requestTimeout: Duration { .seconds(3) }
 
     private func record(_ call: String) { recorded.withLock { $0.append(call) } }
 

@@ -1,0 +1,151 @@
+import DistributedLocks
+import Synchronization
+
+/// Makes the tasks of requests wait for their turns: the shell around ``RequestOrder``.
+final class RequestTurns: Sendable {
+    /// The place of a request among those for its name.
+    struct Turn: Sendable {
+        let id: Int64
+        let name: LockName
+        /// `nil` if the request may be sent at once.
+        fileprivate let admission: Latch<Void>?
+
+        var isImmediate: Bool { admission == nil }
+    }
+
+    private struct State {
+        var order = RequestOrder()
+        var admissions: [Int64: Latch<Void>] = [:]
+    }
+
+    /// How long after its timeout a request waits for an answer that is under way. The stores allow as much.
+    private static let grace = Duration.milliseconds(500)
+
+    private let service: LockService
+    private let servers: (any Reconnecting)?
+    private let state = Mutex(State())
+
+    init(_ service: LockService, servers: (any Reconnecting)?) {
+        self.service = service
+        self.servers = servers
+    }
+
+    var isEmpty: Bool { state.withLock { $0.order.isEmpty && $0.admissions.isEmpty } }
+
+    /// Call it in the order of the lines. Groups and pools have no turn.
+    func add(_ id: Int64, _ request: Request) -> Turn? {
+        guard request.also.isEmpty, !request.pool.isGiven else { return nil }
+        let entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
+        let admission = state.withLock { state -> Latch<Void>? in
+            if state.order.add(entry, for: request.name) { return nil }
+            let admission = Latch<Void>()
+            state.admissions[id] = admission
+            return admission
+        }
+        return Turn(id: id, name: request.name, admission: admission)
+    }
+
+    func release(_ turn: Turn) {
+        state.withLock { $0.order.release(turn.id, of: turn.name) }
+    }
+
+    func answered(_ turn: Turn) {
+        admit { $0.order.answered(turn.id, for: turn.name, at: service.clock.now) }
+    }
+
+    func refused(_ turn: Turn) {
+        admit { $0.order.refused(turn.id, for: turn.name, at: service.clock.now) }
+    }
+
+    func ended(_ turn: Turn) {
+        admit { state in
+            state.admissions[turn.id] = nil
+            return state.order.ended(turn.id, for: turn.name)
+        }
+    }
+
+    /// Waits until the request may be sent.
+    ///
+    /// - Returns: What is left of the timeout.
+    /// - Throws: `timedOut`; `unreachable` if the store answers no earlier request either; the errors of connecting;
+    ///   `CancellationError`.
+    func wait(for turn: Turn, timeout: Duration?, since start: LeaseClock.Instant) async throws -> Duration? {
+        guard let admission = turn.admission else { return timeout }
+        try await awaitConnection(for: turn.name, service.waitLimit(timeout: timeout))
+        guard let timeout else {
+            try await admission.value()
+            return nil
+        }
+        guard timeout > .zero else {
+            try await waitWhileAnswered(for: admission, turn.name)
+            return .zero
+        }
+        let deadline = start.advanced(by: timeout)
+        try await wait(for: admission, turn, since: start, until: deadline)
+        // A timeout of zero would make it a try.
+        return max(service.clock.now.duration(to: deadline), .microseconds(1))
+    }
+
+    /// Connecting needs no turn. So an outage fails all requests at their own limits, and with its true cause.
+    private func awaitConnection(for name: LockName, _ limit: WaitLimit) async throws {
+        do {
+            try await servers?.awaitConnection(for: name, waitLimit: limit)
+        } catch {
+            throw service.explainingShortWait(error, limit)
+        }
+    }
+
+    private func wait(
+        for admission: Latch<Void>,
+        _ turn: Turn,
+        since start: LeaseClock.Instant,
+        until deadline: LeaseClock.Instant
+    ) async throws {
+        for limit in [deadline, deadline.advanced(by: Self.grace)] {
+            if try await opens(admission, before: limit) { return }
+            guard let answer = lastAnswer(for: turn.name), answer >= start else { continue }
+            let ahead = state.withLock { $0.order.count(aheadOf: turn.id, for: turn.name) }
+            throw LockError.timedOut(turn.name, after: start.duration(to: service.clock.now), Contention(ahead: ahead))
+        }
+        throw unanswered(turn.name)
+    }
+
+    /// A try has no timeout of its own. It waits for as long as each answer comes within the store's request timeout.
+    private func waitWhileAnswered(for admission: Latch<Void>, _ name: LockName) async throws {
+        var progress = service.clock.now
+        while true {
+            let limit = progress.advanced(by: service.outages.requestTimeout)
+            if try await opens(admission, before: limit) { return }
+            guard let answer = lastAnswer(for: name), answer > progress else { throw unanswered(name) }
+            progress = answer
+        }
+    }
+
+    private func opens(_ admission: Latch<Void>, before limit: LeaseClock.Instant) async throws -> Bool {
+        await admission.wait(until: limit, on: service.clock)
+        try Task.checkCancellation()
+        return admission.current != nil
+    }
+
+    private func lastAnswer(for name: LockName) -> LeaseClock.Instant? {
+        state.withLock { $0.order.lastAnswer(for: name) }
+    }
+
+    private func unanswered(_ name: LockName) -> LockError {
+        .unreachable(store: service.storeLabel, reason: "no answer in time to an earlier request for \"\(name)\"")
+    }
+
+    private func admit(after change: (inout State) -> [Int64]) {
+        let admissions = state.withLock { state in
+            change(&state).compactMap { state.admissions.removeValue(forKey: $0) }
+        }
+        for admission in admissions { admission.open(()) }
+    }
+}
+
+extension Request {
+    fileprivate var lockMode: LockMode {
+        if let permits { return .permit(of: permits) }
+        return shared ? .shared : .exclusive
+    }
+}
