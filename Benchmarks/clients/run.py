@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the clients for Python and JavaScript on Redis, and prints Markdown tables.
 
-    run.py DLOCK all|cycle|handoff|parallel|memory SECONDS ROUNDS LOCKS
+    run.py DLOCK PROXY all|cycle|handoff|parallel|javascript|memory SECONDS ROUNDS LOCKS
 """
 
 import json
@@ -16,22 +16,21 @@ from statistics import median
 from typing import NamedTuple, TypeVar
 
 from Benchmarks.markdown import print_header, print_row
+from Benchmarks.network.proxy import Proxy
 from Benchmarks.servers import redis
 from Benchmarks.servers.processes import TIMEOUT_SECONDS
 
+from . import javascript
 from .referee import Hold, Verdict, judge
 
 PROCESSES = 16
 WORK_MS = (0, 2)
 TITLES = {
     "dlock": "**dlock**, Python",
-    "node": "**dlock**, Node",
-    "deno": "**dlock**, Deno",
     "renewing": "python-redis-lock, renewing",
     "expiring": "python-redis-lock, not renewing",
     "asyncio": "redis-py, asyncio",
 }
-RUNTIMES = {"node": ["node"], "deno": [".venv/bin/deno", "run", "--allow-all", "--no-config"]}
 
 Result = TypeVar("Result")
 
@@ -46,6 +45,7 @@ def output_of(worker: subprocess.Popen[str], timeout: float | None) -> str:
 class Bench(NamedTuple):
     server: redis.Server
     dlock: str
+    proxy: str
     seconds: float
     rounds: int
     locks: int
@@ -59,12 +59,9 @@ class Bench(NamedTuple):
         return self.seconds + TIMEOUT_SECONDS
 
     def start(self, stack: ExitStack, scenario: str, client: str, *numbers: float) -> subprocess.Popen[str]:
-        if client in RUNTIMES:
-            program = [*RUNTIMES[client], "Benchmarks/clients/cycle.mjs"]
-        else:
-            program = [".venv/bin/python", "-B", "-m", "Benchmarks.clients.worker", scenario, client]
+        program = [".venv/bin/python", "-B", "-m", "Benchmarks.clients.worker", scenario, client]
         command = ["setpriv", "--pdeathsig", "SIGKILL", *program, self.server.url, self.dlock, *map(str, numbers)]
-        environment = {**os.environ, "PYTHONPATH": "Clients/Python", "DENO_NO_UPDATE_CHECK": "1"}
+        environment = {**os.environ, "PYTHONPATH": "Clients/Python"}
         worker = subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         stack.enter_context(worker)
         stack.callback(worker.kill)
@@ -116,7 +113,7 @@ def compare(figures: dict[str, list[float]], client: str, peer: str) -> list[str
 
 
 def print_cycle(bench: Bench) -> None:
-    times = bench.in_turn(["dlock", "renewing", "expiring", "node", "deno"], partial(bench.uncontended, "cycle"))
+    times = bench.in_turn(["dlock", "renewing", "expiring"], partial(bench.uncontended, "cycle"))
     print_header("A free lock", ["client"], ["cycle p50, µs", "relative time"])
     for client in times:
         print_row([TITLES[client], *compare(times, client, "renewing")])
@@ -148,6 +145,21 @@ def print_parallel(bench: Bench) -> None:
         print_row([TITLES[client], *compare(rates, client, "asyncio")])
 
 
+def print_javascript(bench: Bench) -> None:
+    for case in javascript.CASES:
+        with ExitStack() as stack:
+            port = bench.server.port
+            if case.round_trip:
+                port = Proxy(stack, bench.proxy, port, case.round_trip).port
+            measure = partial(javascript.measure, case, port, bench.dlock, bench.warm_up, bench.seconds)
+            figures = bench.in_turn(list(javascript.SUBJECTS), measure)
+        print_header(case.title, ["client"], [case.unit, "of the script's", "of the bare pipe's"])
+        for title, subject in javascript.SUBJECTS.items():
+            figure, of_script = compare(figures, title, javascript.SCRIPT)
+            of_pipe = compare(figures, title, subject.pipe)[1] if subject.pipe else ""
+            print_row([title, figure, of_script, of_pipe])
+
+
 def print_memory(bench: Bench) -> None:
     # The sample in the middle tells a steady leak from one step.
     totals = [bench.locks // 10, bench.locks // 2, bench.locks]
@@ -159,17 +171,23 @@ def print_memory(bench: Bench) -> None:
         print_row(f"{figure:,}" for figure in (total, sample["Rss"], sample["Anonymous"]))
 
 
-PARTS = {"cycle": print_cycle, "handoff": print_handoff, "parallel": print_parallel, "memory": print_memory}
+PARTS = {
+    "cycle": print_cycle,
+    "handoff": print_handoff,
+    "parallel": print_parallel,
+    "javascript": print_javascript,
+    "memory": print_memory,
+}
 
 
-def main(dlock: str, wanted: str, seconds: float, rounds: int, locks: int) -> None:
+def main(dlock: str, proxy: str, wanted: str, seconds: float, rounds: int, locks: int) -> None:
     if min(seconds, rounds, locks) <= 0:
         sys.exit("SECONDS, ROUNDS and LOCKS must be positive")
     for name, print_part in PARTS.items():
         if wanted in ("all", name):
             with ExitStack() as stack:
-                print_part(Bench(redis.Server(stack), dlock, seconds, rounds, locks))
+                print_part(Bench(redis.Server(stack), dlock, proxy, seconds, rounds, locks))
 
 
 if __name__ == "__main__":
-    main(sys.argv[1], sys.argv[2], float(sys.argv[3]), int(sys.argv[4]), int(sys.argv[5]))
+    main(sys.argv[1], sys.argv[2], sys.argv[3], float(sys.argv[4]), int(sys.argv[5]), int(sys.argv[6]))
