@@ -6,7 +6,7 @@ import { IS_DENO, sleep } from "./runtime.js";
 /** @import { Child, Command, Report } from "./child.d.ts" */
 /** @typedef {{type: "line", line: string} | Exclude<Report, {type: "output"}>} News */
 
-/** A read stays current for this long. An empty read costs 50 times as much as the rest of `check()`. */
+/** A read stays current for this long. An empty read costs far more than the rest of `check()`. */
 const CURRENT_MS = 1;
 /** After this long without a read, the event loop may have been blocked. */
 const STALL_MS = 100;

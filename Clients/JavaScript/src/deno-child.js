@@ -154,7 +154,7 @@ export class DenoChild {
     }
 }
 
-/** `Atomics.waitAsync` is three times as fast as a message, but in older versions it does not wake the event loop. */
+/** `Atomics.waitAsync` is faster than a message. In Deno 2.4 it does not wake the event loop; since 2.9 it does. */
 function hasWaitAsync() {
     const [major, minor] = Deno.version.deno.split(".").map(Number);
     return major > 2 || minor >= 9;

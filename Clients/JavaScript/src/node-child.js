@@ -49,7 +49,7 @@ export class NodeChild {
         }
         this.#input = input;
         this.#output = output;
-        // Node destroys `child.stdin` when the child exits. The guard would then free locks in files under running work.
+        // Node destroys `child.stdin` when the child exits. The guard would then free locks under running work.
         Object.assign(child, { stdin: null });
         output.on("data", (bytes) => receive({ type: "output", bytes }));
         output.on("end", () => receive({ type: "end" }));

@@ -6,7 +6,7 @@ const STEP_MS = 1000;
 
 /** @type {Set<Timeout>} */
 const pending = new Set();
-/** All timeouts share one timer, since a lock starts three of them. @type {ReturnType<typeof setInterval> | undefined} */
+/** All timeouts share one timer, since each lock starts several. @type {NodeJS.Timeout | undefined} */
 let timer;
 
 /**

@@ -63,7 +63,9 @@ const permissionFlag = ["--permission", "--experimental-permission"]
 if (IS_DENO || permissionFlag) {
     storeTest("a missing permission is named", async (store) => {
         const source =
-            `await new Locks("/store", { dlock: "/bin/cat" }).acquire("a").catch((error) => console.log(error.message));`;
+            `
+            const forbidden = new Locks("/store", { dlock: "/bin/cat" });
+            await forbidden.acquire("a").catch((error) => console.log(error.message));`;
         const flags = IS_DENO ? [] : [permissionFlag, "--allow-fs-read=*", "--no-warnings"];
         const output = await store.program(source, DLOCK, { flags });
         assert.match(output, IS_DENO ? /Run Deno with --allow-run=\/bin\/cat/ : /Run Node with --allow-child-process/);

@@ -67,7 +67,7 @@ class Fixture {
         return path;
     }
 
-    /** Runs a program that has `Locks` and `locks`, and returns its output. Deno gets only the documented permission. */
+    /** Runs a program that has `Locks` and `locks`. Deno gets only the documented permission. */
     program(source, dlock = DLOCK, { flags = [], env = {} } = {}) {
         const lines = [
             `import { Locks } from "${MODULE}";`,
