@@ -48,7 +48,7 @@ export interface Lease extends AsyncDisposable {
     /** Releases the lock. Only the first call can throw: `LockLostError`, or `DlockError` if dlock does not answer. */
     readonly release: () => Promise<void>;
     /** After `release()`: true if the store has not confirmed it within 5 s. dlock keeps trying. */
-    readonly releasePending: boolean;
+    readonly releasePending?: boolean;
 }
 
 /** The locks of one store. A `dlock` process, started at the first request, holds and renews them. */
