@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 
 from ._connection import RECHECK_SECONDS, Connection, clock
-from ._errors import InvalidRequestError, LockLostError, LockReleasedError, LocksClosedError
+from ._errors import InvalidRequestError, LockError, LockLostError, LockReleasedError, LocksClosedError
 from ._green import current_scheduler
 from ._keeper import Keeper
 from ._program import Program
@@ -52,7 +52,7 @@ class Child:
         return connection.locked(connection.takes_requests)
 
     def acquire(self, request: Request) -> None:
-        """After an exception the caller must call `abandon`."""
+        """After an exception the caller must call `give_up`."""
         self._connection.locked(self._submit, request, self._threads.flush)
         self._threads.wait(request)
         if not self._connection.is_fresh(request):
@@ -60,7 +60,7 @@ class Child:
             self.check(request)
 
     async def acquire_async(self, request: Request) -> None:
-        """After an exception the caller must call `abandon`."""
+        """After an exception the caller must call `give_up`."""
         request.bind(asyncio.current_task())
         self._connection.locked(self._submit, request, self._tasks.flush_soon)
         await self._tasks.wait(request)
@@ -98,8 +98,8 @@ class Child:
             if self._begin_release(request, self._threads.flush):
                 self._threads.wait(request)
                 request.raise_error()
-        except BaseException:
-            self.abandon(request)
+        except BaseException as error:
+            self.give_up(request, error)
             raise
 
     async def release_async(self, request: Request) -> None:
@@ -108,8 +108,8 @@ class Child:
             if self._begin_release(request, self._tasks.flush_soon):
                 await self._tasks.wait(request)
                 request.raise_error()
-        except BaseException:
-            self.abandon(request)
+        except BaseException as error:
+            self.give_up(request, error)
             raise
 
     def _begin_release(self, request: Request, flush: Callable[[], None]) -> bool:
@@ -127,6 +127,12 @@ class Child:
         self._connection.release(request)
         flush()
         return True
+
+    def give_up(self, request: Request, error: BaseException) -> None:
+        """Ends a request whose step has raised `error`, and adds the names to that."""
+        self.abandon(request)
+        if isinstance(error, LockError) and not error.names:
+            request.named(error)
 
     def abandon(self, request: Request) -> None:
         """Ends a request without waiting."""

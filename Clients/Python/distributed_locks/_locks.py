@@ -123,7 +123,7 @@ class Locks:
             child.acquire(request)
             return self._lease(child, request)
         except BaseException as error:
-            _give_up(child, request, error)
+            child.give_up(request, error)
             raise
 
     async def _acquire_async(self, request: Request) -> Lease:
@@ -133,7 +133,7 @@ class Locks:
             await child.acquire_async(request)
             return self._lease(child, request)
         except BaseException as error:
-            _give_up(child, request, error)
+            child.give_up(request, error)
             raise
 
     def _child_for(self, request: Request, *, blocks_thread: bool) -> Child:
@@ -191,12 +191,6 @@ def _try_request(names: Names, options: TryOptions) -> Request:
     if options.get("timeout") is not None:
         raise request.named(InvalidRequestError("A try does not wait. Use acquire() with a timeout."))
     return request
-
-
-def _give_up(child: Child, request: Request, error: BaseException) -> None:
-    child.abandon(request)
-    if isinstance(error, LockError) and not error.names:
-        request.named(error)
 
 
 def _start_failure(error: OSError | RuntimeError) -> DlockError:

@@ -11,6 +11,7 @@ from datetime import timedelta
 from unittest import mock
 
 from distributed_locks import DlockError, InvalidRequestError, LockError, Locks, LockTimeoutError
+from distributed_locks._channel import Channel
 
 from .support import DLOCK, LocksTest
 
@@ -45,6 +46,16 @@ class ErrorTests(LocksTest):
         errors.append(self.error_of(self.locks.acquire, ["a", b"b"]))
         for error in pickle.loads(pickle.dumps(errors)):
             self.assertEqual((error.name, error.names), ("a", ("a", b"b")), error)
+
+    def test_a_release_that_cannot_wait_has_the_names_and_frees_the_lock(self):
+        # Only a first wait of its kind, in a thread or in a loop, needs a new descriptor.
+        for_thread = asyncio.run(self.locks.acquire_async("a"))
+        for_task = asyncio.run(self.locks.acquire_async("b"))
+        no_descriptors = mock.patch.object(Channel, "copy_output", side_effect=OSError(errno.EMFILE, "Too many open files"))
+        with self.stopped_child(), no_descriptors:
+            self.assertEqual(self.error_of(for_thread.release).names, ("a",))
+            self.assertEqual(self.error_of(asyncio.run, for_task.release_async()).names, ("b",))
+        self.assert_becomes_free(["a", "b"])
 
     def test_an_error_names_the_option_and_the_value_that_the_caller_wrote(self):
         self.assertIn('"hold_at_most" must', str(self.error_of(self.locks.acquire, "a", hold_at_most=0)))
