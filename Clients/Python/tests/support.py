@@ -64,6 +64,8 @@ def exists(pid):
 
 
 class LocksTest(unittest.TestCase):
+    python = sys.executable
+
     def setUp(self):
         faulthandler.dump_traceback_later(2 * WAIT, exit=True)
         self.addCleanup(faulthandler.cancel_dump_traceback_later)
@@ -131,7 +133,7 @@ class LocksTest(unittest.TestCase):
     def run_program(self, text, before_import=""):
         """Runs `text` in a new interpreter that has `locks` and `is_free`, and returns the words that it prints."""
         start = textwrap.dedent(before_import) + PRELUDE.format(store=self.store, dlock=DLOCK, wait=WAIT)
-        command = [sys.executable, "-B", "-W", "ignore::DeprecationWarning", "-c", start + textwrap.dedent(text)]
+        command = [self.python, "-B", "-W", "ignore::DeprecationWarning", "-c", start + textwrap.dedent(text)]
         result = subprocess.run(command, cwd=Path(__file__).parents[1], capture_output=True, text=True, timeout=WAIT, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertNotIn("Traceback", result.stderr)

@@ -1,11 +1,14 @@
-"""gevent and eventlet, if this Python has them."""
+"""gevent and eventlet, if this Python has them. The soak takes them from the environment of the host tests."""
 
 import importlib.util
+import os
 import textwrap
 import unittest
+from pathlib import Path
 
 from .support import LocksTest
 
+HOSTS_PYTHON = Path(__file__).resolve().parents[3] / ".venv-hosts/bin/python"
 PATCHES = {
     "gevent": "import gevent as green, gevent.monkey; gevent.monkey.patch_all()\n",
     "eventlet": "import warnings; warnings.simplefilter('ignore'); import eventlet as green; green.monkey_patch()\n",
@@ -17,7 +20,9 @@ class Green:
 
     def setUp(self):
         if importlib.util.find_spec(self.library) is None:
-            raise unittest.SkipTest(f"{self.library} is not installed.")
+            if not os.environ.get("DLOCK_SOAK"):
+                raise unittest.SkipTest(f"This Python has no {self.library}, and DLOCK_SOAK is not set.")
+            self.python = HOSTS_PYTHON
         super().setUp()
 
     def assert_prints(self, expected, text):
