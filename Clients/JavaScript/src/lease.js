@@ -1,26 +1,41 @@
 /** @import { Lease } from "../mod.d.ts" */
+/** @import { LockLostError } from "./errors.js" */
+
+/** The getters cannot read a private field, since their `this` may be a proxy of the lease, or inherit from it. */
+const GET_REQUEST = Symbol("getRequest");
 
 /** @param {import("./request.js").Request} request @param {import("./protocol.js").Grant} grant */
 export function leaseOf(request, grant) {
     return /** @type {Lease} */ (/** @type {unknown} */ (new HeldLease(request, grant)));
 }
 
-/** Documented as `Lease` in mod.d.ts. Its members are own properties, so that `{ ...lease }` has them. */
+/** Releases at the end of `withLock`. A subclass's `acquire` may have made its own lease. @param {Lease} lease */
+export function releaseSoon(lease) {
+    return lease instanceof HeldLease ? lease[GET_REQUEST]().release("soon") : lease.release();
+}
+
+/** Avoids making the signal, which is slow. @param {Lease} lease @returns {LockLostError | undefined} */
+export function lossOf(lease) {
+    return lease instanceof HeldLease ? lease[GET_REQUEST]().loss : lease.signal.reason;
+}
+
+/** Documented as `Lease` in mod.d.ts. `{ ...lease }` has all members but `releasePending`, which changes. */
 class HeldLease {
-    #request;
+    /** @type {() => import("./request.js").Request} */
+    [GET_REQUEST];
 
     /** All leases share this getter. One for each, as in an object literal, is slow in V8. */
     static #SIGNAL = {
         enumerable: true,
         /** @this {HeldLease} */
         get() {
-            return this.#request.signal;
+            return this[GET_REQUEST]().signal;
         },
     };
 
     /** @param {import("./request.js").Request} request @param {import("./protocol.js").Grant} grant */
     constructor(request, grant) {
-        this.#request = request;
+        this[GET_REQUEST] = () => request;
         this.tokens = grant.tokens.map(BigInt);
         this.token = this.tokens[0];
         this.guardToken = BigInt(grant.guard_tokens[0]);
@@ -33,6 +48,6 @@ class HeldLease {
     }
 
     get releasePending() {
-        return this.#request.isReleasePending;
+        return this[GET_REQUEST]().isReleasePending;
     }
 }

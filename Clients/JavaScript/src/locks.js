@@ -2,20 +2,22 @@ import { onAbort } from "./abort.js";
 import { Call } from "./call.js";
 import { serveCommand } from "./command.js";
 import { LockBusyError, LockError, LockLostError, LocksClosedError } from "./errors.js";
-import { leaseOf } from "./lease.js";
+import { leaseOf, lossOf, releaseSoon } from "./lease.js";
 import { acquireFields, checkOptions, invalid, OPTION_NAMES, text } from "./protocol.js";
 import { Session } from "./session.js";
 import { startTimeout } from "./timeout.js";
 
 /** @import { Lease, LockOptions, Locks as DeclaredLocks, Names } from "../mod.d.ts" */
-/** @import { Request } from "./request.js" */
 /** @template T @typedef {(lease: Lease) => T | PromiseLike<T>} Body */
 
 const TRY_OPTION_NAMES = OPTION_NAMES.filter((name) => name !== "timeoutMs");
 
 let hasWarnedOfURL = false;
 
-/** Documented in mod.d.ts. @implements {DeclaredLocks} */
+/**
+ * Documented in mod.d.ts. All requests go through `acquire`, which a subclass may override to change the names.
+ * @implements {DeclaredLocks}
+ */
 export class Locks {
     #command;
     /** An explicit `undefined` is usually a variable that is not set. */
@@ -39,32 +41,41 @@ export class Locks {
      * @returns {Promise<T>}
      */
     withLock(names, options, body) {
-        const call = new Call(names, new Error());
-        if (typeof options === "function" && body === undefined) return this.#run(call, names, {}, options);
+        if (typeof options === "function" && body === undefined) return this.#run(names, {}, options);
         if (typeof options === "function" || typeof body !== "function") {
             const usage = "Call withLock(names, body) or withLock(names, options, body), with a function as the body.";
-            return Promise.reject(call.name(invalid(usage)));
+            return Promise.reject(new Call(names, new Error()).adopt(invalid(usage)));
         }
-        return this.#run(call, names, options, body);
+        return this.#run(names, options, body);
     }
 
-    /** @param {Names} names @param {LockOptions} [options] */
-    async acquire(names, options) {
-        const { lease } = await this.#acquire(new Call(names, new Error()), names, options);
-        return lease;
+    /** @param {Names} names @param {LockOptions} options */
+    async acquire(names, options = {}) {
+        const request = this.#open(new Call(names, new Error()), names, options);
+        const { signal } = options;
+        const stopListening = signal ? onAbort(signal, () => request.withdraw(signal.reason)) : undefined;
+        try {
+            const grant = await request.granted;
+            // The grant may have waited in the pipe.
+            request.check();
+            return leaseOf(request, grant);
+        } catch (error) {
+            if (request.state === "held") await request.release();
+            throw error;
+        } finally {
+            stopListening?.();
+        }
     }
 
     /** @param {Names} names @param {Omit<LockOptions, "timeoutMs">} options */
     async tryAcquire(names, options = {}) {
-        const call = new Call(names, new Error());
         try {
             checkOptions(options, TRY_OPTION_NAMES);
         } catch (error) {
-            throw attributed(error, call);
+            throw attributed(error, new Call(names, new Error()));
         }
         try {
-            const { lease } = await this.#acquire(call, names, { ...options, timeoutMs: 0 });
-            return lease;
+            return await this.acquire(names, { ...options, timeoutMs: 0 });
         } catch (error) {
             if (error instanceof LockBusyError) return null;
             throw error;
@@ -80,46 +91,26 @@ export class Locks {
         return this.close();
     }
 
-    /**
-     * @template T
-     * @param {Call} call @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body
-     */
-    async #run(call, names, options, body) {
+    /** @template T @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body */
+    async #run(names, options, body) {
         // The body may wait for nothing but the lease's signal, as a leader does.
         const allowExit = startTimeout(Infinity, () => {});
         try {
-            const { request, lease } = await this.#acquire(call, names, options);
+            const lease = await this.acquire(names, options);
             let result;
             try {
                 result = await body(lease);
             } catch (error) {
-                await releaseAfterFailure(request, call, error);
+                await releaseAfterFailure(lease, error);
                 throw error;
             }
-            await request.release("soon");
+            await releaseSoon(lease);
             // A listener of the signal may have released first.
-            if (request.loss) throw request.loss;
+            const loss = lossOf(lease);
+            if (loss) throw loss;
             return result;
         } finally {
             allowExit();
-        }
-    }
-
-    /** @param {Call} call @param {Names} names @param {LockOptions} options */
-    async #acquire(call, names, options = {}) {
-        const request = this.#open(call, names, options);
-        const { signal } = options;
-        const stopListening = signal ? onAbort(signal, () => request.withdraw(signal.reason)) : undefined;
-        try {
-            const grant = await request.granted;
-            // The grant may have waited in the pipe.
-            request.check();
-            return { request, lease: leaseOf(request, grant) };
-        } catch (error) {
-            if (request.state === "held") await request.release();
-            throw error;
-        } finally {
-            stopListening?.();
         }
     }
 
@@ -176,12 +167,15 @@ function attributed(error, call) {
 
 /**
  * Throws only for a loss, which matters more than the body's error and often explains it.
- * @param {Request} request @param {Call} call @param {unknown} bodyError
+ * @param {Lease} lease @param {unknown} bodyError
  */
-async function releaseAfterFailure(request, call, bodyError) {
-    await Promise.allSettled([request.release()]);
-    const { loss } = request;
+async function releaseAfterFailure(lease, bodyError) {
+    await Promise.allSettled([lease.release()]);
+    const loss = lossOf(lease);
     if (!loss || loss === bodyError) return;
     // A copy, since an AbortError has the loss as its own cause.
-    throw call.adopt(new LockLostError(loss.reason, loss.message, { cause: bodyError }));
+    const copy = new LockLostError(loss.reason, loss.message, { cause: bodyError });
+    copy.lockName = loss.lockName;
+    copy.stack = loss.stack;
+    throw copy;
 }

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests pass wrong types on purpose.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import process from "node:process";
 import { test } from "node:test";
 import { InvalidRequestError, LockBusyError, LockError, LockLostError } from "../mod.js";
@@ -38,6 +39,16 @@ storeTest("each request has its own error when dlock dies", async (store) => {
     assertExplains(await waits[0], "DlockError", "a");
     assertExplains(await waits[1], "DlockError", "b");
     assertExplains(await lease.release().catch((error) => error), "LockLostError", ["a", "b"]);
+});
+
+storeTest("a loss that outranks the body's error has the lock's name and the caller's stack", async (store) => {
+    const { locks, pid } = store.watchedClient();
+    const body = async ({ signal }) => {
+        process.kill(pid(), "SIGKILL");
+        await once(signal, "abort");
+        throw new RangeError();
+    };
+    assertExplains(await callSite(() => locks.withLock("a", body)), "LockLostError", "a");
 });
 
 storeTest("a message names what the caller wrote", async (store) => {
@@ -78,7 +89,8 @@ storeTest("an undefined URL warns once, and only if the locks fall back to local
         const source = `
             console.warn = console.log;
             for (const _ of [1, 2]) await new Locks(${url}).withLock("a", () => {});`;
-        const dlock = store.script(`exec "${DLOCK}" "$@"`);
+        // The script is first on the program's PATH, and must not find itself.
+        const dlock = store.script(`PATH='${process.env.PATH}'; exec "${DLOCK}" "$@"`);
         const variables = { PATH: `${store.folder}:${process.env.PATH}`, HOME: store.folder, ...env };
         const output = await store.program(source, dlock, { env: variables });
         return output.split("\n").filter((line) => line.includes("is undefined")).length;

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import * as api from "../mod.js";
-import { isGone, storeTest, until } from "./support.js";
+import { DLOCK, isGone, storeTest, until } from "./support.js";
 
 test("the declarations name what the module exports", () => {
     const source = readFileSync(new URL("../mod.d.ts", import.meta.url), "utf8");
@@ -136,6 +136,38 @@ storeTest("a URL object, no limit and no signal are accepted", async (store) => 
     const locks = store.client(undefined, pathToFileURL(store.url));
     const options = { timeoutMs: Infinity, holdAtMostMs: Infinity, signal: null, ttlMs: undefined };
     await locks.withLock("a", options, async () => assert.equal(await store.client().tryAcquire("a"), null));
+});
+
+storeTest("a lease works through a proxy, and as a prototype", async (store) => {
+    await store.client().withLock("a", (lease) => {
+        for (const view of [new Proxy(lease, {}), Object.create(lease)]) {
+            assert.equal(view.signal, lease.signal);
+            assert.equal(view.releasePending, false);
+        }
+    });
+});
+
+storeTest("withLock and tryAcquire use the acquire of a subclass, and its lease", async (store) => {
+    let releases = 0;
+    class Prefixed extends api.Locks {
+        async acquire(name, options) {
+            const lease = await super.acquire(`tenant/${name}`, options);
+            const release = () => {
+                releases += 1;
+                return lease.release();
+            };
+            return { ...lease, release };
+        }
+    }
+    const locks = new Prefixed(store.url, { dlock: DLOCK });
+    const rival = store.client();
+    try {
+        await locks.withLock("a", async () => assert.equal(await rival.tryAcquire("tenant/a"), null));
+        assert.equal(releases, 1);
+        await rival.withLock("tenant/a", async () => assert.equal(await locks.tryAcquire("a"), null));
+    } finally {
+        await locks.close();
+    }
 });
 
 storeTest("many waits share one listener of their signal", async (store) => {
