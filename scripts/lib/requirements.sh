@@ -112,7 +112,6 @@ require_client_tests() {
     require_command node nodejs
     require_command setpriv util-linux
     require_test_packages
-    require_host_tests
 }
 
 # The servers, frameworks and bundlers in which Clients/HostTests runs the clients.
