@@ -103,7 +103,9 @@ import Testing
         for request in requests {
             try await store.withScene(client: client, isConnected: isConnected) { scene in
                 scene.network.stall(.replies)
-                await expectError("unreachable", saying: "--wait", "too short") { try await request(scene.service) }
+                await expectError("unreachable", saying: "timeout of the wait was too short") {
+                    try await request(scene.service)
+                }
                 scene.network.flow()
                 try await scene.waitUntilRemaining(0)
             }
