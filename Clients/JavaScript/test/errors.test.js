@@ -86,9 +86,13 @@ if (IS_DENO || permissionFlag) {
 
 storeTest("an undefined URL warns once, and only if the locks fall back to local files", async (store) => {
     const warnings = async (url, env) => {
+        // dlock refuses a count without a pool. So the test takes no lock in the user's real default store.
         const source = `
             console.warn = console.log;
-            for (const _ of [1, 2]) await new Locks(${url}).withLock("a", () => {});`;
+            for (const _ of [1, 2]) {
+                const error = await new Locks(${url}).acquire("a", { count: 1 }).catch((error) => error);
+                if (error.kind !== "invalid") throw error;
+            }`;
         // The script is first on the program's PATH, and must not find itself.
         const dlock = store.script(`PATH='${process.env.PATH}'; exec "${DLOCK}" "$@"`);
         const variables = { PATH: `${store.folder}:${process.env.PATH}`, HOME: store.folder, ...env };
