@@ -16,6 +16,8 @@ struct CertificateFields: Sendable {
     let hasIdenticalNames: Bool
     /// The size of the key; `nil` unless it is one of RSA.
     let rsaBits: Int?
+    let keyAlgorithm: CertificateAlgorithm
+    let signatureAlgorithm: CertificateAlgorithm
     let extensions: CertificateExtensions
 
     init?(_ bytes: [UInt8]) {
@@ -27,6 +29,8 @@ struct CertificateFields: Sendable {
         hasWeakSignature = required[1][0]?.objectIdentifier.map(Self.weakSignatures.contains) ?? false
         hasIdenticalNames = required[2].encodedBytes == required[4].encodedBytes
         rsaBits = Self.rsaBits(of: required[5])
+        keyAlgorithm = CertificateAlgorithm(required[5][0])
+        signatureAlgorithm = CertificateAlgorithm(required[1])
         extensions = CertificateExtensions(body[tag: 3]?[0]?.children ?? [])
     }
 

@@ -12,6 +12,10 @@ enum CertificateFlaw: Hashable, Sendable, CustomStringConvertible {
     case unknownCriticalExtension
     case weakKey(bits: Int)
     case weakSignature
+    /// With the name of the algorithm.
+    case unsupportedKey(String)
+    /// With the name of the algorithm.
+    case unsupportedSignature(String)
 
     /// The rest of a sentence about the certificate, and the remedy.
     var description: String {
@@ -25,6 +29,16 @@ enum CertificateFlaw: Hashable, Sendable, CustomStringConvertible {
         case .unknownCriticalExtension: "has an unsupported critical extension; issue it without"
         case .weakKey(let bits): "has an RSA key of only \(bits) bits; give it one of at least 2048"
         case .weakSignature: "is signed with SHA-1 or an older hash; issue it again with SHA-256"
+        case .unsupportedKey(let name):
+            """
+            has a key of the type \(name), which the TLS library does not support; use a CA with an RSA, P-256, P-384, \
+            P-521 or Ed25519 key
+            """
+        case .unsupportedSignature(let name):
+            """
+            is signed with \(name), which the TLS library does not support; issue it again with SHA-256, and for \
+            RSA-PSS with a salt of 32 bytes
+            """
         }
     }
 }

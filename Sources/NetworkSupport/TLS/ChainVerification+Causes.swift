@@ -8,7 +8,7 @@ extension ChainVerification {
         if chain.isEmpty, certificate.isSelfIssued { return role == .server ? .selfSigned : .untrusted }
         if let flaw = certificate.flawBelowAnchor(as: role) { return refusal(of: certificate, for: flaw) }
         if role == .issuer, exceedsPathLength(certificate) { return .pathTooLong(certificate.name) }
-        if let issuer = chain.last { return .wrongSignature(issuer.name) }
+        if let issuer = chain.last { return failedSignature(of: certificate, by: issuer) }
         if let unfit = unfitAnchor(above: certificate) { return unfit }
         return trustedIssuers.first(where: certificate.namesAsIssuer).map { .namesake($0.name) } ?? .untrusted
     }
@@ -22,6 +22,16 @@ extension ChainVerification {
         guard !certificate.isSelfIssued else { return nil }
         guard let issuer = anchors?.certificates.first(where: certificate.namesAsIssuer) else { return nil }
         return issuer.flaw(as: .issuer, at: now).map { .unfitIssuer(issuer.name, $0) }
+    }
+
+    private func failedSignature(of certificate: Certificate, by issuer: Certificate) -> CertificateRefusal {
+        if let name = issuer.fields.keyAlgorithm.unsupportedKey {
+            return .unfitIssuer(issuer.name, .unsupportedKey(name))
+        }
+        if let name = certificate.fields.signatureAlgorithm.unsupportedSignature {
+            return refusal(of: certificate, for: .unsupportedSignature(name))
+        }
+        return .wrongSignature(issuer.name)
     }
 
     /// The CAs below it have not been reported yet, so they cannot be counted.

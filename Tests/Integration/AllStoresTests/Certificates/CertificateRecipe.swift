@@ -21,6 +21,8 @@ struct CertificateRecipe: Hashable, Sendable {
     var extensions: [String: String]
     var years = 2020...2120
     var hash = "sha256"
+    /// As for `openssl ca -sigopt`.
+    var signatureOptions: [String] = []
     /// Whether it is a `TRUSTED CERTIFICATE` for servers.
     var hasTrustSettings = false
 

@@ -107,6 +107,7 @@ final class CertificateWorkshop {
         var words = ["openssl", "ca", "-batch", "-notext", "-config", folder.file("configuration"), "-name", "test"]
         words += try recipe.issuer.map { ["-cert", try certificate(.authority($0))] } ?? ["-selfsign"]
         words += ["-keyfile", try key(of: recipe.issuer ?? recipe.subject), "-md", recipe.hash]
+        words += recipe.signatureOptions.flatMap { ["-sigopt", $0] }
         words += ["-in", try key(of: recipe.subject) + ".request", "-subj", "/CN=\(recipe.subject.name)"]
         words += ["-startdate", "\(recipe.years.lowerBound)0101000000Z"]
         words += ["-enddate", "\(recipe.years.upperBound)0101000000Z"]

@@ -7,6 +7,8 @@ struct ChainCase: Sendable {
         case requiredPolicy = "lacks a policy"
         case strictLibrary = "rare extensions"
         case encoding = "a malformed extension"
+        case signatureAlgorithm = "a signature with SHA-3"
+        case keyAlgorithm = "a CA's key on another curve"
         case anyPurpose = "`anyExtendedKeyUsage`"
         case unfitIsIgnored = "an unfit CA in the file"
         case pinned = "whose issuer is unfit"
@@ -35,7 +37,9 @@ struct ChainCase: Sendable {
         self.difference = difference
     }
 
-    static let all = CertificateVariant.chains + renewals + strangers + limits + encodings + policies + trustSettings
+    static let all = [
+        CertificateVariant.chains, renewals, strangers, limits, encodings, policies, trustSettings, algorithms,
+    ].flatMap(\.self)
 
     /// What is wrong with the client's verdict, if anything.
     func failure(in workshop: CertificateWorkshop) throws -> String? {

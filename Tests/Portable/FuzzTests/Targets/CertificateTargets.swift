@@ -10,6 +10,9 @@ extension FuzzTarget {
         try require(fields.extensions.pathLength ?? 0 >= 0, "a path length is not negative")
         _ = fields.extensions.constrainsAddresses
         _ = CertificatePolicies.areMet(by: [fields, fields])
+        for name in [fields.keyAlgorithm.unsupportedKey, fields.signatureAlgorithm.unsupportedSignature] {
+            try require(name?.utf8.count ?? 0 <= 80, "the name of an algorithm is short")
+        }
 
         guard let original = try? NIOSSLCertificate(bytes: bytes, format: .der) else { return }
         guard let certificate = Certificate(original) else { return }
