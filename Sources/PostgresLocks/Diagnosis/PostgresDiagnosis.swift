@@ -45,11 +45,12 @@ struct PostgresDiagnosis {
         let roundTrip = try await checkup.medianTime { try await connection.rows(.simple("SELECT 1")) }
         let limit = min(configuration.requestTimeout, configuration.silenceLimit(for: [checkup.ttl]))
         let route = RouteRules(configuration, connection)
-        let way: [Finding] = [
+        var way: [Finding] = [
             .roundTrip(roundTrip, limit: limit, remedy: "Use a longer lease and timeout, or a closer server."), clock,
             route.tls, route.users,
             route.pooler(isPooled: server.isPooled, sharesProcesses: try await sharesProcesses(server)),
         ]
+        if server.isPooled { way.append(LoginRetryRule(ttl: checkup.ttl).finding) }
         return try await start + way + examineSchema(server) + (server.isInstalled ? [rules.bloat] : [])
             + rules.findings
     }

@@ -58,19 +58,27 @@ struct SchemaRules {
 
     private func finding(for version: Int) -> Finding {
         let found = "\(schema.name), version \(version), owned by \(excerpt(values["owner"] ?? ""))"
-        guard version < PostgresSchema.version else { return Self.check.ok(found) }
-        guard version < PostgresSchema.oldestSafeVersion else {
-            return Self.check.ok("\(found); dlock schema --apply upgrades it to version \(PostgresSchema.version)")
+        if version < PostgresSchema.oldestSafeVersion {
+            return upgradeWarning(
+                "\(found); this version has a security hole",
+                why: "Before version \(PostgresSchema.oldestSafeVersion), a role that may lock can run its own code "
+                    + "as the owner of the routines."
+            )
         }
-        let check = Finding.Check(
-            Self.check.name,
-            why: "Before version \(PostgresSchema.oldestSafeVersion), a role that may lock can run its own code "
-                + "as the owner of the routines."
-        )
-        return check.warning(
-            "\(found); this version has a security hole",
-            remedy: "Upgrade it with 'dlock schema --apply', as that owner. Holders and older clients keep working."
-        )
+        if version < PostgresSchema.oldestVersionForLostHolders {
+            return upgradeWarning(
+                "\(found); in this version a waiter can run beside a lost holder",
+                why: "Before version \(PostgresSchema.oldestVersionForLostHolders), waiters do not wait out a holder "
+                    + "that a restore or a failover has lost, if it is in a pool or other holders are left."
+            )
+        }
+        guard version < PostgresSchema.version else { return Self.check.ok(found) }
+        return Self.check.ok("\(found); dlock schema --apply upgrades it to version \(PostgresSchema.version)")
+    }
+
+    private func upgradeWarning(_ found: String, why: String) -> Finding {
+        let remedy = "Upgrade it with 'dlock schema --apply', as that owner. Holders and older clients keep working."
+        return Finding.Check(Self.check.name, why: why).warning(found, remedy: remedy)
     }
 
     private var absence: Finding {

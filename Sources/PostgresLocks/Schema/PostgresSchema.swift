@@ -6,6 +6,8 @@ public struct PostgresSchema: Hashable, Sendable {
     public static let version = 7
     /// Older versions resolve names through search paths that other roles control: see SECURITY.md.
     static let oldestSafeVersion = 4
+    /// In older versions, some waiters do not wait out a holder that a restore or a failover has lost.
+    static let oldestVersionForLostHolders = 6
     /// Older versions do not limit the answer to a batch of statuses.
     static let oldestPostponingVersion = 7
 

@@ -20,13 +20,17 @@ import Testing
         let after = try await StoreKind.postgres.diagnose(schema.url())
         for check in ["trial", "rights", "bloat", "pooler", "timeouts", "failover", "tls"] { after.expect(.ok, check) }
         after.expect(.ok, "schema", saying: "version \(PostgresSchema.version), owned by app")
+        #expect(!after.contains { $0.check.name == "pooler-retry" })
         #expect(try await schema.sql("TABLE dlock.locks").isEmpty)
     }
 
-    @Test func `The doctor names the upgrade of an older schema`() async throws {
+    @Test(arguments: [4, 5])
+    func `The doctor warns of a schema whose waiters can run beside a lost holder`(version: Int) async throws {
         let schema = try await TestSchema.new()
-        try await schema.connect().run(TestSchema.releasedSQL(version: 5))
-        try await StoreKind.postgres.diagnose(schema.url()).expect(.ok, "schema", saying: "dlock schema --apply")
+        try await schema.connect().run(TestSchema.releasedSQL(version: version))
+        let findings = try await StoreKind.postgres.diagnose(schema.url())
+        findings.expect(.warning, "schema", saying: "beside a lost holder")
+        #expect(findings.remedy("schema").contains("dlock schema --apply"))
     }
 
     @Test func `The doctor names the owner of the routines, whose rights requests have`() async throws {
@@ -76,6 +80,10 @@ import Testing
             let found = try await StoreKind.postgres.diagnose(schema.url(at: pooler.address))
             found.expect(.warning, "pooler", saying: "\(mode) mode")
             found.expect(.ok, "trial")
+            found.expect(.unseen, "pooler-retry", saying: "server_login_retry (15 s by default)")
+            #expect(found.remedy("pooler-retry").contains("35 s"))
+            let longer = try await StoreKind.postgres.diagnose(schema.url(at: pooler.address), ttl: .seconds(35))
+            longer.expect(.ok, "pooler-retry", saying: "server_login_retry")
             let declared = try await StoreKind.postgres.diagnose(schema.url(at: pooler.address, "pooler=session"))
             declared.expect(mode == "session" ? .ok : .unfit, "pooler")
             declared.expect(mode == "session" ? .ok : .unseen, "trial")

@@ -53,7 +53,8 @@ import Testing
 
     @Test func `Waiters leave the pool of a session pooler to the application`() async throws {
         let schema = try await TestSchema.new()
-        try await TestPooler.with(schema.server, mode: "session", size: 4) { pooler in
+        // A few waiters fill this pool.
+        try await TestPooler.with(schema.server, mode: "session", settings: ["default_pool_size = 4"]) { pooler in
             try await withQueue(of: 4, schema, at: schema.url(at: pooler.address)) { () async throws in
                 #expect(try await schema.connect(at: pooler.address).run("SELECT count(*) FROM dlock.locks") == ["5"])
             }

@@ -12,6 +12,7 @@ import Testing
     /// A publisher of all tables, and its subscriber.
     private func withPair(_ kind: PostgresKind, _ body: (TestSchema, TestSchema) async throws -> Void) async throws {
         try await TestPostgres.with(kind, .init(settings: ["wal_level = logical"])) { source in
+            // By default, each start of a replication worker can take 5 s. No client of the locks sees that.
             try await TestPostgres.with(kind, .init(settings: ["wal_retrieve_retry_interval = 100ms"])) { target in
                 for server in [source, target] {
                     try await server.schema.sql("CREATE TABLE orders (id serial PRIMARY KEY)")

@@ -98,7 +98,7 @@ import Testing
             await lease.release()
             try await waiter.turn(after: lease)
         }
-        try await TestPooler.with(schema.server) { pooler in
+        try await TestPooler.with(schema.server, settings: TestPooler.rotation) { pooler in
             try await StoreKind.postgres.diagnose(schema.url(at: pooler.address)).expect(.ok, "trial")
         }
         try await schema.sql("TRUNCATE dlock.claims, dlock.meta")
@@ -204,7 +204,8 @@ import Testing
         let schema = try await TestSchema.new()
         try await schema.installVersion3()
         let usual = try await schema.sql("SHOW search_path")
-        try await TestPooler.with(schema.server, size: 1) { pooler in
+        // The application gets the server process that the client has used.
+        try await TestPooler.with(schema.server, settings: ["default_pool_size = 1"]) { pooler in
             let url = schema.url(at: pooler.address)
             try await schema.lockOnce(at: url)
             // With the wrong mode in the URL, the client also listens.

@@ -9,8 +9,11 @@ extension TestPostgres {
         isSynchronous: Bool,
         _ body: (TestPostgres, TestPostgres, StreamProxy) async throws -> Void
     ) async throws {
+        // Only the requests of locks wait for the standby, so the schema can be installed before there is one.
         let settings = isSynchronous ? ["synchronous_standby_names = '*'", "synchronous_commit = local"] : []
-        try await TestPostgres.with(kind, .init(settings: settings + ["client_min_messages = error"])) { primary in
+        // A client must get the warning of a cancelled wait for the standby even so.
+        let silence = "client_min_messages = error"
+        try await TestPostgres.with(kind, .init(settings: settings + [silence])) { primary in
             try await primary.schema.install()
             let link = try StreamProxy(to: primary.port)
             defer { link.end() }

@@ -119,7 +119,7 @@ import Testing
                 try await schema.sql("SELECT n >= \(goal) FROM dlock.counter") == ["t"]
             }
         }
-        try await TestPooler.with(schema.server) { pooler in
+        try await TestPooler.with(schema.server, settings: TestPooler.rotation) { pooler in
             try await GuardedCounter(schema).check {
                 try await waitForCommits()
                 try await schema.upgrade(at: pooler.address)

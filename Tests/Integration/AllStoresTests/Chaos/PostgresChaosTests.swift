@@ -12,7 +12,9 @@ import Testing
         let options = ChaosOptions()
         try await TestPostgres.with(kind) { server in
             let schema = server.schema
-            try await TestPooler.with(server) { pooler in
+            // As the manual advises. By default, each crash would idle the pooler's clients for most of a short run.
+            let settings = TestPooler.rotation + ["server_login_retry = 1"]
+            try await TestPooler.with(server, settings: settings) { pooler in
                 try await closing(LockService(try PostgresStore(schema.url()))) { service in
                     try await GuardedCounter(schema).check {
                         try await ChaosRun.run(

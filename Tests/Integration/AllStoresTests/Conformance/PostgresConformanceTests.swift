@@ -22,7 +22,9 @@ import Testing
     func `conforms through PgBouncer in transaction mode`(_ kind: PostgresKind, _ check: ConformanceCheck) async throws
     {
         try await withSchema(kind, for: check) { schema, clock in
-            try await TestPooler.with(schema.server) { try await run(check, schema, through: $0, clock) }
+            try await TestPooler.with(schema.server, settings: TestPooler.rotation) {
+                try await run(check, schema, through: $0, clock)
+            }
         }
     }
 

@@ -19,7 +19,8 @@ import Testing
                 "backend_clustering_mode": mode, "listen_addresses": "127.0.0.1", "port": "\(port)",
                 "pcp_listen_addresses": "",
                 "pid_file_name": folder.file("pid"), "sr_check_user": "admin", "sr_check_database": "shop",
-                "num_init_children": "8", "pool_passwd": "",
+                // The default is a file in /etc. The role of these tests needs no password.
+                "pool_passwd": "",
             ]
             for name in ["socket_dir", "unix_socket_directories", "pcp_socket_dir", "logdir"] {
                 settings[name] = folder.path
@@ -43,6 +44,7 @@ import Testing
     func `Locks work beside a lagging standby, and statement replication is refused`(_ mode: String) async throws {
         let streams = mode == "streaming_replication"
         try await TestPostgres.with { first in
+            // The standby lags, so that a read which is sent there gives a wrong answer.
             try await TestPostgres.with(
                 .system,
                 .init(settings: ["recovery_min_apply_delay = 1h"], primary: streams ? first.port : nil)

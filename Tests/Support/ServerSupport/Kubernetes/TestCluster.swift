@@ -6,6 +6,8 @@ import TestSupport
 @testable import KubernetesLocks
 
 /// An API server and its etcd on loopback, without nodes or controllers. No program gets this machine's environment.
+///
+/// Timeouts, quotas, compaction and flow control are stock. `GOGC` and `GOMAXPROCS` only save CPU time.
 final class TestCluster: TestServer {
     /// Another process of a cluster.
     struct Part: TestServer {
@@ -83,12 +85,15 @@ final class TestCluster: TestServer {
             "env", "-i", "GOGC=400", "GOMAXPROCS=1", Self.program("kube-apiserver"),
             "--etcd-servers=http://\(etcd.address)",
             "--secure-port=\(port)",
-            "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
+            "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+            // The default reconciler refuses a loopback address.
+            "--endpoint-reconciler-type=none",
             "--tls-cert-file=\(tls.server.certificate)", "--tls-private-key-file=\(tls.server.key)",
             "--client-ca-file=\(tls.authority.certificate)", "--token-auth-file=\(folder.file("tokens"))",
             "--service-account-issuer=https://\(address)",
             "--service-account-key-file=\(certificates.server.certificate)",
             "--service-account-signing-key-file=\(certificates.server.key)", "--service-cluster-ip-range=192.0.2.0/24",
+            // As in real clusters; the default allows everything.
             "--authorization-mode=RBAC",
         ]
     }

@@ -67,6 +67,7 @@ enum PostgresKind: String, CaseIterable, Sendable {
         let folder = try TemporaryFolder()
         try Unprivileged.own(folder.path)
         let installation = Installation(programs: programs, folder: folder)
+        // Without a locale, messages are the same on every machine. Small log segments make the template cheap to copy.
         let options = [
             "--username=admin", "--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync", "--wal-segsize=1",
         ]

@@ -44,11 +44,17 @@ final class TestPostgres: TestServer {
 
     private func configure() throws {
         let data = process.dataFolder
-        // A crash of the server is not one of the machine: what it has written survives without fsync.
         var settings = [
             "listen_addresses = '127.0.0.1'", "port = \(port)", "unix_socket_directories = '\(folder.path)'",
+            // A crash of the server is not one of the machine: what it has written survives without fsync.
             "fsync = off",
-            "shared_buffers = 16MB", "max_connections = 200", "dynamic_shared_memory_type = mmap",
+            // Many servers run at once, and their tables are small.
+            "shared_buffers = 16MB",
+            // Concurrent tests share a server. Those about a full one limit the connections of their role.
+            "max_connections = 200",
+            // A crashed server leaves its segments in its own folder, not in /dev/shm.
+            "dynamic_shared_memory_type = mmap",
+            // A standby has no replication slot, and needs the log since its base backup.
             "wal_keep_size = 16MB",
         ]
         if let tls = options.certificates {
@@ -124,6 +130,14 @@ final class TestPostgres: TestServer {
 
     /// Ends all its processes at once. They write nothing more, so the next start recovers from the log.
     func crash() async throws { try await blocking { [process] in process.end(.quit) } }
+
+    /// Shuts it down as `pg_ctl stop --mode=fast` does.
+    func shutDown() async throws {
+        guard let child = process.child.withLock({ $0 }) else { return }
+        child.signal(SIGINT)
+        try await waitUntil("the shutdown", details: { log }) { !child.isRunning }
+        try await kill()
+    }
 
     func restart() async throws {
         try await crash()

@@ -1,0 +1,34 @@
+import DistributedLocks
+
+/// Whether a lease outlasts the pause that PgBouncer makes after a failed login to its server: a value without I/O.
+///
+/// Only PgBouncer's admin console shows the setting, so a short lease is `unseen`: the pause may have been lowered.
+struct LoginRetryRule {
+    /// PgBouncer's default of `server_login_retry`.
+    static let defaultPause = Duration.seconds(15)
+    /// The shortest lease, in steps of 5 s, with which a command outlasts that pause and a reconnect.
+    ///
+    /// The pause can begin when a renewal is due, and the command is stopped before its lease ends. A test derives
+    /// this value from those constants, which belong to other modules.
+    static let shortestSafeLease = Duration.seconds(35)
+
+    private static let check = Finding.Check(
+        "pooler-retry",
+        why: "After a failed login to its server, as in a restart, PgBouncer serves no renewal for that long."
+    )
+
+    let ttl: Duration
+
+    var finding: Finding {
+        let setting = "PgBouncer's server_login_retry (\(Self.defaultPause.shortText) by default)"
+        let safeLease = Self.shortestSafeLease.shortText
+        guard ttl < Self.shortestSafeLease else {
+            return Self.check.ok("a lease of \(safeLease) or more outlasts \(setting)")
+        }
+        return Self.check.unseen(
+            "\(setting) is not shown, and can outlast a lease of \(ttl.shortText)",
+            remedy: "If the pooler is PgBouncer, set server_login_retry = 1, or use a lease (--ttl) of \(safeLease) "
+                + "or more. PAUSE it for a planned restart."
+        )
+    }
+}
