@@ -118,7 +118,7 @@ let modules: [Target] = [
         "ZooKeeperLocks",
         [
             "CZooKeeperTraitCheck", "DistributedLocks", .module("NetworkSupport", if: "ZooKeeper"), .deque, .logging,
-            .nioCore, .nioPosix, .nioSSL,
+            .nioCore, .nioPosix, .nioSSL, .product("Crypto", of: "swift-crypto", traits: ["ZooKeeperSASL"]),
         ]
     ),
     module(
@@ -325,12 +325,15 @@ let package = Package(
     traits: [
         .trait(name: "Redis", description: "The store on Redis and Valkey."),
         .trait(name: "ZooKeeper", description: "The store on ZooKeeper."),
+        .trait(name: "ZooKeeperSASL", description: "ZooKeeper with SASL DIGEST-MD5.", enabledTraits: ["ZooKeeper"]),
         .trait(name: "Postgres", description: "The store on PostgreSQL."),
         .trait(name: "Kubernetes", description: "The store on the Leases of Kubernetes."),
         .trait(name: "Fingerprints", description: "Trust in a TLS certificate by its SHA-256 fingerprint."),
         .trait(name: "Command", description: "The command dlock."),
         .trait(name: "ConfigurationSupport", description: "A store and a service from swift-configuration."),
-        .default(enabledTraits: ["Redis", "ZooKeeper", "Postgres", "Kubernetes", "Fingerprints", "Command"]),
+        .default(
+            enabledTraits: ["Redis", "ZooKeeper", "ZooKeeperSASL", "Postgres", "Kubernetes", "Fingerprints", "Command"]
+        ),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
