@@ -62,8 +62,8 @@ extension ChainCase {
         }
         func chain(_ place: String, trusted: CertificateRecipe, sent: [CertificateRecipe]) -> Self {
             let name = "\(place), \(key + [hash] + options)"
-            let difference: Difference? = cause == nil ? nil : key == rsa ? .signatureAlgorithm : .keyAlgorithm
-            return Self(name, trusted: [trusted], sent: sent, cause: cause, difference: difference)
+            let difference: Difference = key == rsa ? .signatureAlgorithm : .keyAlgorithm
+            return Self(name, trusted: [trusted], sent: sent, cause: cause, difference: cause == nil ? nil : difference)
         }
         let server = CertificateRecipe.server
         return [

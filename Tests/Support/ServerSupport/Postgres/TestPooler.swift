@@ -77,6 +77,7 @@ struct TestPooler: TestServer {
         try await waitUntil("the pause", details: { folder.text("pause") }) {
             try await console("SHOW DATABASES").contains("paused|1")
         }
+        try await waitUntil("the end of earlier logins") { try await !console("SHOW SERVERS").contains("state|new") }
     }
 
     /// Whether a login to the server has failed, after which the pooler waits for `server_login_retry`.
