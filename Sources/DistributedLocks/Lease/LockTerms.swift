@@ -7,7 +7,7 @@ final class LockTerms: Sendable {
     let pace: RenewalPace
 
     init(_ options: LockOptions, _ configuration: LockConfiguration, _ capabilities: StoreCapabilities) {
-        var holder = configuration.holder
+        var holder = configuration.holder.storingHoldMark(limit: capabilities.maximumLabelLength)
         if let label = options.label { holder.label = label }
         holder.goesNext = options.goesNext
         if options.goesNext { holder.label = NextLabel.text(holder.label, limit: capabilities.maximumLabelLength) }

@@ -62,6 +62,6 @@ extension Holder {
         var holder = decoded
         if let entry = PoolEntry(of: self) { holder.label = entry.label }
         if let ticket = PoolTicket(of: self) { holder.label = ticket.label }
-        return holder
+        return HoldMark.decode(holder)
     }
 }

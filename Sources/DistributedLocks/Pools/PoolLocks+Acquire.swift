@@ -106,7 +106,7 @@ extension PoolLocks {
         guard (error as? LockError)?.isConflict == true else { return error }
         let (waited, deadlock) = (start.duration(to: service.clock.now), watch?.found)
         let holders = (try? await service.store.status(of: name))?.asPool(queue: nil).holders.map(\.holder) ?? []
-        var contention = Contention(holders: holders, observedAt: wallClock.now)
+        var contention = Contention(holders: holders.map(HoldMark.decode), observedAt: wallClock.now)
         contention.deadlock = deadlock
         switch error {
         case LockError.busy(name, let own): contention.ahead = own.ahead

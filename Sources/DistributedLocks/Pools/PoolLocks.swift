@@ -18,7 +18,10 @@ package struct PoolLocks: Sendable {
     var awaitsLeaving = false
 
     var name: LockName { layout.name }
-    var label: String? { options.label ?? service.configuration.holder.label }
+    var label: String? {
+        let holder = service.configuration.holder.storingHoldMark(limit: service.capabilities.maximumLabelLength)
+        return options.label ?? holder.label
+    }
 
     /// Checks a pool.
     ///

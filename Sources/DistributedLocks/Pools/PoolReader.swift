@@ -162,9 +162,11 @@ struct PoolReader {
     private mutating func setEntry(of resource: ResourceName, from holder: LockStatus.Participant?) {
         entries.holders.removeAll { $0.poolEntry?.resource == resource }
         guard var claim = holder, let token = claim.token else { return }
-        let entry = PoolEntry(resource: resource, token: token, label: claim.holder.decoded.label)
+        let limit = service.capabilities.maximumLabelLength
+        let label = claim.holder.decoded.storingHoldMark(limit: limit).label
+        let entry = PoolEntry(resource: resource, token: token, label: label)
         claim.mode = .shared
-        claim.holder.label = entry.text(limit: service.capabilities.maximumLabelLength)
+        claim.holder.label = entry.text(limit: limit)
         entries.holders.append(claim)
     }
 

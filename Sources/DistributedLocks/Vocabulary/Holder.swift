@@ -10,6 +10,8 @@ public struct Holder: Hashable, Sendable {
     public internal(set) var goesNext = false
     /// Whether this stands for the restart grace of a server, and not for a process.
     var isRestartGrace = false
+    /// Set if the process is the script of a `dlock hold`.
+    package var holdMark: HoldMark?
     /// The Unix user of that process. Only a history, and a status of a folder that a group shares, have it.
     public var user: String?
     /// On PostgreSQL, if the lease has ended: the server process whose guarded transaction still keeps the lock.

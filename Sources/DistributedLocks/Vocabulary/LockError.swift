@@ -75,7 +75,14 @@ extension Contention {
         }
         if let ahead, ahead > 0 { parts.append("\(ahead) ahead in the queue") }
         if let deadlock { parts.append("a deadlock, since \(deadlock)") }
-        return parts.isEmpty ? "" : ": " + parts.joined(separator: ", ")
+        return parts.isEmpty ? "" : ": " + parts.joined(separator: ", ") + holdClause
+    }
+
+    /// The pid of a hold can be gone while the lock is in use, so that the lock looks stale.
+    private var holdClause: String {
+        guard heldByCaller == nil, let hold = holders.first(where: { $0.holdMark != nil }) else { return "" }
+        let subject = holders.count == 1 ? "that" : excerpt(hold.description)
+        return hold.holdMark.map { "; \(subject) is \($0.explanation)" } ?? ""
     }
 }
 

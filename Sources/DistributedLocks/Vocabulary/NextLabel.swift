@@ -37,6 +37,7 @@ enum NextLabel {
 }
 
 extension Holder {
-    /// The holder without the parts of its label that a ``NextLabel`` and a ``SequenceLabel`` have added.
-    var decoded: Holder { NextLabel.decode(self).withSequence }
+    /// The holder without the parts of its label that a ``NextLabel``, a ``SequenceLabel`` and a ``HoldMark`` have
+    /// added.
+    var decoded: Holder { HoldMark.decode(NextLabel.decode(self).withSequence) }
 }
