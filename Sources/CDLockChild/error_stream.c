@@ -6,30 +6,51 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <stdbool.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "CDLockChild.h"
 #include "descriptors.h"
 #include "handle.h"
 #include "numbers.h"
 #include "pipes.h"
 
-static int parked = -1;
-static bool is_reference;
+/// How standard error is kept.
+enum parking {
+    /// This is no keeper, or it still waits for the lock.
+    NOT_PARKED,
+    /// As a reference to a pipe or terminal.
+    REFERENCE,
+    /// As a copy of a pipe, socket or terminal, whose reader waits for it.
+    AWAITED_COPY,
+    /// As a copy for which no reader waits, such as one of a file.
+    COPY,
+    DROPPED,
+};
 
-/// -1 if the pipe could not be opened again, as that of another user.
-static int refer_to_pipe(void) {
+static _Atomic enum parking parking = NOT_PARKED;
+static int parked = -1;
+
+/// Opens a pipe or terminal anew. It does not wait for a reader, and does not become the terminal of this session.
+static int reopen(int descriptor) {
+    return dlock_descriptor_reopen(descriptor, O_WRONLY | O_NONBLOCK | O_NOCTTY);
+}
+
+/// -1 if standard error could not be opened again, as a socket or a pipe of another user.
+static int make_reference(void) {
 #ifdef __linux__
-    if (access("/proc/self/fd/2", W_OK) == 0) {
+    int trial = reopen(STDERR_FILENO);
+    if (trial >= 0) {
+        close(trial);
         return dlock_descriptor_reopen(STDERR_FILENO, O_PATH);
     }
 #endif
     return -1;
 }
 
-/// Whether standard error can stay open without keeping the script waiting, or a hold alive.
+/// Whether a copy of standard error can stay open without keeping the script waiting, or a hold alive.
 static bool may_stay_open(const struct stat *own, pid_t script) {
     if (!S_ISFIFO(own->st_mode) && !S_ISSOCK(own->st_mode)) {
         return dlock_handle_find(STDERR_FILENO) == 0;
@@ -41,36 +62,71 @@ static bool may_stay_open(const struct stat *own, pid_t script) {
     return own->st_dev == of_script.st_dev && own->st_ino == of_script.st_ino;
 }
 
-void dlock_error_stream_park(pid_t script, int null) {
+static enum parking park(pid_t script) {
     struct stat own = {0};
     fstat(STDERR_FILENO, &own);
-    parked = S_ISFIFO(own.st_mode) ? refer_to_pipe() : -1;
-    is_reference = parked >= 0;
-    if (!is_reference && may_stay_open(&own, script)) {
-        parked = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
-    } else {
-        dup2(null, STDERR_FILENO);
+    bool has_reader = S_ISFIFO(own.st_mode) || S_ISSOCK(own.st_mode) || isatty(STDERR_FILENO);
+    parked = has_reader ? make_reference() : -1;
+    if (parked >= 0) {
+        return REFERENCE;
     }
+    parked = may_stay_open(&own, script) ? fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0) : -1;
+    if (parked < 0) {
+        return DROPPED;
+    }
+    return has_reader ? AWAITED_COPY : COPY;
+}
+
+void dlock_error_stream_park(pid_t script, int null) {
+    atomic_store(&parking, park(script));
+    dup2(null, STDERR_FILENO);
 }
 
 int dlock_error_stream_descriptor(void) {
     return parked;
 }
 
-static int open_stream(void) {
-    return is_reference ? dlock_descriptor_reopen(parked, O_WRONLY | O_NONBLOCK) : dup(parked);
+bool dlock_error_stream_keeps_reader_waiting(void) {
+    return atomic_load(&parking) == AWAITED_COPY;
 }
 
-void dlock_error_stream_restore(void) {
-    int stream = open_stream();
-    if (stream >= 0) {
-        dup2(stream, STDERR_FILENO);
-        close(stream);
+void dlock_error_stream_drop(void) {
+    if (!dlock_error_stream_keeps_reader_waiting()) {
+        return;
     }
+    atomic_store(&parking, DROPPED);
+    // The number stays in use, since another thread may be about to copy it.
+    int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    dup2(null, parked);
+    close_end(&null);
+}
+
+static int open_reference(void) {
+    int stream = reopen(parked);
+    // After Ctrl-S a message waits for Ctrl-Q. A full pipe may never be read, so there it is dropped.
+    if (stream >= 0 && isatty(stream)) {
+        fcntl(stream, F_SETFL, 0);
+    }
+    return stream;
+}
+
+int dlock_error_stream_open(void) {
+    switch (atomic_load(&parking)) {
+    case NOT_PARKED:
+        return STDERR_FILENO;
+    case REFERENCE:
+        return open_reference();
+    case AWAITED_COPY:
+    case COPY:
+        return fcntl(parked, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    case DROPPED:
+        break;
+    }
+    return -1;
 }
 
 void dlock_error_stream_write(const char *text) {
-    struct pollfd stream = {open_stream(), POLLOUT, 0};
+    struct pollfd stream = {dlock_error_stream_open(), POLLOUT, 0};
     if (poll(&stream, 1, 0) == 1) {
         write_message(stream.fd, text, strlen(text));
     }

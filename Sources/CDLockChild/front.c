@@ -15,6 +15,8 @@
 #include "CDLockChild.h"
 #include "group.h"
 #include "pipes.h"
+#include "title.h"
+#include "view.h"
 
 static const int forwarded[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 
@@ -80,6 +82,7 @@ static _Noreturn void end_as_keeper(void) {
 }
 
 static _Noreturn void front_main(int to_keeper, pid_t caller) {
+    dlock_title_set(WAITING_HOLD_TITLE);
     forward_signals();
     await_keeper(to_keeper, caller);
     char news;

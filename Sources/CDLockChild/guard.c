@@ -26,6 +26,7 @@
 #include "pipes.h"
 #include "program.h"
 #include "system.h"
+#include "title.h"
 #include "view.h"
 
 /// How long after `terminate_at` the guard asks the group to end. A parent that is not stopped has done so before.
@@ -131,6 +132,9 @@ static int64_t enforce(struct watch *watch) {
 static void guard_until_death(struct watch watch, int lifeline) {
     int alarm = open_alarm();
     for (;;) {
+        if (atomic_load(&watch.terms->has_script_exited)) {
+            dlock_error_stream_drop();
+        }
         int64_t next = enforce(&watch);
         if (alarm >= 0) {
             set_alarm(alarm, next);
@@ -153,21 +157,7 @@ void dlock_guard_take_name(void) {
 #ifdef __linux__
     prctl(PR_SET_NAME, GUARD_NAME);
 #endif
-    int count;
-    char *const *arguments = (char *const *)dlock_arguments(&count);
-    if (arguments == NULL || count == 0) {
-        return;
-    }
-    // The arguments lie one behind the other. Where the last character is not null, Linux takes the first string for the whole
-    // command line (setproctitle).
-    char *first = arguments[0];
-    char *end = arguments[count - 1] + strlen(arguments[count - 1]);
-    size_t room = (size_t)(end - first);
-    memset(first, 0, room);
-    if (room > 1) {
-        memcpy(first, GUARD_NAME, room - 1 < sizeof GUARD_NAME ? room - 1 : sizeof GUARD_NAME);
-    }
-    *end = ' ';
+    dlock_title_set(GUARD_NAME);
 }
 
 /// The whole life of the guard.

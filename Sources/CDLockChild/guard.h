@@ -14,6 +14,8 @@ struct guard_terms {
     _Atomic int64_t terminate_at;
     /// When the guard kills the command, in nanoseconds of ``dlock_clock``; `INT64_MAX` if never.
     _Atomic int64_t kill_at;
+    /// Only of a hold: whether the guard has to let go of standard error.
+    atomic_bool has_script_exited;
     /// What belongs to the command, as far as that has been looked for.
     struct work_record record;
 };

@@ -20,6 +20,9 @@ enum { bytes_of_hold = 16 };
 /// Stands for ``BYTE_WANTED`` of any hold.
 enum { any_base = 0 };
 
+/// Limits the search through all locks of a file.
+enum { most_queries = 1024 };
+
 enum operation { TRY, WAIT, TEST };
 
 int64_t dlock_handle_base(uint64_t random) {
@@ -28,7 +31,9 @@ int64_t dlock_handle_base(uint64_t random) {
 
 /// Returns 0 or an `errno` value; `EAGAIN` if the byte is locked through another description.
 static int operate(struct handle handle, enum handle_byte byte, enum operation operation, short type) {
-    struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = handle.base + byte, .l_len = 1};
+    // A wait also locks the unused next byte, so that others can tell the waiter from the owner of the byte.
+    off_t length = operation == WAIT || type == F_UNLCK ? 2 : 1;
+    struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = handle.base + byte, .l_len = length};
 #ifdef __linux__
     const int commands[] = {[TRY] = F_OFD_SETLK, [WAIT] = F_OFD_SETLKW, [TEST] = F_OFD_GETLK};
     if (fcntl(handle.descriptor, commands[operation], &range) != 0) {
@@ -54,12 +59,68 @@ bool dlock_handle_is_locked(struct handle handle, enum handle_byte byte) {
     return operate(handle, byte, TEST, F_WRLCK) != 0;
 }
 
-void dlock_handle_await(struct handle handle, enum handle_byte byte) {
+static void lock_when_free(struct handle handle, enum handle_byte byte) {
     // A failure, as for want of memory, must not count as the end of the work.
     while (operate(handle, byte, WAIT, F_WRLCK) != 0) {
         poll(NULL, 0, 50);
     }
+}
+
+void dlock_handle_await(struct handle handle, enum handle_byte byte) {
+    lock_when_free(handle, byte);
     dlock_handle_unlock(handle, byte);
+}
+
+/// The bytes before those of all holds. Only ``BYTE_KEPT`` is used.
+static struct handle common_bytes(int descriptor) {
+    return (struct handle){descriptor, first_base - bytes_of_hold};
+}
+
+void dlock_handle_begin_binding(int descriptor) {
+    lock_when_free(common_bytes(descriptor), BYTE_KEPT);
+}
+
+void dlock_handle_end_binding(int descriptor) {
+    dlock_handle_unlock(common_bytes(descriptor), BYTE_KEPT);
+}
+
+/// Any lock of another description in `start..<end`; its length is 0 if there is none.
+static struct flock find_range(int descriptor, int64_t start, int64_t end) {
+#ifdef __linux__
+    struct flock range = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = start, .l_len = end - start};
+    if (start < end && fcntl(descriptor, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK) {
+        return range;
+    }
+#else
+    (void)descriptor;
+    (void)start;
+    (void)end;
+#endif
+    return (struct flock){.l_len = 0};
+}
+
+static bool is_releasing(struct handle handle) {
+    int64_t wanted = handle.base + BYTE_WANTED;
+    // BYTE_GRANTED is read first, since a keeper locks it last.
+    return dlock_handle_is_locked(handle, BYTE_GRANTED) && find_range(handle.descriptor, wanted, wanted + 1).l_len != 1;
+}
+
+/// The kernel names only one lock in a range, so the search continues on both sides of that hold.
+static bool has_release_between(int descriptor, int64_t start, int64_t end, int *queries) {
+    struct flock range = find_range(descriptor, start, end);
+    if (range.l_len == 0 || ++*queries > most_queries) {
+        return false;
+    }
+    struct handle found = {descriptor, range.l_start - range.l_start % bytes_of_hold};
+    if (is_releasing(found) || has_release_between(descriptor, start, found.base, queries)) {
+        return true;
+    }
+    return has_release_between(descriptor, found.base + bytes_of_hold, end, queries);
+}
+
+bool dlock_handle_has_release(int descriptor) {
+    int queries = 0;
+    return has_release_between(descriptor, first_base, 2 * first_base, &queries);
 }
 
 /// Reads `lock:\t1: OFDLCK ADVISORY  WRITE -1 fe:00:12 FIRST LAST`; -1 unless the line is such a lock on one byte.

@@ -20,6 +20,8 @@ enum handle_byte {
     BYTE_RELEASED = 6,
     /// Locked by `dlock release` until it has looked at ``BYTE_RELEASED``.
     BYTE_LISTENING = 8,
+    /// Locked by the keeper from the grant until the release. Without ``BYTE_WANTED`` it shows that the release is under way.
+    BYTE_GRANTED = 10,
 };
 
 /// One hold, as seen through a descriptor of the file.
@@ -45,6 +47,14 @@ bool dlock_handle_is_locked(struct handle handle, enum handle_byte byte);
 
 /// Blocks until the byte is not locked through another open file description.
 void dlock_handle_await(struct handle handle, enum handle_byte byte);
+
+/// Blocks until no other keeper binds a hold to a descriptor of the file, and keeps the others from it.
+void dlock_handle_begin_binding(int descriptor);
+
+void dlock_handle_end_binding(int descriptor);
+
+/// Whether the keeper of any hold on the file is releasing its lock.
+bool dlock_handle_has_release(int descriptor);
 
 /// Whether one descriptor of a process has the lock at this offset.
 bool dlock_descriptor_has_lock(pid_t process, int descriptor, int64_t offset);

@@ -7,6 +7,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "loggers.h"
+
 /// Does something to a living process of the record.
 typedef void (*worker_action)(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work);
 
@@ -40,6 +42,9 @@ static bool for_each_living(struct work_record *record, worker_action action) {
 static void ask_once(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
     (void)has_parent_at_work;
     struct worker *worker = &record->workers[index];
+    if (atomic_load(&worker->is_logger)) {
+        return;
+    }
     if (atomic_load(&worker->asker) != not_asked || dlock_record_is_of_inner_dlock(proc, record, index)) {
         return;
     }
@@ -78,6 +83,7 @@ static bool note_loss(const struct sharers *sharers, struct work_record *record)
 
 void dlock_held_work_terminate(const struct sharers *sharers, struct work_record *record) {
     if (note_loss(sharers, record)) {
+        dlock_loggers_spare(sharers, record);
         for_each_living(record, ask_once);
         atomic_store(&record->is_ending, true);
     }

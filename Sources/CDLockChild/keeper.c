@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -16,6 +17,10 @@
 #include "sharers.h"
 #include "shell.h"
 #include "signals.h"
+#include "title.h"
+
+/// How often the keeper looks for its script where the system cannot report its end, in milliseconds.
+enum { script_interval = 200 };
 
 /// A keeper has one hold.
 static struct sharers sharers;
@@ -89,6 +94,22 @@ pid_t dlock_keeper_script(char *name, size_t size) {
     return sharers.script.number;
 }
 
+bool dlock_keeper_has_caller(void) {
+    return sharers.caller_count > 0;
+}
+
+uint64_t dlock_keeper_offset(void) {
+    return (uint64_t)sharers.handle.base + BYTE_WANTED;
+}
+
+void dlock_keeper_hide_arguments(void) {
+    dlock_title_set(WAITING_HOLD_TITLE);
+}
+
+bool dlock_keeper_sees_release(void) {
+    return dlock_handle_has_release(sharers.handle.descriptor);
+}
+
 // MARK: The hold
 
 static void leave_script(void) {
@@ -101,6 +122,19 @@ static void leave_script(void) {
     int name = open("/proc/self/comm", O_WRONLY | O_CLOEXEC);
     write_message(name, KEEPER_NAME, sizeof KEEPER_NAME - 1);
     close_end(&name);
+    dlock_title_set(KEEPER_NAME);
+}
+
+/// Binds the hold to the script's descriptor. Returns 0 or an `errno` value.
+static int bind_descriptor(void) {
+    dlock_handle_begin_binding(sharers.handle.descriptor);
+    // Another hold may have taken the descriptor during the wait.
+    int error = is_in_use() ? EBUSY : dlock_handle_lock(handle_of_script(), BYTE_WANTED);
+    dlock_handle_end_binding(sharers.handle.descriptor);
+    if (error == 0) {
+        dlock_handle_lock(sharers.handle, BYTE_GRANTED);
+    }
+    return error;
 }
 
 static int close_streams(void) {
@@ -137,24 +171,18 @@ int dlock_keeper_begin(const char *const *return_arguments, const char *const *r
         .return_environment = return_environment,
     };
     leave_script();
-    // Another hold may have taken the descriptor during the wait.
-    if (is_in_use()) {
-        return EBUSY;
-    }
-    int error = dlock_handle_lock(handle_of_script(), BYTE_WANTED);
-    if (error == 0) {
-        error = close_streams();
-    }
-    if (error == 0) {
-        error = start_guard(&plan);
-    }
+    int error = bind_descriptor();
     if (error != 0) {
-        dlock_handle_unlock(handle_of_script(), BYTE_WANTED);
-        dlock_error_stream_restore();
         return error;
     }
+    error = close_streams();
+    if (error != 0) {
+        dlock_handle_unlock(handle_of_script(), BYTE_WANTED);
+        return error;
+    }
+    // The guard must not inherit the script's descriptor: until it had closed that, the hold would outlast its block.
     dlock_descriptors_close_inherited();
-    return 0;
+    return start_guard(&plan);
 }
 
 void dlock_keeper_set_deadlines(int64_t terminate_at, int64_t kill_at) {
@@ -165,8 +193,31 @@ void dlock_keeper_await_close(void) {
     dlock_handle_await(sharers.handle, BYTE_WANTED);
 }
 
-void dlock_keeper_restore_errors(void) {
-    dlock_error_stream_restore();
+bool dlock_keeper_keeps_reader_waiting(void) {
+    return dlock_error_stream_keeps_reader_waiting();
+}
+
+static bool script_lives(int proc) {
+    struct process_view view;
+    return dlock_view_number(proc, sharers.script.number, &view) == LIVES && view.start == sharers.script.start;
+}
+
+void dlock_keeper_await_script(void) {
+    int proc = dlock_proc_open();
+    struct pollfd script = {dlock_process_open(sharers.script.number), POLLIN, 0};
+    while (script.revents == 0 && script_lives(proc)) {
+        poll(&script, 1, script.fd >= 0 ? -1 : script_interval);
+    }
+    close_end(&script.fd);
+    close_end(&proc);
+}
+
+void dlock_keeper_drop_errors(bool has_guard) {
+    dlock_error_stream_drop();
+    if (has_guard) {
+        atomic_store(&guard.terms->has_script_exited, true);
+        dlock_guard_wake(&guard);
+    }
 }
 
 void dlock_keeper_terminate_work(void) {
@@ -191,6 +242,7 @@ void dlock_keeper_answer(bool was_held_to_end) {
     if (was_held_to_end) {
         dlock_handle_lock(sharers.handle, BYTE_RELEASED);
     }
+    dlock_handle_unlock(sharers.handle, BYTE_GRANTED);
     dlock_handle_unlock(sharers.handle, BYTE_KEPT);
     dlock_handle_await(sharers.handle, BYTE_LISTENING);
 }

@@ -21,6 +21,8 @@ struct worker {
     atomic_bool is_guard;
     /// Whether it was paused when the group was asked to end, and has not stopped again since.
     atomic_bool was_paused;
+    /// Only of a hold: whether it gets no TERM, as loggers.h explains.
+    atomic_bool is_logger;
     /// Its parent when it was found.
     int32_t parent;
     /// Whether it has been asked to end by itself, and not only as a member of the group: `not_asked`, `was_asked`, or the number of

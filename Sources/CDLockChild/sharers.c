@@ -10,10 +10,7 @@
 #include <unistd.h>
 
 #include "numbers.h"
-#include "shell.h"
-
-/// Limits each walk to the ancestors: numbers that are reused meanwhile could form a cycle.
-enum { most_ancestors = 256 };
+#include "prompt.h"
 
 static bool is_same(const struct process_view *one, const struct process_view *other) {
     return one->number == other->number && one->start == other->start;
@@ -50,7 +47,8 @@ bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
         }
         sharers->script = parent;
         sharers->job = child;
-        sharers->is_at_prompt = dlock_shell_is_interactive(&parent);
+        sharers->is_at_prompt = dlock_prompt_is_interactive(&parent);
+        sharers->callers[sharers->caller_count++] = parent;
         child = parent;
     }
     // The first process of a namespace cannot be killed from inside.
@@ -71,6 +69,29 @@ static bool shares(const struct sharers *sharers, const struct process_view *vie
     }
     // To read all descriptors of the machine's servers would delay the signals.
     return view->start >= sharers->script.start && dlock_process_has_lock(view->number, offset);
+}
+
+/// Whether the script is an interactive shell, and has not replaced itself with work.
+static bool is_at_prompt(const struct survey *survey) {
+    return survey->sharers->is_at_prompt && dlock_record_find(survey->record, &survey->sharers->script) == NULL;
+}
+
+/// Whether a process has had the descriptor, or must have inherited it from the interactive shell.
+static bool is_known_to_have_shared(const struct survey *survey, const struct process_view *view) {
+    const struct sharers *sharers = survey->sharers;
+    for (int i = 0; i < sharers->caller_count; i++) {
+        if (is_same(view, &sharers->callers[i])) {
+            return true;
+        }
+    }
+    return view->parent == sharers->script.number && is_at_prompt(survey) && shares(sharers, &sharers->script);
+}
+
+static bool may_share(const struct survey *survey, const struct process_view *view) {
+    if (shares(survey->sharers, view)) {
+        return true;
+    }
+    return is_known_to_have_shared(survey, view) && dlock_process_hides_descriptors(view->number);
 }
 
 /// Whether a process is, or descends from, a job of the interactive shell that has nothing to do with the hold.
@@ -126,13 +147,13 @@ static bool is_in_group_of_other_job(int proc, const struct survey *survey, pid_
 
 static bool is_bystander(int proc, const struct survey *survey, const struct process_view *view) {
     const struct sharers *sharers = survey->sharers;
-    if (view->is_keeper || (is_older(view, &sharers->front) && dlock_shell_is_interactive(view))) {
+    if (view->is_keeper || (is_older(view, &sharers->front) && dlock_prompt_is_interactive(view))) {
         return true;
     }
-    if (!sharers->is_at_prompt) {
+    if (!is_at_prompt(survey)) {
         return false;
     }
-    if (is_same(view, &sharers->script) || is_of_other_job(proc, survey, *view)) {
+    if (is_of_other_job(proc, survey, *view)) {
         return true;
     }
     return view->group != sharers->front.group && is_in_group_of_other_job(proc, survey, view->group);
@@ -142,7 +163,7 @@ static void consider(int proc, struct survey *survey, const struct process_view 
     if (dlock_record_find(survey->record, view) != NULL) {
         return;
     }
-    bool is_sharer = !view->is_guard && shares(survey->sharers, view);
+    bool is_sharer = !view->is_guard && may_share(survey, view);
     if (!is_sharer && !dlock_record_has_living(proc, survey->record, view->parent)) {
         return;
     }

@@ -8,13 +8,17 @@
 #include "view.h"
 
 // What belongs to the work under `dlock hold` is decided here and nowhere else: the processes that share the script's open file
-// description, and their descendants. These do not belong to it:
+// description, and their descendants. A process that hides its descriptors counts as sharing it if it did so when the hold began, or is
+// a job of an interactive shell that does. These do not belong to the work:
 //
 // * keepers, of this hold or of another one;
 // * an interactive shell that is older than the hold;
 // * if such a shell has the descriptor: its jobs from before the hold, except the one that took it, and those from after the loss.
 //
 // All functions are async-signal-safe.
+
+/// Limits each walk to the ancestors: numbers that are reused meanwhile could form a cycle.
+enum { most_ancestors = 256 };
 
 /// What is known of a hold's processes when it begins.
 struct sharers {
@@ -30,9 +34,13 @@ struct sharers {
     struct process_view job;
     /// Whether the script is an interactive shell.
     bool is_at_prompt;
+    /// The ancestors of the front that have the descriptor, from its parent to the script.
+    struct process_view callers[most_ancestors];
+    /// 0 if only `dlock hold` itself has the descriptor.
+    int caller_count;
 };
 
-/// Sets `script`, `job` and `is_at_prompt`, while ``BYTE_PROBE`` is locked. Returns whether the script could be ended on a loss.
+/// Finds the script and the other callers, while ``BYTE_PROBE`` is locked. Returns whether the script could be ended on a loss.
 bool dlock_sharers_find_script(int proc, struct sharers *sharers);
 
 /// What a look at all processes has shown.

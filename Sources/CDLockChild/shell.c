@@ -5,28 +5,30 @@
 #include "shell.h"
 
 #include <fcntl.h>
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "numbers.h"
-#include "signal_state.h"
 
-static const char *const shells[] = {"sh", "ash", "bash", "rbash", "dash", "ksh", "ksh93", "mksh", "yash", "zsh", "fish"};
+static const char *const shells[] = {
+    "sh", "ash", "bash", "rbash", "dash", "ksh", "ksh93", "mksh", "yash", "zsh", "fish", NULL,
+};
+
+/// bash takes its long options with one dash too.
+static const char *const long_flags[] = {"login", "noediting", "noprofile", "norc", "posix", "restricted", "verbose", NULL};
+static const char *const long_options_with_value[] = {"init-file", "rcfile", NULL};
 
 /// The beginning of a command line.
 struct command_line {
     char text[4096];
+    const char *end;
     const char *program;
-    bool is_shell;
-    /// The first word after a shell's options; NULL if there is none.
+    /// The first word after the options; NULL if there is none.
     const char *operand;
     /// `-c`: the operand is the script itself.
     bool has_inline_script;
     /// `-s`: the operand is only an argument.
     bool reads_input;
-    /// `-i`.
-    bool asks_for_prompt;
 };
 
 static const char *without_folders(const char *path) {
@@ -34,26 +36,49 @@ static const char *without_folders(const char *path) {
     return slash != NULL ? slash + 1 : path;
 }
 
-static bool is_shell(const char *program) {
-    for (size_t i = 0; i < sizeof shells / sizeof shells[0]; i++) {
-        if (strcmp(program, shells[i]) == 0) {
+static bool is_among(const char *word, const char *const *words) {
+    for (; *words != NULL; words++) {
+        if (strcmp(word, *words) == 0) {
             return true;
         }
     }
     return false;
 }
 
+/// NULL after the last word.
+static const char *next_word(const struct command_line *line, const char *word) {
+    const char *next = word != NULL ? strchr(word, 0) + 1 : line->end;
+    return next < line->end ? next : NULL;
+}
+
 /// Notes an option of a shell. Returns whether the next word is its value.
 static bool take_option(const char *word, struct command_line *line) {
-    if (word[1] == '-') {
-        return strcmp(word, "--rcfile") == 0 || strcmp(word, "--init-file") == 0;
+    bool is_long = word[1] == '-';
+    const char *name = word + (is_long ? 2 : 1);
+    if (is_among(name, long_options_with_value)) {
+        return true;
+    }
+    if (is_long || is_among(name, long_flags)) {
+        return false;
     }
     if (word[0] == '-') {
-        line->has_inline_script |= strchr(word, 'c') != NULL;
-        line->reads_input |= strchr(word, 's') != NULL;
-        line->asks_for_prompt |= strchr(word, 'i') != NULL;
+        line->has_inline_script |= strchr(name, 'c') != NULL;
+        line->reads_input |= strchr(name, 's') != NULL;
     }
-    return strpbrk(word, "oO") != NULL;
+    return strpbrk(name, "oO") != NULL;
+}
+
+static const char *find_operand(struct command_line *line, const char *word) {
+    while (word != NULL && (word[0] == '-' || word[0] == '+')) {
+        if (strcmp(word, "--") == 0 || strcmp(word, "-") == 0) {
+            return next_word(line, word);
+        }
+        if (take_option(word, line)) {
+            word = next_word(line, word);
+        }
+        word = next_word(line, word);
+    }
+    return word;
 }
 
 static void read_command_line(pid_t process, struct command_line *line) {
@@ -64,41 +89,26 @@ static void read_command_line(pid_t process, struct command_line *line) {
         count = read(file, line->text, sizeof line->text - 1);
         close(file);
     }
+    line->end = line->text + (count > 0 ? count : 0);
     // The name of a login shell begins with a dash.
     line->program = without_folders(line->text[0] == '-' ? line->text + 1 : line->text);
-    line->is_shell = is_shell(line->program);
-    if (!line->is_shell) {
-        return;
+    const char *word = next_word(line, line->text);
+    // BusyBox takes the name of the program as its first argument.
+    if (strcmp(line->program, "busybox") == 0 && word != NULL) {
+        line->program = word;
+        word = next_word(line, word);
     }
-    bool is_value = false;
-    for (const char *word = strchr(line->text, 0) + 1; word < line->text + count; word = strchr(word, 0) + 1) {
-        if (is_value) {
-            is_value = false;
-        } else if (word[0] == '-' || word[0] == '+') {
-            is_value = take_option(word, line);
-        } else {
-            line->operand = word;
-            return;
-        }
-    }
+    line->operand = find_operand(line, word);
+}
+
+bool dlock_shell_has_operand(pid_t process) {
+    struct command_line line;
+    read_command_line(process, &line);
+    return line.operand != NULL;
 }
 
 static bool has_script_file(const struct command_line *line) {
-    return line->operand != NULL && !line->has_inline_script && !line->reads_input;
-}
-
-bool dlock_shell_is_interactive(const struct process_view *view) {
-    struct command_line line;
-    read_command_line(view->number, &line);
-    if (!line.is_shell || view->is_fork || line.has_inline_script || has_script_file(&line)) {
-        return false;
-    }
-    if (line.asks_for_prompt) {
-        return true;
-    }
-    // Job control tells a prompt from `sh <script`. Standard input does not: a loop at the prompt can redirect it.
-    bool ignores_stop = dlock_signal_state_has(view->number, SIGNALS_IGNORED, SIGTSTP) == dlock_answer_yes;
-    return view->has_terminal && view->group == view->number && ignores_stop;
+    return is_among(line->program, shells) && line->operand != NULL && !line->has_inline_script && !line->reads_input;
 }
 
 void dlock_shell_script_name(pid_t process, char *name, size_t size) {

@@ -3,11 +3,12 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
-#include "view.h"
+// Reads the command line of a process as a shell would.
 
-/// Whether a process is a shell that reads commands from its user; not a subshell of one. Async-signal-safe.
-bool dlock_shell_is_interactive(const struct process_view *view);
+/// Whether a word follows the options, such as a script or the line of `-c`. Async-signal-safe.
+bool dlock_shell_has_operand(pid_t process);
 
 /// Copies the name of the script that a process runs, or else of its program, without folders.
 void dlock_shell_script_name(pid_t process, char *name, size_t size);

@@ -37,7 +37,7 @@ static enum sight parse(const char *text, struct process_view *view) {
     view->parent = (pid_t)strtol(rest + 3, &next, 10);
     view->group = (pid_t)strtol(next, &next, 10);
     view->session = (pid_t)strtol(next, &next, 10);
-    view->has_terminal = strtol(next, &next, 10) != 0;
+    view->terminal = (uint32_t)strtol(next, &next, 10);
     strtol(next, &next, 10);
     view->is_fork = (strtoul(next, &next, 10) & forked_flag) != 0;
     for (int field = 0; field < fields_before_threads; field++) {
@@ -107,6 +107,12 @@ bool dlock_environment_has(int proc, const char *number, const char *text) {
 
 enum sight dlock_view_number(int proc, pid_t number, struct process_view *view) {
     return dlock_view(proc, dlock_digits(number).text, view);
+}
+
+bool dlock_process_hides_descriptors(pid_t process) {
+    // This link needs the same permission as the files in `fdinfo`. Some kernels list that folder without it.
+    char start;
+    return readlink(dlock_process_path(process, "exe").text, &start, sizeof start) < 0;
 }
 
 int dlock_proc_open(void) {

@@ -28,8 +28,8 @@ struct process_view {
     bool is_keeper;
     /// Whether it has executed no program since it was forked, like a subshell.
     bool is_fork;
-    /// Whether it has a controlling terminal.
-    bool has_terminal;
+    /// The device number of its controlling terminal; 0 if it has none.
+    uint32_t terminal;
     /// Whether a signal or a debugger has stopped it.
     bool is_stopped;
 };
@@ -39,6 +39,9 @@ struct process_view {
 
 /// The same for keepers.
 #define KEEPER_NAME "dlock-keeper"
+
+/// The command line of a front and its keeper until the grant.
+#define WAITING_HOLD_TITLE "dlock hold"
 
 /// Looks at a process. Async-signal-safe.
 ///
@@ -51,6 +54,10 @@ enum sight dlock_view(int proc, const char *number, struct process_view *view);
 enum sight dlock_view_number(int proc, pid_t number, struct process_view *view);
 
 int dlock_proc_open(void);
+
+/// Whether /proc hides the descriptors of a process from this one, as it does after the `exec` of a privileged program.
+/// Async-signal-safe.
+bool dlock_process_hides_descriptors(pid_t process);
 
 /// Whether a text is in the environment that a process was started with; `false` if that cannot be read. Async-signal-safe.
 ///

@@ -49,6 +49,19 @@ enum dlock_hold_obstacle dlock_keeper_prepare(int descriptor, uint64_t random, i
 /// Returns the number of the script's process, and copies its name.
 pid_t dlock_keeper_script(char *name, size_t size);
 
+/// Whether an ancestor of the front has the descriptor. If none has, the hold ends as soon as it has begun.
+bool dlock_keeper_has_caller(void);
+
+/// The offset of the locked byte that /proc shows for each copy of the descriptor during the hold.
+uint64_t dlock_keeper_offset(void);
+
+/// Replaces the command line, so that a script's `pgrep -f` does not find the name of the lock in it. `dlock_arguments` is of no use
+/// afterwards.
+void dlock_keeper_hide_arguments(void);
+
+/// Whether the keeper of another hold on the same file is releasing its lock.
+bool dlock_keeper_sees_release(void);
+
 /// Binds the hold to the descriptor, and starts the guard. Leaves the script's session, closes all that was inherited, and ignores
 /// signals from now on. The parameters are those of `dlock_child_plan`.
 ///
@@ -61,8 +74,14 @@ void dlock_keeper_set_deadlines(int64_t terminate_at, int64_t kill_at);
 /// Blocks until the last copy of the descriptor is closed, or `dlock_hold_release` is called.
 void dlock_keeper_await_close(void);
 
-/// Opens standard error again, if it is a pipe.
-void dlock_keeper_restore_errors(void);
+/// Whether the reader of standard error would wait for the keeper until `dlock_keeper_drop_errors`.
+bool dlock_keeper_keeps_reader_waiting(void);
+
+/// Blocks until the script's process has exited.
+void dlock_keeper_await_script(void);
+
+/// Closes a standard error that keeps its reader waiting, also in the guard if there still is one.
+void dlock_keeper_drop_errors(bool has_guard);
 
 /// Sends `SIGTERM` to the work (sharers.h).
 void dlock_keeper_terminate_work(void);
@@ -78,6 +97,11 @@ void dlock_keeper_dismiss_guard(void);
 
 /// Lets `dlock_hold_release` return, and blocks until it has the answer.
 void dlock_keeper_answer(bool was_held_to_end);
+
+// MARK: Any process
+
+/// Returns `STDERR_FILENO`. In a keeper, which keeps standard error closed, it returns a descriptor to close after one message, or -1.
+int dlock_error_stream_open(void);
 
 // MARK: Other processes
 

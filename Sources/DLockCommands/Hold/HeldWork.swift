@@ -29,6 +29,19 @@ final class HeldWork: GuardedWork {
             finish()
             throw ChildLaunchError.thread(errno: threadError)
         }
+        if dlock_keeper_keeps_reader_waiting() { closeErrorsWithScript() }
+    }
+
+    /// The caller of a script may wait for the end of its standard error, while a background job keeps the lock.
+    private func closeErrorsWithScript() {
+        @Sendable func closeErrors() {
+            hasGuard.withLock { dlock_keeper_drop_errors($0) }
+        }
+        let threadError = BlockingThread.start {
+            dlock_keeper_await_script()
+            closeErrors()
+        }
+        if threadError != 0 { closeErrors() }
     }
 
     func setDeadlines(_ deadlines: GuardDeadlines?) {
@@ -41,7 +54,7 @@ final class HeldWork: GuardedWork {
     ///
     /// - Parameters:
     ///   - orders: The orders to terminate and to kill.
-    ///   - beforeTerminating: Called once at most, with standard error open.
+    ///   - beforeTerminating: Called once at most.
     func supervise(orders: AsyncStream<ChildOrder>, beforeTerminating: () -> Void) async {
         let mailbox = events.continuation
         let relay = Task {
@@ -52,7 +65,6 @@ final class HeldWork: GuardedWork {
         for await event in events.stream {
             switch event {
             case .ordered(.terminate):
-                dlock_keeper_restore_errors()
                 beforeTerminating()
                 dlock_keeper_terminate_work()
             case .ordered(.kill): dlock_keeper_kill_work()
@@ -67,11 +79,10 @@ final class HeldWork: GuardedWork {
         }
     }
 
-    /// Dismisses the guard, and opens standard error for what the release may show. Call it once.
+    /// Dismisses the guard. Call it once.
     func finish() {
         hasGuard.withLock { $0 = false }
         dlock_keeper_dismiss_guard()
-        dlock_keeper_restore_errors()
     }
 
     /// Lets a waiting `dlock release --fd` return.

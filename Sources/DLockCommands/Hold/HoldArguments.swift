@@ -39,13 +39,6 @@ struct HoldArguments: Sendable {
         try request.validate()
         try limits.validate()
     }
-
-    /// Warns of likely mistakes.
-    func warn() throws {
-        swallowed?.warn()
-        try request.warn()
-        if !request.quiet { limits.warn() }
-    }
 }
 
 extension CommandOption<HoldArguments> {

@@ -8,7 +8,7 @@ struct HoldCommand: ParsableCommand {
         usage: "dlock hold --fd <number> [<options>] <name>",
         discussion: """
             Examples:
-              exec 9>>/tmp/deploy.lock
+              handle=$(mktemp) && exec 9>>"$handle" && rm "$handle" || exit
               dlock hold --fd 9 --wait 30s deploy || exit
               ./migrate && ./switch
               dlock release --fd 9

@@ -2,7 +2,16 @@ import SystemCLibrary
 
 /// Why `dlock hold` or `dlock release --fd` has failed, apart from the store.
 enum HoldError: ExitingError {
-    case notWritableFile(descriptor: Int32)
+    /// What is wrong with a descriptor.
+    enum DescriptorProblem {
+        case closed
+        case readOnly
+        case folder
+        /// A device such as `/dev/null`, a pipe or a socket.
+        case specialFile
+    }
+
+    case unusable(descriptor: Int32, DescriptorProblem)
     case unlockableFile(descriptor: Int32, errno: Int32)
     case inUse(descriptor: Int32)
     case unsupportedSystem
@@ -10,9 +19,15 @@ enum HoldError: ExitingError {
     case outputFailed(errno: Int32)
     case lost(descriptor: Int32)
 
+    /// Scripts for flock(1) often open themselves, and a script that is open for writing cannot be started.
+    private static let fileAdvice = """
+        open a regular file of your own for writing, such as one from mktemp: exec 9>>FILE. It is only a handle, so do \
+        not use the script itself or a file that others need
+        """
+
     var exitCode: Int32 {
         switch self {
-        case .notWritableFile, .unlockableFile, .inUse, .unsupportedSystem, .scriptOutOfReach: DLockExit.usage
+        case .unusable, .unlockableFile, .inUse, .unsupportedSystem, .scriptOutOfReach: DLockExit.usage
         case .outputFailed: DLockExit.outputFailed
         case .lost: DLockExit.lost
         }
@@ -20,8 +35,17 @@ enum HoldError: ExitingError {
 
     var description: String {
         switch self {
-        case .notWritableFile(let number):
-            "descriptor \(number) must be a regular file that is open for writing, as descriptor 9 is after: exec 9>>FILE"
+        case .unusable(let number, .closed):
+            """
+            descriptor \(number) is not open; open it in the script first, as in: exec 9>>FILE. In ksh, also add \
+            \(number)>&\(number) to this command
+            """
+        case .unusable(let number, .readOnly):
+            "descriptor \(number) is open only for reading; \(Self.fileAdvice)"
+        case .unusable(let number, .folder):
+            "descriptor \(number) is a folder; \(Self.fileAdvice)"
+        case .unusable(let number, .specialFile):
+            "descriptor \(number) is a device, pipe or socket; \(Self.fileAdvice)"
         case .unlockableFile(let number, let errno):
             """
             cannot lock a byte of the file of descriptor \(number): \(String(cString: strerror(errno))); use a local \
@@ -34,7 +58,7 @@ enum HoldError: ExitingError {
         case .scriptOutOfReach:
             """
             the script could not be ended if the lock were lost, since it is PID 1 or belongs to another user; use \
-            'dlock run', or as PID 1 a subshell: ( dlock hold --fd 9 NAME || exit; ... ) 9>>FILE
+            'dlock run', or as PID 1 a subshell: ( dlock hold --fd 9 NAME || exit; ...; exit ) 9>>FILE || exit
             """
         case .outputFailed(let errno):
             "cannot write to standard output: \(String(cString: strerror(errno)))"

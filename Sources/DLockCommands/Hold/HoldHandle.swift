@@ -8,18 +8,29 @@ struct HoldHandle: Sendable {
     struct Script {
         let processID: Int32
         let name: String
+        /// Whether it has the descriptor, or only `dlock hold` itself has.
+        let hasDescriptor: Bool
+        let mark: HoldMark
     }
 
+    /// A keeper that takes longer is stopped, or its store is out.
+    private static let longestRelease = Duration.seconds(10)
+
     let descriptor: Int32
+    /// Whether the file belongs to the user of this process.
+    let isOwnFile: Bool
 
     /// Call it before this process opens a file, which could get the same number.
     init(_ descriptor: Int32) throws(HoldError) {
         var info = stat()
-        let isFile = fstat(descriptor, &info) == 0 && info.st_mode & S_IFMT == S_IFREG
-        guard isFile, fcntl(descriptor, F_GETFL) & (O_WRONLY | O_RDWR) != 0 else {
-            throw .notWritableFile(descriptor: descriptor)
-        }
+        guard fstat(descriptor, &info) == 0 else { throw .unusable(descriptor: descriptor, .closed) }
+        let kind = info.st_mode & S_IFMT
+        guard kind != S_IFDIR else { throw .unusable(descriptor: descriptor, .folder) }
+        guard kind == S_IFREG else { throw .unusable(descriptor: descriptor, .specialFile) }
+        let isWritable = fcntl(descriptor, F_GETFL) & (O_WRONLY | O_RDWR) != 0
+        guard isWritable else { throw .unusable(descriptor: descriptor, .readOnly) }
         self.descriptor = descriptor
+        isOwnFile = info.st_uid == geteuid()
     }
 
     /// Makes this process the keeper, if it can protect the script.
@@ -35,7 +46,22 @@ struct HoldHandle: Sendable {
         // Short enough for a label, even if each byte becomes a replacement character.
         var name = [CChar](repeating: 0, count: 80)
         let processID = dlock_keeper_script(&name, name.count)
-        return Script(processID: processID, name: ByteString(cString: name).text)
+        return Script(
+            processID: processID,
+            name: ByteString(cString: name).text,
+            hasDescriptor: dlock_keeper_has_caller(),
+            mark: HoldMark(offset: dlock_keeper_offset())
+        )
+    }
+
+    /// Waits while an earlier hold on this file is being released, for at most ``longestRelease``.
+    ///
+    /// A block ends before its keeper has released the lock. The script's next `--no-wait` must not fail for that.
+    func awaitEarlierRelease(clock: LeaseClock) async throws {
+        let deadline = clock.now.advanced(by: Self.longestRelease)
+        while dlock_keeper_sees_release(), clock.now < deadline {
+            try await clock.sleep(for: .milliseconds(2))
+        }
     }
 
     /// Ends the hold, if there is one, and blocks until its keeper has released the lock.

@@ -1,3 +1,4 @@
+import CDLockChild
 import DistributedLocks
 import SystemCLibrary
 
@@ -13,11 +14,12 @@ struct Keeper {
         self.signals = signals
         handle = try HoldHandle(arguments.descriptor)
         let script = try handle.prepare(random: .system)
-        try arguments.warn()
+        try arguments.warn(of: handle, script)
         let label = arguments.request.label ?? script.name
         requester = try Requester(arguments.request) { holder in
             holder.processID = script.processID
             holder.label = label.isEmpty ? nil : label
+            holder.holdMark = script.mark
         }
     }
 
@@ -36,14 +38,16 @@ struct Keeper {
     /// Before the script has the locks, they are given back when the service closes.
     private func acquireAndKeep() async throws -> ChildExit {
         defer { requester.heir.dismiss() }
+        dlock_keeper_hide_arguments()
         try HoldFront.watch(includingOutput: arguments.printsEnvironment, interrupting: signals)
-        let (leases, signal) = await signals.interrupting { try await requester.acquire() }
+        let (leases, signal) = await signals.interrupting { try await acquire() }
         if let signal { return .signalled(signal) }
 
         // No signal ends the release: it is meant for the script.
         let held = HeldLocks(leases: try leases.get(), requester: requester, limits: arguments.limits, signals: nil)
         if let loss = held.leases.handOut() { throw loss }
         if arguments.printsEnvironment { try printVariables(of: held) }
+        leaveFolder()
         let work = try HeldWork(handle, lockReturn: held.lockReturn)
         requester.heir.dismiss()
         let watch = held.makeWatch()
@@ -61,6 +65,17 @@ struct Keeper {
         }
         work.answerRelease(wasLost: isLost)
         return .exited(isLost ? DLockExit.lost : 0)
+    }
+
+    private func acquire() async throws -> LeaseGroup {
+        guard arguments.request.timeout != nil else { return try await requester.acquire() }
+        try await handle.awaitEarlierRelease(clock: requester.clock)
+        return try await requester.acquire()
+    }
+
+    /// A process keeps its current folder busy, so that the script could not unmount it.
+    private func leaveFolder() {
+        if !requester.choice.needsCurrentFolder() { _ = chdir("/") }
     }
 
     private func printVariables(of held: HeldLocks) throws(HoldError) {

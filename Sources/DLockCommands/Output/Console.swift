@@ -1,3 +1,4 @@
+import CDLockChild
 import DistributedLocks
 import SystemCLibrary
 
@@ -16,8 +17,17 @@ enum Console {
 
     /// Whether a write to standard error would have to wait, as after Ctrl-S.
     static var errorIsBlocked: Bool {
-        var stream = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
-        return poll(&stream, 1, 0) == 0
+        withErrorStream { descriptor in
+            var stream = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+            return poll(&stream, 1, 0) == 0
+        }
+    }
+
+    /// The keeper of a hold opens standard error for each message, so that its reader does not wait for the keeper.
+    private static func withErrorStream<Value>(_ body: (Int32) -> Value) -> Value {
+        let descriptor = dlock_error_stream_open()
+        defer { if descriptor > STDERR_FILENO { _ = close(descriptor) } }
+        return body(descriptor)
     }
 
     /// Writes one line to standard error: `dlock: …`. Control characters are made visible: names, labels and paths come
@@ -30,7 +40,7 @@ enum Console {
 
     /// The same for the log thread, which must not wait for itself.
     static func errorWithoutFlush(_ message: String) {
-        write("dlock: \(printable(message))\n", to: STDERR_FILENO)
+        _ = withErrorStream { write("dlock: \(printable(message))\n", to: $0) }
     }
 
     /// Writes one line to standard output; ends the process if that is not possible.

@@ -33,10 +33,25 @@ struct StatusText {
         return ["\(name): \(state)"] + holders + waiters + advice(status)
     }
 
-    /// A paused waiter of a pool keeps free resources from later waiters.
     private func advice(_ status: LockStatus) -> [String] {
         // A command that is cut is of no use.
         guard columns == nil else { return [] }
+        return holdAdvice(status) + pauseAdvice(status)
+    }
+
+    /// The pid of a hold can be gone while the lock is in use, so that the lock looks stale.
+    private func holdAdvice(_ status: LockStatus) -> [String] {
+        var seen: Set<HoldMark> = []
+        return status.holders.compactMap { participant in
+            guard let mark = participant.holder.holdMark, let pid = participant.holder.processID else { return nil }
+            // A hold of several resources has a line for each.
+            guard seen.insert(mark).inserted else { return nil }
+            return "  pid \(pid) is \(mark.explanation)"
+        }
+    }
+
+    /// A paused waiter of a pool keeps free resources from later waiters.
+    private func pauseAdvice(_ status: LockStatus) -> [String] {
         let paused = status.waiters.filter { $0.wantedCount != nil && $0.holder.isPaused }
         return paused.compactMap { waiter in
             guard let owner = waiter.owner, let pid = waiter.holder.processID else { return nil }
@@ -51,7 +66,10 @@ struct StatusText {
         return isPlain && !name.text.hasPrefix("-") ? name.text : "-- NAME"
     }
 
-    private func pause(of holder: Holder) -> String { holder.isPaused ? ", paused" : "" }
+    private func remarks(on holder: Holder) -> String {
+        let hold = holder.holdMark == nil ? "" : ", with 'dlock hold'"
+        return hold + (holder.isPaused ? ", paused" : "")
+    }
 
     /// The last run of work that runs once in a slot:
     /// `last run for v42, by web-3 (pid 8123) at 2026-12-22 14:05; exit code 0 after 75 s`.
@@ -82,7 +100,7 @@ struct StatusText {
 
     /// A holder, and how long it has held the lock: `web-3 (pid 8123) for 12 s`.
     func holder(_ holder: Holder) -> String {
-        printable(holder.description) + age(holder.timeHeld(at: now)) + pause(of: holder)
+        printable(holder.description) + age(holder.timeHeld(at: now)) + remarks(on: holder)
     }
 
     /// What the waiter of a pool needs: `, wants 2 of 0,1,2,3`.
@@ -113,7 +131,7 @@ struct StatusText {
         let mode = participant.mode == .shared && participant.resource == nil ? ", shared" : ""
         let token = participant.token.map { ", token \($0)" } ?? ""
         let remaining = participant.holder.guardedBy == nil ? participant.remaining : nil
-        let rest = (remaining.map { ", lease ends in \($0.ageText)" } ?? "") + pause(of: participant.holder) + end
+        let rest = (remaining.map { ", lease ends in \($0.ageText)" } ?? "") + remarks(on: participant.holder) + end
         let whole = [start, holder, age, mode, token, rest].joined()
         guard let columns, whole.width > columns else { return whole }
         let facts = age + mode + rest

@@ -21,6 +21,9 @@ struct ReleaseCommand: AsyncParsableCommand {
             --force frees the lock before its holder knows, so the next holder can overlap with it. A command under 'dlock run' \
             is terminated afterwards; other programs may continue without the lock. To avoid the overlap, stop the holder instead.
 
+            --force also ends the processes of a 'dlock hold': its script, any daemon that has inherited its descriptor, and their \
+            descendants. The script's pid may be gone meanwhile; 'dlock status' says how to find the others.
+
             In a pool --force can remove a paused waiter: the one that --owner names, or the first one if there is no holder.
 
             The exit code is 80 if a lease or a descriptor no longer held its lock. With --force it is 1 if the lock was not held, and 75 if its holder \
@@ -102,7 +105,7 @@ struct ReleaseCommand: AsyncParsableCommand {
     /// - Throws: ``UsageError``.
     private func readLeases() throws -> [DetachedLease] {
         let texts = names.filter { !ifHeld || !$0.withoutUnseenEnds.isEmpty }
-        let advice = "; to take a lock away from its holder, add --force"
+        let advice = "; to end a 'dlock hold', use --fd NUMBER; to take a lock away from its holder, add --force"
         do {
             return LeaseArgument.unique(try texts.flatMap { try LeaseArgument.read($0, advice: advice) })
         } catch let error as ValidationError {
@@ -172,8 +175,9 @@ struct ReleaseCommand: AsyncParsableCommand {
                 return Console.line("removed \(holder) from the queue of \"\(printable(name.text))\"")
             }
             let age = holder.timeHeld(at: now).map { ", which had held it for \($0.ageText)" } ?? ""
+            let work = holder.holdMark == nil ? "" : "; that ends the processes of its 'dlock hold'"
             let part = resource.map { "resource \(printable($0)) of " } ?? ""
-            Console.line("took \(part)\"\(printable(name.text))\" from \(printable(holder.description))\(age)")
+            Console.line("took \(part)\"\(printable(name.text))\" from \(printable(holder.description))\(age)\(work)")
         }
     }
 

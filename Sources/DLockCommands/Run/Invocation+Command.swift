@@ -37,12 +37,7 @@ extension Invocation {
 
     /// Whether the name looks like a file that flock(1) locks, and the command does not lock it too.
     var isNameMeantAsLockFile: Bool {
-        let path = name.text
-        guard leases.isEmpty, path.isAbsolutePath || path.hasPrefix("./") || path.hasPrefix("../") else { return false }
-        let isInLockFolder = path.hasPrefix("/var/lock/") || path.hasPrefix("/run/lock/")
-        let isLockFile = isInLockFolder || path.isAbsolutePath && path.hasSuffix(".lock")
-        guard isLockFile || access(path, F_OK) == 0 else { return false }
-        return !commandBytes.contains { $0.text.contains("flock") }
+        leases.isEmpty && request.isNameALockFile && !commandBytes.contains { $0.text.contains("flock") }
     }
 
     /// The label that others see: `--label`, or the name of the command.

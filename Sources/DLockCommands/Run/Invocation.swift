@@ -62,12 +62,7 @@ struct Invocation: Sendable {
         limits.warn()
         if verb == .lead { try? request.warnOfDefaultStore() }
         if isNameMeantAsLockFile, !isNameMeantAsShell {
-            Console.error(
-                """
-                warning: "\(name)" is only a name: dlock does not lock that file, and does not exclude flock(1). To hold \
-                both, write dlock \(verb.rawValue) NAME -- flock FILE COMMAND. Another spelling of the path is another lock
-                """
-            )
+            request.warnOfLockFile(advice: "dlock \(verb.rawValue) NAME -- flock FILE COMMAND")
         }
         if alreadyDoneExitCode != nil, !runsOnce {
             Console.error("warning: --already-done-exit-code has no effect without --once-each, --once-per or --slot")

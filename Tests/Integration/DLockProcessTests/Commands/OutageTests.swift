@@ -42,6 +42,19 @@ import Testing
         }
     }
 
+    @Test func `The reason for ending a command does not wait for the release`() async throws {
+        try await with(.redis) { _, proxied, proxy in
+            let job = try await proxied.hold("x", "--ttl", "5m", "--hold-at-most", "15s")
+            proxy.beginOutage()
+            try await job.waitForErrors("waiting for the store to release")
+            try await job.waitForErrors("ended the command")
+            try proxy.accept()
+            let finished = try await job.finished()
+            #expect(finished.exitCode == 80)
+            #expect(finished.errors.ranges(of: "ended the command").count == 1)
+        }
+    }
+
     @Test func `A signal ends the wait for a release, and the exit code is that of the command`() async throws {
         try await with(.redis) { _, proxied, proxy in
             let job = try await proxied.hold("x", "--ttl", "5m")

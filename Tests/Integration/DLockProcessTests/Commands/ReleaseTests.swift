@@ -22,7 +22,10 @@ import Testing
         #expect(finished.exitCode == 64)
         #expect(
             finished.errors.hasPrefix(
-                "dlock: \"x\" is not a lease from 'dlock acquire'; to take a lock away from its holder, add --force\n"
+                """
+                dlock: "x" is not a lease from 'dlock acquire'; to end a 'dlock hold', use --fd NUMBER; to take a lock \
+                away from its holder, add --force\n
+                """
             )
         )
     }

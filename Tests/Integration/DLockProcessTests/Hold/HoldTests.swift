@@ -171,14 +171,35 @@ struct HoldTests {
     @Test func `What cannot be protected is refused`() async throws {
         let scene = #"""
             refuses() { exits 64 "${@:2}" 2>message; grep -q "$1" message; }
-            for redirection in '' '9<step' '9>/dev/null' '9<.'; do
-                refuses '9>>FILE' sh -c "dlock hold --fd 9 x $redirection; exit"
-            done
+            refuses 'not open.*9>>FILE' dlock hold --fd 9 x
+            refuses 'only for reading.*9>>FILE' dlock hold --fd 9 x 9<step
+            refuses 'a device.*9>>FILE' dlock hold --fd 9 x 9>/dev/null
+            refuses 'a folder.*9>>FILE' dlock hold --fd 9 x 9<.
+            refuses 'use --no-wait' dlock hold --nonblock x
+            refuses 'release --fd' dlock hold -u 9
             refuses '9>>FILE' dlock release --fd 9
             refuses 'PID 1.*dlock run' unshare --pid --fork --mount-proc sh -c "$HOLD"
             refuses '/proc.*dlock run' unshare --pid --fork sh -c "($HOLD)"
             refuses '/proc.*dlock run' unshare --mount sh -c "mount -t tmpfs none /proc; $HOLD"
             is_free
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test func `A hold that would not protect its script gets a warning`() async throws {
+        let scene = #"""
+            warns() { bash -c "$2; exit" 2>message; grep -q "warning: .*$1" message; await all_ended; }
+            warns 'does not exclude flock.*&& flock 9' 'exec 9>>handle; dlock hold --fd 9 "$PWD/handle"'
+            warns 'released at once' 'dlock hold --fd 9 x 9>>handle'
+            warns 'continues without the lock' 'exec 9>>handle; dlock hold --fd 9 -n -E 0 x'
+
+            # The default store of root is in /run, of which this scene has its own.
+            mount -t tmpfs none /run
+            unset DLOCK_STORE
+            sh -c "$HOLD" 2>message
+            exits 1 grep -q 'another user' message
+            chown 65534 handle
+            warns 'belongs to another user' "$HOLD"
             """#
         try await HoldScene.play(scene)
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import LockStores
 import Testing
 
 @testable import DLockCommands
@@ -12,6 +13,35 @@ import Testing
     func `A wrong line is refused`(line: String) {
         let words = line.split(separator: " ").map { ByteString(String($0)) }
         #expect(throws: ValidationError.self) { try HoldArguments.read(words) }
+    }
+
+    @Test(arguments: [
+        ("-n -E 0", 1), ("-E 0", 0), ("-n -E 3", 0), ("--one-of a,b", 1), ("--one-of a,b --print-env", 0),
+        ("--one-of a", 0), ("--one-of a,b --count 2", 0),
+    ])
+    func `Options that mislead a script get a warning`(options: String, count: Int) throws {
+        let words = "--fd 9 \(options) x".split(separator: " ").map { ByteString(String($0)) }
+        #expect(try HoldArguments.read(words).optionWarnings.count == count)
+    }
+
+    @Test(
+        arguments: [
+            ("./locks", nil, false), ("redis://db?password-file=/etc/secret&prefix=app", nil, false),
+            ("redis://db?prefix=app&password-file=my%20secret", nil, true), ("k8s:", "/etc/secret:my secret", true),
+            ("k8s:", "/etc/secret", false),
+        ] as [(String, String?, Bool)]
+    )
+    func `A keeper stays in its folder only for a relative path of its store`(
+        store: String,
+        kubeconfig: String?,
+        stays: Bool
+    ) {
+        let choice = StoreChoice(store: .folder("/locks"), kind: nil, source: .argument, text: store)
+        let needsFolder = choice.needsCurrentFolder(
+            environment: { $0 == "KUBECONFIG" ? kubeconfig : nil },
+            exists: ["/etc/secret", "my secret", "./locks"].contains
+        )
+        #expect(needsFolder == stays)
     }
 
     @Test func `Help shows the options that are read`() throws {

@@ -57,18 +57,19 @@ def disturb(send: Callable[[int], None]) -> None:
 
 
 def disturb_keeper(label: str) -> None:
-    """Finds the keeper by the unique label in its command line. Its folder in /proc never comes to mean another process."""
+    """Finds the keeper by the unique label in its environment. Its folder in /proc never comes to mean another process."""
     for folder in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError), contextlib.ExitStack() as cleanup:
             process = os.open(folder, os.O_RDONLY)
             cleanup.callback(os.close, process)
-            if (folder / "comm").read_bytes() == b"dlock-keeper\n" and label.encode() in (folder / "cmdline").read_bytes():
+            if (folder / "comm").read_bytes() == b"dlock-keeper\n" and label.encode() in (folder / "environ").read_bytes():
                 disturb(functools.partial(signal.pidfd_send_signal, process))
                 return
 
 
-def start_script(words: list[str], duration: str, handle: str) -> subprocess.Popen[bytes]:
+def start_script(words: list[str], duration: str, handle: str, label: str) -> subprocess.Popen[bytes]:
     variables = {"HANDLE": handle, "PYTHON": sys.executable, "COMMAND": COMMAND, "DURATION": duration}
+    variables["LABEL"] = label
     variables["RELEASES"] = random.choice(["", "yes"])
     shell = [random.choice(["dash", "bash"]), "-c", SCRIPT, "script"]
     return subprocess.Popen(shell + words, env=os.environ | variables, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
@@ -81,7 +82,7 @@ def run(program, verb, store, name, log, handle):
     # Some hold the lock for so long that it has to be renewed.
     duration = str(random.choice([0.01, 0.01, 0.05, 1.5]))
     if verb == "hold":
-        dlock = start_script([*words, "--fd", "9", "--print-env", "--label", label, name], duration, handle)
+        dlock = start_script([*words, "--fd", "9", "--print-env", "--label", label, name], duration, handle, label)
     else:
         words += [name, "--", sys.executable, "-S", "-c", COMMAND, duration]
         dlock = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)

@@ -1,0 +1,53 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include "loggers.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "numbers.h"
+
+static bool find_pipe(pid_t process, int descriptor, struct stat *pipe) {
+    return stat(dlock_descriptor_path(process, "fd/", descriptor).text, pipe) == 0 && S_ISFIFO(pipe->st_mode);
+}
+
+static bool has_pipe(pid_t process, int descriptor, const struct stat *wanted) {
+    struct stat pipe;
+    return find_pipe(process, descriptor, &pipe) && pipe.st_dev == wanted->st_dev && pipe.st_ino == wanted->st_ino;
+}
+
+static bool reads_output_of_caller(const struct sharers *sharers, pid_t process) {
+    struct stat input;
+    if (!find_pipe(process, STDIN_FILENO, &input)) {
+        return false;
+    }
+    for (int i = 0; i < sharers->caller_count; i++) {
+        pid_t caller = sharers->callers[i].number;
+        if (has_pipe(caller, STDOUT_FILENO, &input) || has_pipe(caller, STDERR_FILENO, &input)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/// A parent comes before its children in the record.
+static bool is_child_of_logger(struct work_record *record, uint32_t index) {
+    for (uint32_t i = 0; i < index; i++) {
+        struct worker *earlier = &record->workers[i];
+        if (atomic_load(&earlier->number) == record->workers[index].parent) {
+            return atomic_load(&earlier->is_logger);
+        }
+    }
+    return false;
+}
+
+void dlock_loggers_spare(const struct sharers *sharers, struct work_record *record) {
+    for (uint32_t i = 0; i < dlock_record_count(record); i++) {
+        struct worker *worker = &record->workers[i];
+        if (is_child_of_logger(record, i) || reads_output_of_caller(sharers, atomic_load(&worker->number))) {
+            atomic_store(&worker->is_logger, true);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+#if defined(__linux__) && !defined(_GNU_SOURCE)
+#define _GNU_SOURCE
+#endif
+
+#include "prompt.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "numbers.h"
+#include "shell.h"
+#include "signal_state.h"
+
+/// A shell saves its standard input at this descriptor or above while a command redirects it.
+enum { first_saved_descriptor = 10 };
+
+/// The device number of /dev/tty on Linux, which stands for the controlling terminal.
+enum { own_terminal_device = 0x500 };
+
+static bool is_in_state(pid_t process, enum signal_state state, int signal_number) {
+    return dlock_signal_state_has(process, state, signal_number) == dlock_answer_yes;
+}
+
+/// A shell with job control leads a process group, and ignores TTOU so that it can take the terminal back from a job.
+static bool has_job_control(const struct process_view *view) {
+    return view->terminal != 0 && view->group == view->number && is_in_state(view->number, SIGNALS_IGNORED, SIGTTOU);
+}
+
+static bool survives(pid_t process, int signal_number) {
+    return is_in_state(process, SIGNALS_IGNORED, signal_number) || is_in_state(process, SIGNALS_CAUGHT, signal_number);
+}
+
+/// A search for the terminal among the descriptors from which a shell reads commands.
+struct input_search {
+    uint32_t terminal;
+    bool is_found;
+};
+
+static bool search_input(int folder, const char *number, void *context) {
+    struct input_search *search = context;
+    long descriptor = strtol(number, NULL, 10);
+    if (descriptor != STDIN_FILENO && descriptor < first_saved_descriptor) {
+        return true;
+    }
+    struct stat file;
+    if (fstatat(folder, number, &file, 0) != 0 || !S_ISCHR(file.st_mode)) {
+        return true;
+    }
+    // A script with `set -m` opens /dev/tty too, so that device counts only as standard input.
+    bool is_alias = descriptor == STDIN_FILENO && file.st_rdev == own_terminal_device;
+    search->is_found = is_alias || (uint32_t)file.st_rdev == search->terminal;
+    return !search->is_found;
+}
+
+static bool reads_terminal(const struct process_view *view) {
+    struct input_search search = {view->terminal, false};
+    dlock_each_number(dlock_process_path(view->number, "fd").text, search_input, &search);
+    return search.is_found;
+}
+
+bool dlock_prompt_is_interactive(const struct process_view *view) {
+    if (view->is_fork || !has_job_control(view)) {
+        return false;
+    }
+    // `set -m` gives a script job control, but it still dies of these.
+    if (!survives(view->number, SIGTERM) || !survives(view->number, SIGQUIT)) {
+        return false;
+    }
+    // `bash -ic LINE` and `timeout 1h ./job` show all other signs. Only their operands tell them from a prompt.
+    return reads_terminal(view) && !dlock_shell_has_operand(view->number);
+}

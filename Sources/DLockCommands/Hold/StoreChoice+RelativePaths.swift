@@ -1,0 +1,26 @@
+import DistributedLocks
+import SystemCLibrary
+
+extension StoreChoice {
+    /// The variables that can name a file of a store. Some have lists, with colons.
+    private static let pathVariables = [
+        "KUBECONFIG", "PGPASSFILE", "PGSSLCERT", "PGSSLKEY", "PGSSLROOTCERT", "SSL_CERT_DIR", "SSL_CERT_FILE",
+    ]
+
+    /// Whether an option or a variable names a file by a relative path. The store reads such files again when it
+    /// reconnects, so its process has to stay in the current folder.
+    ///
+    /// - Parameters:
+    ///   - environment: Looks environment variables up.
+    ///   - exists: Whether there is a file at a path.
+    func needsCurrentFolder(
+        environment: (String) -> String? = EnvironmentVariable.value,
+        exists: (String) -> Bool = { access($0, F_OK) == 0 }
+    ) -> Bool {
+        let options = text.withoutUnseenEnds.drop { $0 != "?" }.split(separator: "&")
+        let values = options.compactMap { option in PercentCoding.decode(option.drop { $0 != "=" }.dropFirst()) }
+        let lists = Self.pathVariables.compactMap(environment)
+        let paths = values + lists.flatMap { $0.split(separator: ":").map(String.init) }
+        return paths.contains { !$0.isAbsolutePath && exists($0) }
+    }
+}

@@ -1,0 +1,134 @@
+import Testing
+
+@testable import ServerSupport
+
+/// A lost hold ends its script, whatever that looks like, and spares an interactive shell, whatever it is called.
+@Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
+struct HoldScriptTests {
+    /// As in a container, root lacks `CAP_SYS_PTRACE`: it can signal the processes of other users, but not read them.
+    private static let withoutTracing = #"""
+        SH="setpriv --bounding-set=-sys_ptrace $SH"
+        HIDDEN='setpriv --reuid 65534 sleep 901'
+        is_hidden() { pgrep -r R,S,D -u 65534 -f '^sleep 901' >hidden; }
+
+        """#
+
+    @Test(arguments: HoldScene.shells)
+    func `A script that has become a program with hidden descriptors is ended`(shell: String) async throws {
+        let scene = #"""
+            for line in "$HOLD; exec $HIDDEN" "( dlock hold --fd 9 x || exit; exec $HIDDEN ) 9>>handle; :" \
+                "exec 9>>handle; ( dlock hold --fd 9 x || exit; : >held; exec $HIDDEN ) & until [ -e held ]; do sleep 0.1; done"
+            do
+                echo "$line" >job
+                env --default-signal setsid $SH job 2>>errors &
+                await is_hidden
+                dlock release --force x
+                await exits 1 lives $(<hidden)
+                await all_ended
+            done
+            """#
+        try await HoldScene.play(Self.withoutTracing + scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A job with hidden descriptors is ended at a prompt, and so is what replaces the prompt`(shell: String)
+        async throws
+    {
+        let scene = #"""
+            open_prompt
+            enter 'exec 9>>handle'
+            for line in "$HIDDEN" "exec $HIDDEN"; do
+                enter "dlock hold --fd 9 x; $line"
+                await is_hidden
+                dlock release --force x
+                await exits 1 lives $(<hidden)
+                await all_ended
+            done
+            """#
+        try await HoldScene.play(Self.withoutTracing + scene, in: shell)
+    }
+
+    @Test func `A script that has closed its descriptor is spared`() async throws {
+        let scene = #"""
+            begin "$HOLD; sh step & exec 9>&-; : >closed; exec sleep 900"
+            await test -e closed
+            dlock release --force x
+            await all_ended
+            flock -n referee true
+            lives $script
+            """#
+        try await HoldScene.play(scene)
+    }
+
+    @Test(arguments: HoldScene.shells)
+    func `A piped script is ended, whatever its arguments are`(shell: String) async throws {
+        let scene = #"""
+            echo "$HOLD; sh step; : >continued" | env --default-signal "$SH" -s -- -i /opt 2>>errors & script=$!
+            await test -e working
+            [[ $(dlock status x) = *"pid $script, $SH)"* ]]
+            dlock release --force x
+            exits '143|137' wait $script
+            test ! -e continued
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: HoldScene.shells + ["busybox sh"])
+    func `A script in a terminal is ended, even with job control and the traps of a prompt`(shell: String) async throws
+    {
+        let scene = #"""
+            SH=dash open_prompt
+            steps="$HOLD; sh step; sleep 900; : >continued"
+            echo "$steps" >plain
+            echo "set -m; $steps" >monitoring
+            echo "trap '' TSTP; $steps" >unstoppable
+            echo "set -m; trap '' TERM QUIT TSTP TTOU; $steps" >disguised
+            for line in "$SH <monitoring" "$SH <unstoppable" "$SH <disguised" "$SH disguised" "$SH -ic '. ./plain'"; do
+                rm -f working code
+                enter "$line"'; echo $? >code'
+                await test -e working
+                dlock release --force x
+                await test -s code
+                grep -qE '143|137' code
+                await all_ended
+            done
+            test ! -e continued
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test(arguments: ["busybox sh", "bash -norc", "./shell-5.2 --rcfile /dev/null"])
+    func `An interactive shell is spared under any name, with a trap, and in a loop with its own input`(shell: String)
+        async throws
+    {
+        let scene = #"""
+            ln -s "$(command -v bash)" shell-5.2
+            echo line >lines
+            open_prompt
+            enter 'trap : TSTP; exec 9>>handle'
+            enter 'while read line; do dlock hold --fd 9 x; sh step; done <lines'
+            await test -e working
+            dlock release --force x
+            await all_ended
+            flock -n referee true
+            enter 'dlock release --fd 9; echo $? >code'
+            await test -s code
+            test $(<code) = 80
+            """#
+        try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test func `A logger outlives TERM, so that the cleanup can write to it`() async throws {
+        let scene = #"""
+            begin 'exec > >(cat | tee log >/dev/null) 2>&1
+                trap "sleep 0.5; echo first; sleep 0.5; echo rolled back" EXIT
+                exec 9>>handle
+                dlock hold --fd 9 --hold-at-most 24s --kill-after 12s x || exit
+                sh step'
+            exits 143 wait $script
+            await grep -q 'rolled back' log
+            grep -q "ending the script's work" log
+            """#
+        try await HoldScene.play(scene, in: "bash")
+    }
+}
