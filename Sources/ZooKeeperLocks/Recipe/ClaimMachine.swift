@@ -45,7 +45,7 @@ enum ClaimStep: Hashable, Sendable {
     /// watches, these take the place of all earlier ones. Their events are to be reported with
     /// ``ClaimMachine/woken(by:)``, each when the claim waits.
     case send([Operation])
-    /// Make the chroot, and report with ``ClaimMachine/rootMade()``.
+    /// Send the requests of a ``ChrootCreation``, and report with ``ClaimMachine/rootAnswered(_:)``.
     case makeRoot
     /// Certainly queued; go on with ``ClaimMachine/wait()``.
     case queued(Contention)
@@ -94,6 +94,18 @@ extension ClaimMachine {
         } catch {
             return error.step
         }
+    }
+
+    /// The requests of ``ClaimStep/makeRoot`` have ended. They are repeated if one did not get through.
+    mutating func rootAnswered(_ outcomes: [Outcome]) -> Step {
+        var answers: [Answer] = []
+        do throws(Detour) {
+            for outcome in outcomes { answers.append(try answer(outcome) { _ in .makeRoot }) }
+        } catch {
+            return error.step
+        }
+        if let error = ChrootCreation.failure(in: answers) { return .failed(.server(error)) }
+        return rootMade()
     }
 
     /// The caller knows that the claim is queued.

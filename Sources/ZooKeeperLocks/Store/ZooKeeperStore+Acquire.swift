@@ -132,9 +132,8 @@ extension ZooKeeperStore {
                 attempt.wasBlocked = contender.wasBlocked
                 if let nodes = contender.nodes { claims.note(.known(nodes), of: attempt.request.claim) }
             case .makeRoot:
-                let deadline = attempt.effort.replyDeadline(at: clock.now)
-                try await translatingErrors { try await client.makeChroot(access: access, until: deadline) }
-                step = contender.rootMade()
+                let creation = ChrootCreation(configuration.chroot, access: access)
+                step = contender.rootAnswered(try await send(creation.operations, for: attempt, nil, isAbsolute: true))
             case .queued(let contention):
                 attempt.request.onQueued?(contention)
                 step = contender.wait()
@@ -189,7 +188,8 @@ extension ZooKeeperStore {
     private func send(
         _ operations: [Operation],
         for attempt: AcquireAttempt,
-        _ watch: Watch?
+        _ watch: Watch?,
+        isAbsolute: Bool = false
     ) async throws -> [RequestBatch.Outcome] {
         try claims.checkOpen()
         let requests = operations.map { ($0, $0.watchedPaths.isEmpty ? nil : watch) }
@@ -198,7 +198,7 @@ extension ZooKeeperStore {
             do {
                 try await awaitConnection(for: attempt)
                 let deadline = attempt.effort.replyDeadline(at: clock.now)
-                return try await client.send(requests, until: deadline) {
+                return try await client.send(requests, until: deadline, isAbsolute: isAbsolute) {
                     // This holds for a claim with known nodes too: new nodes are made only after the old ones have
                     // gone.
                     if operations.contains(where: \.makesNodes) { claims.note(.uncertain, of: attempt.request.claim) }
