@@ -102,9 +102,10 @@ conda_package() {
     echo "$specification" >"$folder/complete"
 }
 
-# Other people's clients, from PyPI.
+# Other people's clients, from PyPI. kazoo's SASL needs pure-sasl, which has no wheel.
 require_test_packages() {
-    require_python_packages .venv redis==8.1.0 hiredis==3.5.0 python-redis-lock==4.0.1 deno==2.9.8 kazoo==2.11.0
+    require_python_packages .venv redis==8.1.0 hiredis==3.5.0 python-redis-lock==4.0.1 deno==2.9.8 kazoo==2.11.0 \
+        --no-binary pure-sasl pure-sasl==0.6.2
 }
 
 # What runs the clients for JavaScript and Python. Deno is among the packages.

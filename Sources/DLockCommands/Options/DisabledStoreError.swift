@@ -22,9 +22,16 @@ struct DisabledStoreError: ExitingError {
     var buildCommand: String {
         let stores = StoreTrait.all.filter { $0 == store || !disabledStores.contains($0) }
         var traits = ["Command"] + stores.map(\.name)
+        if Self.hasZooKeeperSASL, stores.contains(.zooKeeper) { traits.append("ZooKeeperSASL") }
         if Self.hasFingerprints { traits.append("Fingerprints") }
         return "swift build --traits \(traits.joined(separator: ",")) --product dlock"
     }
+
+    #if ZooKeeperSASL
+        private static let hasZooKeeperSASL = true
+    #else
+        private static let hasZooKeeperSASL = false
+    #endif
 
     #if Fingerprints
         private static let hasFingerprints = true

@@ -40,6 +40,7 @@ final class ClientLoop {
     private let reconnector: Reconnector<Void>
     private let configuration: ZooKeeperConfiguration
     private let clock: LeaseClock
+    private let random: RandomSource
     private let timer: WakeTimer
     private var lastProof: (deadline: LeaseClock.Instant?, confirmed: LeaseClock.Instant?) = (nil, nil)
     private var lists = SharedLists<Request>()
@@ -60,6 +61,7 @@ final class ClientLoop {
     ) {
         self.configuration = configuration
         clock = platform.clock
+        random = platform.random
         let names = platform.random.shuffled(configuration.serverNames)
         reconnector = Reconnector(configuration, names: names, on: platform, timers: timers, onDenied: onDenied)
         machine = SessionMachine(options: SessionOptions(configuration), now: clock.now)
@@ -206,7 +208,7 @@ extension ClientLoop: ConnectionOwner {
     func greet(_ link: Int, on transport: any Transport, at endpoint: Endpoint, as credentials: ServerCredentials?) {
         do {
             if let credentials, let user = credentials.user {
-                machine.options.digest = Array("\(user):\(try credentials.secret.current())".utf8)
+                prepareLogin(user: user, password: try credentials.secret.current())
             }
         } catch {
             // The password could be read when the store was opened; its file may be being exchanged.
@@ -214,6 +216,15 @@ extension ClientLoop: ConnectionOwner {
         }
         self.link = Link(attempt: link, number: machine.connection, transport: transport, endpoint: endpoint)
         perform(machine.opened(machine.connection, at: clock.now))
+    }
+
+    private func prepareLogin(user: String, password: String) {
+        switch configuration.authentication {
+        case .digest: machine.options.digest = Array("\(user):\(password)".utf8)
+        case .sasl:
+            let nonce = "\(random.next())-\(random.next())"
+            machine.options.sasl = DigestMD5(user: user, password: password, clientNonce: nonce)
+        }
     }
 
     func dropped(_ link: Int) {

@@ -1,3 +1,4 @@
+import DistributedLocks
 package import NetworkSupport
 
 extension ZooKeeperConfiguration: ServerConfiguration {
@@ -34,6 +35,7 @@ extension ZooKeeperConfiguration: ServerConfiguration {
                 \.access,
                 "the ACL of new nodes: full access for all clients (open), or only for the client that created them (creator)"
             ),
+            authenticationOption,
             .number(
                 "session-bytes",
                 \.limits.sessionBytes,
@@ -42,4 +44,24 @@ extension ZooKeeperConfiguration: ServerConfiguration {
                 "the limit on the node paths of all locks that a client holds or awaits; keep it below the servers' jute.maxbuffer"
             ),
         ] + URLOption.security
+
+    /// A choice like the others, with its own error for those who ask for Kerberos.
+    private static var authenticationOption: URLOption<ZooKeeperConfiguration> {
+        let option = StoreOption(
+            name: "auth",
+            takes: "digest or sasl",
+            example: "digest",
+            usual: "digest",
+            meaning: "how the user logs in: with the scheme digest, or with SASL DIGEST-MD5; Kerberos is not supported"
+        )
+        return URLOption(option) { (text, configuration) throws(LockError) in
+            guard !["kerberos", "gssapi"].contains(text.lowercased()) else {
+                throw .invalid("Kerberos is not supported; auth takes digest, or sasl for SASL DIGEST-MD5")
+            }
+            guard let authentication = ZooKeeperAuthentication(rawValue: text) else { throw option.invalidValue }
+            configuration.authentication = authentication
+        } written: { configuration in
+            configuration.authentication == .digest ? nil : configuration.authentication.rawValue
+        }
+    }
 }

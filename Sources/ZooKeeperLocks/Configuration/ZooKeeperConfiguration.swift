@@ -7,8 +7,10 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
     public var addresses: [ZooKeeperAddress]
     /// The node that all locks are below, such as `/app/locks`; it is created if it is not there. Empty for the root.
     public var chroot = ""
-    /// The user and password of the scheme `digest`; `nil` for none.
+    /// The user and password; `nil` for none.
     public var credentials: ZooKeeperCredentials?
+    /// How the ``credentials`` are proved to the servers.
+    public var authentication = ZooKeeperAuthentication.digest
     /// How connections are encrypted; `nil` if they are not.
     public var tls: ZooKeeperTLS?
     /// The requested session timeout: how long the locks of a client outlive it. Servers clamp it to their limits, 4 to
@@ -55,6 +57,7 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
         try ZooKeeperPath.validate(chroot: chroot)
         try validateOptions()
         try limits.validate()
+        try validateAuthentication()
         guard recipe != .kazooSemaphore || pathMapping == .escaped else {
             throw .invalid(
                 "recipe=kazoo-semaphore takes whatever is below the node of a name for a permit, so that no name can be below another: leave path-mapping=nested out, and write the path above the names into the URL (zookeeper://host/path)"
@@ -63,6 +66,18 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
         guard access == .open || credentials != nil || tls?.certificateChain != nil else {
             throw .invalid(
                 "acl=creator needs a client that authenticates: zookeeper://user@host with password-file or password-env, or a client certificate (cert, key)"
+            )
+        }
+    }
+
+    private func validateAuthentication() throws(LockError) {
+        guard authentication == .sasl else { return }
+        guard MD5Hash.isAvailable else {
+            throw .invalid("auth=sasl needs the trait ZooKeeperSASL of the package swift-distributed-locks")
+        }
+        guard credentials != nil else {
+            throw .invalid(
+                "auth=sasl needs a user and password: zookeeper://user@host with password-file or password-env; Kerberos is not supported"
             )
         }
     }

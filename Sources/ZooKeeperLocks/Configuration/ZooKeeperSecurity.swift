@@ -4,6 +4,6 @@ public import DistributedLocks
 /// (`ssl.clientAuth`).
 public typealias ZooKeeperTLS = ServerTLS
 
-/// The user and password of ZooKeeper's scheme `digest`. There is always a user, whose name has no colon, spaces or
-/// control characters.
+/// The user and password for ZooKeeper; see ``ZooKeeperAuthentication``. There is always a user, whose name has no
+/// colon, spaces or control characters.
 public typealias ZooKeeperCredentials = ServerCredentials

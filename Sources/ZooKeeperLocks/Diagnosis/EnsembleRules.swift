@@ -42,7 +42,22 @@ struct EnsembleRules {
 
     var connection: Finding {
         let versions = Set(reports.compactMap(\.version)).sorted().joined(separator: " and ")
-        return Check.connection.ok("ZooKeeper \(versions.isEmpty ? "of an unknown version" : versions)")
+        let login = configuration.authentication == .sasl ? ", with a SASL login" : ""
+        return Check.connection.ok("ZooKeeper \(versions.isEmpty ? "of an unknown version" : versions)\(login)")
+    }
+
+    /// Why no connection is possible, if servers answer and none of them serves; `nil` otherwise.
+    static func lostQuorum(_ reports: [ServerReport]) -> Finding? {
+        let answering = reports.filter { $0.state != nil }
+        guard !answering.isEmpty, !answering.contains(where: \.isServing) else { return nil }
+        let count = "\(answering.count) of \(reports.count) servers \(answering.count == 1 ? "answers" : "answer")"
+        let state = answering.contains { $0.mode == "read-only" } ? "read-only" : "without a leader"
+        let silent = reports.filter { $0.state == nil }.map(\.server.description).joined(separator: " and ")
+        let start = silent.isEmpty ? "Start the servers that are down" : "Start \(silent)"
+        return Check.connection.unfit(
+            "no quorum: \(count), \(state)",
+            remedy: "\(start), and check that the servers reach each other. During an election, retry in a moment."
+        )
     }
 
     var findings: [Finding] { [session, ticks] + quorum + [connections] }

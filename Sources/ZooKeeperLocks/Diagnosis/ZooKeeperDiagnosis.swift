@@ -46,7 +46,7 @@ struct ZooKeeperDiagnosis: Sendable {
             findings += Finding.security(
                 configuration,
                 servers: configuration.serverNames,
-                isOpen: configuration.access == .open,
+                isOpen: await isOpenToAll(),
                 remedy: "Name a user, and add acl=creator to the URL. All clients of the locks need that user."
             )
             let place = try await existingPartOfPath()
@@ -55,15 +55,42 @@ struct ZooKeeperDiagnosis: Sendable {
             let mayTry = findings.isFit && !findings.contains { $0.check == .rights && $0.verdict != .ok }
             findings.append(mayTry ? await trial(below: place) : .skippedTrial)
         } catch {
-            findings.append(.noConnection(root.translate(error)))
+            findings.append(await explain(root.translate(error)))
         }
         return findings
+    }
+
+    /// The finding for an error that has ended the checks.
+    private func explain(_ error: any Error) async -> Finding {
+        switch error {
+        case LockError.denied:
+            let remedy = "Check the user, the password, and auth= in the URL."
+            return Finding.Check.connection.unfit("\(error)", remedy: remedy)
+        case LockError.unreachable:
+            let reports = await ServerReport.collect(configuration, on: platform)
+            return EnsembleRules.lostQuorum(reports) ?? .noConnection(error)
+        default: return .noConnection(error)
+        }
+    }
+
+    /// Whether a client without a login may change the locks. No report shows `sessionRequireClientSASLAuth`, so such a
+    /// client tries one request.
+    private func isOpenToAll() async -> Bool {
+        guard configuration.access == .open else { return false }
+        guard configuration.authentication == .sasl else { return true }
+        var anonymous = root.configuration
+        anonymous.credentials = nil
+        let client = ZooKeeperClient(anonymous, on: platform, handlers: ZooKeeperClient.Handlers())
+        let outcomes = try? await client.send([Operation.exists(path: "/")], until: root.requestDeadline)
+        await Task { await client.close() }.value
+        guard case .failure(let error)? = outcomes?.first?.answered else { return true }
+        return !error.isDenial
     }
 
     private func ask(_ operation: Operation) async throws -> Result<Reply, ServerError> {
         do {
             return .success(try await root.client.send(operation, until: root.requestDeadline))
-        } catch let error as ServerError {
+        } catch let error as ServerError where !error.isDenial {
             return .failure(error)
         }
     }
@@ -97,7 +124,8 @@ struct ZooKeeperDiagnosis: Sendable {
     /// Makes and deletes a node that goes with the session. That shows the rights, and the clock of the leader.
     private func probe(below place: String) async throws -> [Finding] {
         let (path, shown) = ("\(place)/\(checkup.scratchName())", place.isEmpty ? "/" : place)
-        let remedy = "Name a user with permission to read, create and delete there, or another path."
+        let remedy =
+            "Use another path, or get permission to read, create and delete there: \(configuration.permissionAdvice)."
         let asked = checkup.wallClock.now
         let made = try await ask(.create(path: path, access: [root.access], mode: .ephemeral))
         guard case .success(.created(_, let stat)) = made else {

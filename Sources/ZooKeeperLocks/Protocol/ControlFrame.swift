@@ -1,11 +1,13 @@
 import NIOCore
 
-/// Frames that no user has asked for: they have numbers of their own.
+/// Frames that no user has asked for: most have numbers of their own.
 enum ControlFrame: Hashable, Sendable {
     /// Keeps the session alive.
     case ping
     /// Proves the identity of the client: `digest` and `user:password`, for example.
     case auth(scheme: String, secret: [UInt8])
+    /// One step of a SASL login. It has the number of an ordinary request.
+    case sasl(xid: Int32, token: [UInt8])
     /// Sets watches again on a new connection. Events since `zxid` come at once.
     case setWatches(since: Int64, WatchPaths)
 
@@ -22,6 +24,10 @@ enum ControlFrame: Hashable, Sendable {
                 bytes.writeJute(Int32(0))
                 bytes.writeJute(scheme)
                 bytes.writeJute(secret)
+            case .sasl(let xid, let token):
+                bytes.writeJute(xid)
+                bytes.writeJute(OpCode.sasl.rawValue)
+                bytes.writeJute(token)
             case .setWatches(let zxid, let paths):
                 bytes.writeJute(Xid.setWatches)
                 bytes.writeJute(OpCode.setWatches.rawValue)

@@ -15,5 +15,6 @@ enum OpCode: Int32, Sendable {
     case multiRead = 22
     case auth = 100
     case setWatches = 101
+    case sasl = 102
     case closeSession = -11
 }

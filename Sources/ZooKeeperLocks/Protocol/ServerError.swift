@@ -71,8 +71,7 @@ extension ServerError {
         .sessionMoved: "the session has moved",
         .notReadOnly: "the server cannot write", .ephemeralOnLocalSession: "the session is a local one",
         .noWatcher: "no such watch", .requestTimeout: "request timeout",
-        .sessionClosedRequireSASL:
-            "the server demands that clients authenticate, with a user and password or with SASL",
+        .sessionClosedRequireSASL: "the server requires authentication",
         .quotaExceeded: "quota exceeded",
         .throttled: "too many requests",
     ]

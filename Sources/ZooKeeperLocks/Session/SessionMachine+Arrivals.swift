@@ -35,10 +35,11 @@ extension SessionMachine {
             let hint =
                 isReset
                 ? "it may take no more connections from this address (maxClientCnxns)"
-                : "it may not serve (yet), or require TLS, or lack transactions seen before"
+                : "it may have no quorum, still be starting, require TLS, or lack transactions seen before"
             var failure = ConnectionFailure(.passing, "\(reason), before it had answered: \(hint)")
             failure.isFull = isReset
             return attemptFailed(failure)
+        case .authenticating: return attemptFailed(ConnectionFailure(.passing, "\(reason), during the SASL login"))
         case .attached: return detach(reason)
         // Only a server can say whether the session has ended.
         case .ending: return attemptFailed(ConnectionFailure(.passing, reason))
@@ -63,6 +64,7 @@ extension SessionMachine {
         do {
             switch phase {
             case .handshaking(let sent, _): return greeted(try ConnectResponse(frame), to: sent, at: now)
+            case .authenticating(let pending, _): return try loginAnswered(pending, frame, at: now)
             case .attached: return try arrived(frame, at: now)
             case .ending(let xid, _):
                 var reader = JuteReader(frame)
@@ -88,7 +90,7 @@ extension SessionMachine {
         case .attached: return disconnected() + detach(text)
         // Whatever answers a handshake like that is no ZooKeeper.
         case .handshaking: return disconnected() + attemptFailed(ConnectionFailure(.unusable, text))
-        case .ending: return disconnected() + attemptFailed(ConnectionFailure(.passing, text))
+        case .authenticating, .ending: return disconnected() + attemptFailed(ConnectionFailure(.passing, text))
         }
     }
 
@@ -122,26 +124,24 @@ extension SessionMachine {
         // Some servers that only look like ZooKeeper give a session another number without saying that the old one has
         // expired.
         if let session, isNew, !session.isGivenUp { effects += forgetSession(session.id) }
-        if let session, !isNew, session.isGivenUp { return end(at: now) }
+        if let session, !isNew, session.isGivenUp { return logIn(after: handshake, at: now) }
         let timeout = Duration.milliseconds(Int64(response.timeout))
         // A new leader begins with what was granted at first.
         let shortest = isNew ? timeout : min(timeout, session?.times.timeout ?? timeout)
         session = Session(id: response.sessionID, password: response.password, times: SessionTimes(timeout: shortest))
         let earlier = isNew ? nil : proof
         proof = SessionProof(timeout: shortest, handshakeSent: sent, answered: now, after: earlier)
-        lastContact = handshake
-        return effects + (closingDeadline == nil ? attach(at: now) : end(at: now))
+        // For an existing session only a login counts as contact, so that one whose logins fail is given up.
+        if isNew { lastContact = handshake }
+        return effects + logIn(after: handshake, at: now)
     }
 
     /// Sends the credentials, sets the watches again, and lets requests through.
-    private mutating func attach(at now: Instant) -> [Effect] {
+    mutating func attach(at now: Instant) -> [Effect] {
         phase = .attached
         attachment.lastSent = now
-        var bytes = ByteBuffer()
-        if let digest = options.digest {
-            ControlFrame.auth(scheme: "digest", secret: digest).write(below: options.chroot, into: &bytes)
-            attachment.unprovedSince = now
-        }
+        var bytes = digestFrame ?? ByteBuffer()
+        if options.digest != nil { attachment.unprovedSince = now }
         attachment.unsetPortions = setWatchesAgain(&bytes)
         return (bytes.readableBytes > 0 ? [.write(bytes)] : []) + (options.digest == nil ? announce() : [])
     }

@@ -18,6 +18,7 @@ import NetworkSupport
 /// - *connecting*: there is no connection; the `ConnectionPlan` brings one.
 /// - *handshaking*: the connection is open, and the handshake is sent: it asks for a new session, or continues the
 ///   present one.
+/// - *authenticating*: with SASL, the login comes between the answer to the handshake and the next phase.
 /// - *attached*: requests are sent and answered in order, and the session is announced once the credentials are
 ///   accepted. Pings go out when nothing else does. If the server owes an answer and is silent for a quarter to a third
 ///   of the session timeout, be it that it answers no ping or that it cannot write, another one is tried.
@@ -49,6 +50,7 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
         case idle
         case connecting
         case handshaking(sent: Instant, until: Instant)
+        case authenticating(PendingLogin, until: Instant)
         case attached
         case ending(xid: Int32, until: Instant)
         case closed
@@ -119,7 +121,8 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
         switch phase {
         case .idle, .closed: return nil
         case .connecting: return [givingUp, closingDeadline].compactMap(\.self).min()
-        case .handshaking(_, let until), .ending(_, let until): wake = givingUp.map { min($0, until) } ?? until
+        case .handshaking(_, let until), .authenticating(_, let until), .ending(_, let until):
+            wake = givingUp.map { min($0, until) } ?? until
         case .attached:
             let (times, owed) = (times, attachment.owedSince)
             wake =
@@ -187,7 +190,7 @@ struct SessionMachine<Request: Sendable, Watcher: Hashable & Sendable>: Sendable
         case .closed: return []
         case .attached: return failPending(.closed) + end(at: now)
         case .idle: return shut()
-        case .connecting, .handshaking, .ending: return session == nil ? disconnected() + shut() : []
+        case .connecting, .handshaking, .authenticating, .ending: return session == nil ? disconnected() + shut() : []
         }
     }
 }
@@ -201,10 +204,12 @@ extension SessionMachine {
         }
         var effects = giveUpIfSilent(at: now)
         switch phase {
-        case .handshaking(_, let until) where until <= now, .ending(_, let until) where until <= now:
+        case .handshaking(_, let until) where until <= now,
+            .authenticating(_, let until) where until <= now,
+            .ending(_, let until) where until <= now:
             effects += disconnected() + attemptFailed(ConnectionFailure(.passing, "no answer in time"))
         case .attached: effects += keepAlive(at: now)
-        case .idle, .connecting, .handshaking, .ending, .closed: break
+        case .idle, .connecting, .handshaking, .authenticating, .ending, .closed: break
         }
         return effects
     }

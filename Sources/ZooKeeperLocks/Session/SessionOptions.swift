@@ -10,8 +10,10 @@ struct SessionOptions: Sendable {
     var closingTimeoutWithoutConnection = Duration.milliseconds(250)
     /// What all paths begin with.
     var chroot = Chroot()
-    /// `user:password`, which proves the client's identity on each connection; `nil` without credentials.
+    /// `user:password`, which proves the client's identity on each connection; `nil` without the scheme `digest`.
     var digest: [UInt8]?
+    /// The credentials and the nonce for the next SASL login; `nil` without SASL.
+    var sasl: DigestMD5?
     /// How many requests may wait for an answer.
     var maximumRequests = 65_536
     /// How large a request may be, in bytes: servers end connections on which a larger one comes.

@@ -29,9 +29,16 @@ extension ZooKeeperStore {
             .denied(
                 store: label,
                 reason:
-                    "no permission for the nodes of the lock; it needs read, write, create and delete on them (name a user, or acl=open) \(error.cause)"
+                    "no permission for the nodes of the lock; it needs read, write, create and delete on them; \(configuration.permissionAdvice) \(error.cause)"
             )
-        case .authFailed, .invalidACL, .sessionClosedRequireSASL: .denied(store: label, reason: "\(error)")
+        case .sessionClosedRequireSASL:
+            .denied(
+                store: label,
+                reason: "the server requires authentication; \(configuration.loginAdvice) \(error.cause)"
+            )
+        case .invalidACL:
+            .denied(store: label, reason: "the server refuses the ACL; \(configuration.creatorAdvice) \(error.cause)")
+        case .authFailed: .denied(store: label, reason: "\(error)")
         case .unimplemented:
             .storeFailed(
                 store: label,

@@ -24,4 +24,9 @@ import Testing
         let error = #expect(throws: DisabledStoreError.self) { try StoresCommand.kind(named: "postgres", in: registry) }
         #expect(error?.buildCommand == "swift build --traits Command,Redis,Postgres,Fingerprints --product dlock")
     }
+
+    @Test func `The command that adds a store keeps SASL for ZooKeeper`() {
+        let error = DisabledStoreError(store: .redis, disabledStores: [.redis, .postgres, .kubernetes])
+        #expect(error.buildCommand.contains(" Command,Redis,ZooKeeper,ZooKeeperSASL,Fingerprints "))
+    }
 }

@@ -45,7 +45,7 @@ import Testing
         .serialized,
         arguments: [
             "resp", "redis-replies", "jute-frames", "jute-records", "node-names", "node-data", "postgres",
-            "postgres-answers", "certificates",
+            "postgres-answers", "certificates", "sasl-challenge",
         ]
     )
     func `The properties of a target hold for mutations of its corpus`(_ name: String) async throws {

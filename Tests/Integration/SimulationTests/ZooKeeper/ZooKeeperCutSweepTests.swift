@@ -32,4 +32,10 @@ import Testing
     func `No promise breaks wherever a connection is cut once or twice`(_ scene: CutScene, _ way: Way) {
         ZooKeeperSimulation.expectSweep(of: scene, in: ZooKeeperScenario(scene, way.recipe, way.mode))
     }
+
+    @Test func `No promise breaks wherever a SASL login is cut`() {
+        var scenario = ZooKeeperScenario(.uncontended, .curator)
+        scenario.requireSASL()
+        ZooKeeperSimulation.expectSweep(of: .uncontended, in: scenario)
+    }
 }

@@ -1,6 +1,7 @@
 import DistributedLocks
 import TestSupport
 import Testing
+import ZooKeeperLocks
 
 @testable import ServerSupport
 
@@ -30,6 +31,22 @@ extension EnsembleTests {
             )
             let down = "127.0.0.1:\(try Descriptors.freePort())"
             try await quorum("\(ensemble.addresses),\(down)", .warning, "\(down) does not serve")
+        }
+
+        @Test(arguments: [true, false])
+        func `A lost quorum is named`(_ mayBeReadOnly: Bool) async throws {
+            let options = TestZooKeeperServer.Options(properties: ["readonlymode.enabled": "\(mayBeReadOnly)"])
+            try await TestEnsemble.with(options) { ensemble in
+                for server in ensemble.servers.dropFirst() { try await server.kill() }
+                let state = mayBeReadOnly ? "read-only" : "without a leader"
+                var findings: [Finding] = []
+                // A server becomes read-only after some seconds without a quorum.
+                try await waitUntil("the finding", details: { findings.text }) {
+                    findings = try await StoreKind.zooKeeper.diagnose("zookeeper://\(ensemble.addresses)")
+                    return findings.has(.unfit, "connection", saying: "no quorum: 1 of 3 servers answers, \(state)")
+                }
+                #expect(findings.remedy("connection").contains(ensemble.servers[1].address))
+            }
         }
     }
 }

@@ -11,7 +11,7 @@ struct FuzzTarget: Sendable {
     static let all: [FuzzTarget] = [
         .resp, .redisReplies, .replyQueue, .redisValues, .juteFrames, .juteRecords, .nodeNames, .nodeData, .lockPages,
         .lockQueue, .fileRecords, .mounts, .names, .urls, .secrets, .durations, .commandLine, .postgres,
-        .postgresAnswers, .poolLabels, .notes, .leases, .certificates, .serve,
+        .postgresAnswers, .poolLabels, .notes, .leases, .certificates, .serve, .saslChallenge,
     ]
 
     /// The target of a name.

@@ -72,6 +72,16 @@ extension ZooKeeperConfiguration: AddressedConfiguration {}
             ZooKeeperConfiguration([local]), "zookeeper://localhost:2181"
         ),
         (
+            "zookeeper://u@localhost:2181?auth=sasl&password-env=SECRET",
+            ZooKeeperConfiguration([local]) {
+                $0.credentials = ZooKeeperCredentials(
+                    user: "u",
+                    secret: Password("from it", source: .variable("SECRET"))
+                )
+                $0.authentication = .sasl
+            }, nil
+        ),
+        (
             "zookeeper://u@localhost:2181?acl=creator&password-env=SECRET",
             ZooKeeperConfiguration([local]) {
                 $0.credentials = ZooKeeperCredentials(
@@ -119,6 +129,9 @@ extension ZooKeeperConfiguration: AddressedConfiguration {}
         ("zookeeper://a?prefix=1", "there are session-timeout, timeout"),
         ("zookeeper://a?recipe=Curator", "curator, curator-rw, curator-latch, kazoo, kazoo-semaphore or both"),
         ("zookeeper://a?path-mapping=path", "escaped or nested"),
+        ("zookeeper://u:p@a?auth=md5", "digest or sasl"),
+        ("zookeeper://u:p@a?auth=GSSAPI", "Kerberos is not supported"),
+        ("zookeeper://a?auth=sasl", "needs a user and password"),
         ("zookeeper://a?acl=all", "open or creator"),
         ("zookeeper://a?acl=creator", "a client that authenticates"),
         ("zookeepers://a?acl=creator", "a client that authenticates"),

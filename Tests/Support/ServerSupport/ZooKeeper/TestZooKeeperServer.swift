@@ -27,6 +27,7 @@ final class TestZooKeeperServer: TestServer {
         process = try ServerProcess(hasTLS: options.tls != nil, disk: options.disk)
         try wipe()
         try writeKeyStore()
+        if !options.saslUsers.isEmpty { try writeSASLUsers(options.saslUsers) }
         let lines = configuration.sorted { $0.key < $1.key }.map { "\($0)=\($1)\n" }
         try folder.write(lines.joined(), to: "zoo.cfg")
     }
@@ -67,6 +68,13 @@ final class TestZooKeeperServer: TestServer {
         guard let tls = options.tls?.certificates.server else { return }
         let parts = [tls.key, tls.certificate].map { String(decoding: Descriptors.contents($0), as: UTF8.self) }
         try folder.write(parts.joined(), to: "server.pem")
+    }
+
+    /// Writes the JAAS file with the passwords of the SASL users. The server reads it when it starts.
+    func writeSASLUsers(_ users: [String: String]) throws {
+        let entries = users.map { #""user_\#($0)"="\#($1)""# }.joined(separator: " ")
+        let module = "org.apache.zookeeper.server.auth.DigestLoginModule"
+        try folder.write("Server { \(module) required \(entries); };\n", to: "jaas.conf")
     }
 
     // MARK: Life

@@ -94,6 +94,9 @@ public final class SimulatedUser: CustomStringConvertible {
     private func run() async {
         let checker = simulation.checker
         checker.asked(self, waitLimit == .zero ? .none : waitLimit == nil ? .unlimited : .limited)
+        // The service's clock can lag behind `process.now`, and the timeout counts on it.
+        let clock = process.service.clock
+        let deadline = waitLimit.map { clock.now.advanced(by: $0) }
         do {
             if let lease = try await acquire() {
                 await hold(lease)
@@ -104,6 +107,7 @@ public final class SimulatedUser: CustomStringConvertible {
         } catch {
             note("fails: \(error)")
             checker.denied(self, "\(error)")
+            if deadline.map({ clock.now < $0 }) ?? true { checker.failedEarly(self, error) }
         }
         stage = .done
         lease = nil

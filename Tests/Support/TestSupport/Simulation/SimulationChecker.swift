@@ -69,6 +69,9 @@ open class SimulationChecker {
     /// A user has learnt that there is no lock.
     func denied(_ user: SimulatedUser, _ reason: String) { record(.denied(user.number, reason: reason)) }
 
+    /// An acquire has thrown before its timeout, or without one.
+    open func failedEarly(_ user: SimulatedUser, _ error: any Error) {}
+
     /// A user has got a lock, and relies on it.
     ///
     /// - Returns: Whether the store of the user knows of that.

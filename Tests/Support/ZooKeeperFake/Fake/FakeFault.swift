@@ -52,7 +52,7 @@ extension FakeRequest {
         case .getChildrenOfAll(let paths), .getDataOfAll(let paths): paths
         case .exists(let path, _), .getData(let path, _), .getChildren(let path, _): [path]
         case .setWatches(_, let paths): paths.data + paths.exists + paths.children
-        case .ping, .auth, .closeSession, .unknown, .refused: []
+        case .ping, .auth, .sasl, .closeSession, .unknown, .refused: []
         }
     }
 }

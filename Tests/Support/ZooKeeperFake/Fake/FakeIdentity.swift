@@ -11,6 +11,9 @@ struct FakeIdentity: Hashable {
     /// All clients on a loopback address.
     static let local = FakeIdentity(scheme: "ip", id: "127.0.0.1")
 
+    /// What a SASL login proves.
+    static func sasl(_ user: String) -> FakeIdentity { FakeIdentity(scheme: "sasl", id: user) }
+
     /// What `user:password` proves.
     static func digest(_ secret: [UInt8]) -> FakeIdentity? {
         let text = String(decoding: secret, as: UTF8.self)
@@ -39,7 +42,7 @@ struct FakeIdentity: Hashable {
             switch rule.scheme {
             case "world" where rule.identity == "anyone": rules.append(rule)
             case "auth":
-                let proved = identities.filter { $0.scheme == "digest" }
+                let proved = identities.filter { $0.scheme == "digest" || $0.scheme == "sasl" }
                 guard !proved.isEmpty else { throw .invalidACL }
                 rules += proved.map {
                     AccessRule(permissions: rule.permissions, scheme: $0.scheme, identity: $0.id)

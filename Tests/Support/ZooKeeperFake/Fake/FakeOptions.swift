@@ -10,4 +10,6 @@ struct FakeOptions {
     var syncLimit = 5
     /// How many bytes a request may have.
     var frameLimit = 1_048_575
+    /// The SASL login that each connection needs; `nil` if the servers have no SASL.
+    var sasl: (user: String, password: String)?
 }

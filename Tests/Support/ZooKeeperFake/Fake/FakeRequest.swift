@@ -14,6 +14,7 @@ enum FakeRequest {
     case ping
     case setWatches(since: Int64, WatchPaths)
     case auth(scheme: String, secret: [UInt8])
+    case sasl(token: [UInt8])
     case closeSession
     /// Something that servers have, and this one has not.
     case unknown
@@ -58,6 +59,7 @@ extension FakeRequest {
         case .auth:
             _ = try reader.readInt()
             self = .auth(scheme: try reader.readText(), secret: try reader.readBytes())
+        case .sasl: self = .sasl(token: try reader.readBytes())
         case .closeSession: self = .closeSession
         case .check: self = .unknown
         }

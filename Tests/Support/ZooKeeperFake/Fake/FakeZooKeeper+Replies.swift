@@ -82,7 +82,7 @@ extension FakeZooKeeper {
             reply(xid, zxid, .ok, connection)
         case .refused(let error): reply(xid, zxid, error, connection)
         case .multi(let steps): answer(request, xid, look(steps, connection, server), connection)
-        case .change, .auth, .closeSession, .unknown: break
+        case .change, .auth, .sasl, .closeSession, .unknown: break
         }
     }
 

@@ -60,6 +60,8 @@ extension FakeZooKeeper {
     private func accept(_ request: FakeRequest, _ xid: Int32, _ connection: Int) {
         switch request {
         case .auth(let scheme, let secret): return authenticate(scheme, secret, xid, connection)
+        case .sasl(let token): return logIn(token, xid, connection)
+        case _ where !isLoggedIn(connection): return refuse(xid, connection)
         case .unknown:
             reply(xid, -1, .unimplemented, connection)
             return close(connection)

@@ -46,6 +46,8 @@ final class FakeZooKeeper {
     private(set) var cutOff: Set<Int64> = []
     /// How many requests of each kind have come in.
     var requestCounts: [OpCode: Int] = [:]
+    /// How many connections were ended because they lacked a valid SASL login.
+    var refusals = 0
     /// The connections on which something waits for its turn.
     var waiting: Set<Int> = []
     /// The present, in nanoseconds.

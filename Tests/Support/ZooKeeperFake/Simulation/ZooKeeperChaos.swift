@@ -52,7 +52,24 @@ struct ZooKeeperChaos {
         simulation.zooKeeper.faults.append(FakeFault(action: action, code: code, connection: link.connection))
     }
 
+    /// The path of the locks does not exist at first. It is created so early that other faults rarely meet that.
+    func spoilFirstLocks() {
+        let actions: [FakeFault.Action] = [.cutBefore, .cutAfter, .mute, .fail(.throttled)]
+        for path in ["/top", "/top/locks"] {
+            guard let action = simulation.choice(actions) else { return }
+            simulation.note("the creation of \(path) meets \(action)")
+            simulation.zooKeeper.faults.append(FakeFault(action: action, path: path, isWhole: true))
+        }
+    }
+
+    private func spoilLogin() {
+        guard let action = simulation.choice([FakeFault.Action.cutBefore, .cutAfter, .mute]) else { return }
+        simulation.note("a step of the next login meets \(action)")
+        simulation.zooKeeper.faults.append(FakeFault(action: action, code: .sasl, skip: simulation.number(0...1)))
+    }
+
     private func spoilHandshake() {
+        if simulation.conditions.ensemble.sasl != nil, simulation.chance(50) { return spoilLogin() }
         guard let fault = simulation.choice([FakeHandshakeFault.cutBefore, .cutAfter, .swallow]) else { return }
         simulation.note("the next handshake meets \(fault)")
         simulation.zooKeeper.handshakeFaults.append(fault)

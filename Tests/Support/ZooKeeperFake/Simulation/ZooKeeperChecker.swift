@@ -150,6 +150,13 @@ final class ZooKeeperChecker: SimulationChecker {
         }
     }
 
+    /// After the first connection, an outage ends no acquire before its timeout.
+    override func failedEarly(_ user: SimulatedUser, _ error: any Error) {
+        guard simulation.flaw == nil, case LockError.unreachable = error else { return }
+        guard (user.process as? ZooKeeperProcess)?.store.client.hasBeenAttached == true else { return }
+        simulation.violate("\(user) does not retry: \(error)")
+    }
+
     /// No node of a claim remains, as its process says.
     override func ended(_ user: SimulatedUser) {
         guard !user.process.isStoreClosed, user.loss == nil, let owner = user.owner,
@@ -174,6 +181,7 @@ final class ZooKeeperChecker: SimulationChecker {
             simulation.violate("\(user) is held, and the session of its process is another one")
         }
         if simulation.flaw == nil { checkBudgets() }
+        if zooKeeper.refusals > 0 { simulation.violate("a request was sent without a SASL login") }
         guard zooKeeper.head.zxid != seen else { return }
         seen = zooKeeper.head.zxid
         checkSessions()

@@ -31,6 +31,9 @@ final class ZooKeeperForeigner: SimulatedForeigner {
     func contend(for duration: Duration, on server: Int) {
         simulation.note("a foreigner comes to s\(server) with \(path)")
         client.connect(to: server, timeout: Int32(simulation.conditions.leaseTime.nanoseconds / 1_000_000))
+        if let login = simulation.conditions.ensemble.sasl {
+            simulation.zooKeeper.connections[connection]?.identities.append(.sasl(login.user))
+        }
         simulation.after(.milliseconds(10)) { [weak self] in self?.make() }
         simulation.after(duration) { [weak self] in self?.leave() }
         keepAlive()

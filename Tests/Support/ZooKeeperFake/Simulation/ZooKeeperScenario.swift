@@ -8,7 +8,7 @@ import TestSupport
 struct ZooKeeperScenario: SimulationConditions {
     typealias Trouble = ZooKeeperTrouble
 
-    let ensemble: FakeOptions
+    private(set) var ensemble: FakeOptions
     var configuration: ZooKeeperConfiguration
     var processes: Int
     let latency: Duration
@@ -32,7 +32,8 @@ struct ZooKeeperScenario: SimulationConditions {
     var description: String {
         """
         \(ensemble.servers) servers, tick \(ensemble.tick), session timeout \(leaseTime), requests \
-        \(configuration.requestTimeout), recipe \(configuration.recipe), \(processes) processes, latency \(latency), clocks \
+        \(configuration.requestTimeout), recipe \(configuration.recipe), auth \(configuration.authentication), \
+        \(processes) processes, latency \(latency), clocks \
         ±\(clockError) ppm, storm \(storm), \(isMixed ? "all modes" : "exclusive only"), troubles: \(troubles.sorted().joined(separator: " "))
         """
     }
@@ -62,6 +63,15 @@ extension ZooKeeperScenario {
         // Runs with a flaw in exclusive locks stay as they are.
         isMixed = flaw == nil && Bool.random(using: &random)
         if flaw == nil { self.configuration.recipe = Self.variant(of: configuration.recipe, isMixed, &random) }
+        if flaw == nil, Self.one(of: [true, false, false], &random) { requireSASL() }
+    }
+
+    /// The servers require SASL, and the nodes are only for its user.
+    mutating func requireSASL() {
+        ensemble.sasl = ("app", "secret")
+        configuration.credentials = ZooKeeperCredentials(user: "app", password: "secret")
+        configuration.authentication = .sasl
+        configuration.access = .creator
     }
 
     /// A recipe of the same family, which has the modes that users want.

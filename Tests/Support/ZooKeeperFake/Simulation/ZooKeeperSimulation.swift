@@ -27,7 +27,10 @@ final class ZooKeeperSimulation: StoreSimulation, SeededSimulation {
 
     override func addProcess() { _ = ZooKeeperProcess(self) }
 
-    override func beginTroubles() { plan { ZooKeeperChaos(simulation: self).make($0) } }
+    override func beginTroubles() {
+        if flaw == nil, conditions.has(.requests) { ZooKeeperChaos(simulation: self).spoilFirstLocks() }
+        plan { ZooKeeperChaos(simulation: self).make($0) }
+    }
 
     override func repair() {
         zooKeeper.faults = []

@@ -108,6 +108,7 @@ struct Performance {
         switch control {
         case .ping: try read(client, until: Xid.ping, nil)
         case .auth: try read(client, until: Xid.auth, nil)
+        case .sasl(let xid, _): try read(client, until: xid, nil)
         case .setWatches: try read(client, until: Xid.setWatches, nil)
         }
     }

@@ -40,6 +40,7 @@ struct SessionDriver {
         var options = SessionOptions(timeout: .seconds(4), attemptTimeout: .milliseconds(600))
         options.chroot = Chroot(Bool.random(using: &random) ? "/app" : "")
         if Bool.random(using: &random) { options.digest = [1] }
+        if options.digest == nil, seed % 4 == 0 { options.sasl = SessionScript.login }
         options.maximumRequests = Int.random(in: 1...20, using: &random)
         machine = Machine(options: options, now: now)
     }
@@ -138,6 +139,7 @@ struct SessionDriver {
         }
         switch machine.phase {
         case .handshaking(let sent, _): greet(connection, answering: sent)
+        case .authenticating(let pending, _): answerLogin(pending, connection)
         case .attached: answer(machine.attachment, connection)
         case .ending(let xid, _): reply(xid, .ok, connection)
         case .idle, .connecting, .closed: break
@@ -155,6 +157,13 @@ struct SessionDriver {
         let timeout = Int32.random(in: 2_000...4_000, using: &random)
         let answer = SessionScript.greeting(isOver ? 0 : id, timeout: isOver ? 0 : timeout, isReadOnly: isReadOnly)
         perform(machine.received(answer, on: connection, at: now), answering: sent)
+    }
+
+    private mutating func answerLogin(_ pending: Machine.PendingLogin, _ connection: Int) {
+        var login = pending.login
+        let expectsChallenge = (try? login.received(SessionScript.challenge)) != nil
+        let token = expectsChallenge ? SessionScript.challenge : SessionScript.serverProof
+        reply(pending.xid, chance(95) ? .ok : .authFailed, connection) { bytes, _ in bytes.writeJute(token) }
     }
 
     private mutating func answer(_ attachment: Attachment<Int, String>, _ connection: Int) {

@@ -14,6 +14,18 @@ struct SessionScript {
 
     static let options = SessionOptions(timeout: .seconds(10), attemptTimeout: .seconds(1))
 
+    /// The example of RFC 2831, section 4.
+    static let login = DigestMD5(
+        user: "chris",
+        password: "secret",
+        clientNonce: "OA6MHXh6VqTrRk",
+        uri: "imap/elwood.innosoft.com"
+    )
+    static let challenge = Array(
+        #"realm="elwood.innosoft.com",nonce="OA6MG9tEQGm2hh",qop="auth",algorithm=md5-sess,charset=utf-8"#.utf8
+    )
+    static let serverProof = Array("rspauth=ea40f60335c427b5527b84dbabcdfffd".utf8)
+
     init(_ change: (inout SessionOptions) -> Void = { _ in }) {
         var options = Self.options
         change(&options)

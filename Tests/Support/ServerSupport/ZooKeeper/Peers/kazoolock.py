@@ -18,6 +18,8 @@ probe    prints "ready", and for each line "MODE PATH" that it reads the same li
 --mode MODE       x (its Lock), s or w (its ReadLock or WriteLock), p2 (its Semaphore, with two permits, or as many as it says);
                   x if nothing else is said
 --session SECONDS how long the session lives without the client; 10 if nothing else is said
+--sasl USER:PASSWORD
+                  it logs in with SASL DIGEST-MD5, and only that user may use its nodes
 
 Times are nanoseconds of CLOCK_MONOTONIC, which all processes of a machine share. The token is the number of the change that
 made the node of the lock.
@@ -36,6 +38,7 @@ import time
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import LockTimeout
+from kazoo.security import make_acl
 
 PATIENCE = 180
 
@@ -77,9 +80,20 @@ class Log:
             return False
 
 
+def security(login):
+    """The arguments of a client for the value of --sasl."""
+    if not login:
+        return {}
+    user, _, password = login.partition(":")
+    return {
+        "sasl_options": {"mechanism": "DIGEST-MD5", "username": user, "password": password},
+        "default_acl": [make_acl("sasl", user, all=True)],
+    }
+
+
 class Party:
     def __init__(self, options):
-        self.client = KazooClient(options.hosts, timeout=options.session)
+        self.client = KazooClient(options.hosts, timeout=options.session, **security(options.sasl))
         self.client.start(timeout=PATIENCE)
         self.patterns = (options.pattern,) if options.pattern else ()
         self.lock = self.make(options.mode, options.path)
@@ -156,6 +170,7 @@ def main():
     parser.add_argument("--pattern")
     parser.add_argument("--mode", default="x")
     parser.add_argument("--session", type=float, default=10)
+    parser.add_argument("--sasl")
     parser.add_argument("hosts")
     parser.add_argument("path")
     parser.add_argument("seconds", type=float, nargs="?")
