@@ -2,7 +2,8 @@
 """A lock on Redis that queues with the clients of dlock: what redis-protocol.md says, as a program.
 
 It takes locks exclusively, on one server, for one thread, and needs the package `redis`. The tests of dlock let it compete with
-dlock's own clients. What a program for every day needs besides: several servers, reconnecting, renewing in time.
+dlock's own clients. What a program for every day needs besides: several servers, reconnecting, renewing in time, the
+restart grace.
 """
 
 import os
@@ -13,8 +14,16 @@ import time
 from pathlib import Path
 
 import redis
+from redis.backoff import NoBackoff
+from redis.retry import Retry
 
 LUA = Path(__file__).resolve().parent.parent / "Sources/RedisLocks/Scripts/Lua"
+NO_OWNER = "0" * 32
+
+
+def now():
+    """Seconds on a clock that runs while the machine is suspended. On Linux, time.monotonic() does not."""
+    return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
 
 
 def script_text(name):
@@ -35,7 +44,8 @@ class Client:
 
     def __init__(self, host, port, prefix=b""):
         self.prefix = prefix
-        self.server = redis.Redis(host, port)
+        # No automatic retry: it uses a new connection, and the first copy of an `acquire` could arrive after the `release`.
+        self.server = redis.Redis(host, port, retry=Retry(NoBackoff(), 0))
         self.scripts = {
             name: self.server.register_script(script_text(name))
             for name in ("acquire", "free", "heartbeat", "release", "renew")
@@ -49,52 +59,75 @@ class Client:
         self.text = f"{identifier}{length} {os.getpid()} {host_name} -"
 
     def call(self, script, keys, arguments):
-        answer = self.scripts[script](keys, arguments)
+        """Runs a script, and finishes a hand-over that it has left incomplete."""
+        answer = self.run(script, keys, arguments)
         if isinstance(answer, list) and answer[0] == b"more":
-            # So many waiters had the lock coming, or had gone, that other calls have to go on: a release by no one.
-            while isinstance(self.scripts["release"](keys, ["0" * 32]), list):
+            while isinstance(self.run("release", keys, [NO_OWNER]), list):
                 pass
             return answer[1]
         return answer
 
-    def message(self, seconds):
-        """The words of the next message, or none."""
-        message = self.messages.get_message(timeout=max(seconds, 0.001))
-        return message["data"].decode().split() if message and message["type"] == "message" else []
+    def run(self, script, keys, arguments):
+        """Runs a script, and publishes the messages that the server has not let it publish."""
+        answer = self.scripts[script](keys, arguments)
+        if isinstance(answer, list) and answer[0] == b"unsent":
+            _, answer, unsent = answer
+            for channel, text in zip(unsent[::2], unsent[1::2]):
+                self.server.publish(channel, text)
+        return answer
+
+    def wait_for_message(self, seconds):
+        """Ignores the text. On its own connection a message can be of any age, so even `granted` proves nothing."""
+        self.messages.get_message(timeout=max(seconds, 0.001))
 
 
 class Lock:
-    """One lock, to be held once at a time."""
+    """One lock, to be held once at a time. Work only while `is_held()`, and call `release()` also after a loss."""
 
     def __init__(self, client, name, lease=30.0):
         self.client = client
         self.keys = keys_of(client.prefix + name)
         self.lease, self.lease_ms = lease, int(lease * 1000)
+        self.deadline = 0
 
     def acquire(self, seconds):
         """Waits for the lock. Returns its fencing token, or None if the time is up."""
-        now, give_up = time.time_ns() // 1000, time.monotonic() + seconds
+        give_up = now() + seconds
+        while True:
+            try:
+                token = self.claim(give_up)
+            except BaseException:
+                self.release()  # the server may have the claim
+                raise
+            if self.is_held():
+                return token
+            self.release()  # the time is up, or the grant has arrived after its deadline
+            if now() >= give_up:
+                return None
+
+    def claim(self, give_up):
+        """Queues a new claim. Returns the token of its grant, or None if the time is up."""
         self.owner, nonce = secrets.token_hex(16), secrets.token_hex(8)
         self.is_alone = False
-        claim = [self.owner, "x", self.lease_ms, 0, nonce, f"{now} {self.client.text}"]
-        sent = time.monotonic()
+        self.deadline = 0
+        claim = [self.owner, "x", self.lease_ms, 0, nonce, f"{time.time_ns() // 1000} {self.client.text}"]
+        sent = now()
         answer = self.client.call("acquire", self.keys, [*claim, "1"])
         if not isinstance(answer, list):
             self.is_alone = isinstance(answer, int)
             return self.granted(answer, sent)
-        _, place, claim[3], _, check, *_ = answer
+        _, place, claim[3], hands, check, *_ = answer
         while True:
-            pause = min(self.lease / 3, 5, give_up - time.monotonic())
+            pause = min(self.lease / 3, 1, give_up - now())
             if place <= 1 and check >= 0:
                 pause = min(pause, check / 1000)
-            message = self.client.message(pause)
-            if message[:2] == ["granted", self.owner] and message[3] == nonce:
-                return self.granted(message[2], sent)
-            if time.monotonic() >= give_up:
-                self.release()
+            if place == 0 and hands == 0:
+                pause = min(pause, 0.1)  # no message will come
+            self.client.wait_for_message(pause)
+            if now() >= give_up:
                 return None
-            sent = time.monotonic()
-            _, check, place = self.client.call("heartbeat", self.keys, claim)
+            sent = now()
+            hands, check, place = self.client.call("heartbeat", self.keys, claim)
             if isinstance(place, bytes):
                 return self.granted(place, sent)
 
@@ -106,16 +139,24 @@ class Lock:
         """The lease counts from when the request was sent, and the clocks may differ a little."""
         self.deadline = sent + self.lease * 0.99 - 0.002
 
+    def is_held(self):
+        return now() < self.deadline
+
     def renew(self):
-        """To be called every third of the lease. Returns whether the lock is still held."""
-        sent = time.monotonic()
+        """To be called every third of the lease. Returns whether the lock is still held. A loss is final."""
+        if not self.is_held():
+            return False
+        sent = now()
         [answer] = self.client.call("renew", self.keys, [self.owner, self.lease_ms])
-        if answer:
+        if answer and self.is_held():
             self.rely_on_lease(sent)
-        return answer > 0
+        else:
+            self.deadline = 0
+        return self.is_held()
 
     def release(self):
         """Gives the lock back, or leaves the queue."""
+        self.deadline = 0
         if self.is_alone and self.client.call("free", self.keys[:1], [f"{self.owner} dlock"]):
             return
         self.client.call("release", self.keys, [self.owner])

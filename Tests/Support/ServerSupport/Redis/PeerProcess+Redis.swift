@@ -46,13 +46,19 @@ extension PeerProcess {
             }
         }
 
-        private static func program(_ name: String, in folder: String) throws -> String {
+        fileprivate static func program(_ name: String, in folder: String) throws -> String {
             let path = "\(PackageRoot.path)/\(folder)/\(name)"
             guard FileManager.default.isExecutableFile(atPath: path) else {
                 throw TestFailure("\(path) is missing: run scripts/test once")
             }
             return path
         }
+    }
+
+    /// Starts the tests of the example client, which are in Python. The process fails if one of them does.
+    static func testExampleClient(port: Int) throws -> PeerProcess {
+        let tests = "\(PackageRoot.path)/Tests/Support/ServerSupport/Redis/Peers/queueing_tests.py"
+        return try PeerProcess([Program.program("bin/python3", in: ".venv"), "-B", tests, "\(port)"])
     }
 
     /// Starts one that takes a lock and gives it back, again and again. It begins with ``begin(_:)``.
