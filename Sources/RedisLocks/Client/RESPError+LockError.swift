@@ -96,6 +96,12 @@ extension RESPError {
             .storeFailed(store: store, reason: "it refuses writes since it cannot save its data (\(message))")
         case "NOREPLICAS":
             .storeFailed(store: store, reason: "it refuses writes since it has too few replicas")
+        // The server's own text is so long that its advice would be cut out.
+        case "DENIED" where message.contains("protected mode"):
+            .storeFailed(
+                store: store,
+                reason: "it is in protected mode, and refuses other machines; give its default user a password"
+            )
         case "NOUPTIME":
             .unsupported(
                 store: store,

@@ -21,6 +21,7 @@ import Testing
         ("OOM command not allowed when used memory > 'maxmemory'.", "storeFailed", "out of memory"),
         ("MISCONF Redis is configured to save RDB snapshots", "storeFailed", "cannot save its data"),
         ("NOREPLICAS Not enough good replicas to write.", "storeFailed", "too few replicas"),
+        ("DENIED Redis is running in protected mode because", "storeFailed", "give its default user a password"),
         ("MOVED 866 10.0.0.1:6379", "unsupported", "cluster"), ("ASK 866 10.0.0.1:6379", "unsupported", "cluster"),
         ("CROSSSLOT Keys in request don't hash to the same slot", "unsupported", "hash tag"),
         ("ERR CROSSSLOT Keys in request don't hash to the same slot", "unsupported", "hash tag"),
