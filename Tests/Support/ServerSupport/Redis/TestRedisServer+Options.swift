@@ -48,20 +48,18 @@ extension TestRedisServer {
     /// The name of the configuration of a sentinel, in its folder.
     static let sentinelFile = "sentinel.conf"
 
-    /// All arguments of the server.
+    /// All arguments of the server. A setting that is not the stock one has a comment with its reason.
     var arguments: [String] {
         var words = [
             "--port", "\(port)", "--bind", host, "--unixsocket", socketPath, "--dir", process.dataFolder,
-            "--daemonize", "no", "--repl-diskless-sync-delay", "0", "--protected-mode", "no",
         ]
-        if kind != .redis6 { words += ["--shutdown-timeout", "0", "--enable-debug-command", "local"] }
-        switch options.persistence {
-        case .none: words += ["--save", "", "--appendonly", "no"]
-        case .appendOnly:
-            words += ["--save", "", "--appendonly", "yes", "--appendfsync", "always"]
-            if options.disk != nil { words += ["--auto-aof-rewrite-min-size", "4mb"] }
-        case .snapshots: words += ["--save", "86400 1", "--appendonly", "no"]
-        }
+        // The stock delay would add 5 s to the start of each replica. `MaintenanceTests` restores it.
+        words += ["--repl-diskless-sync-delay", "0"]
+        // Protected mode refuses clients on another machine, unless the server has a password.
+        if options.cable != nil { words += ["--protected-mode", "no"] }
+        // Tests stall and reload a server with DEBUG. No client uses it.
+        if kind != .redis6 { words += ["--enable-debug-command", "local"] }
+        words += persistence
         if !options.accessRules.isEmpty {
             words += ["--aclfile", folder.file("users.acl")]
         } else if options.user == nil, let password = options.password {
@@ -72,14 +70,36 @@ extension TestRedisServer {
         switch options.role {
         case .standalone: break
         case .sentinel: words = [folder.file(Self.sentinelFile), "--sentinel"] + words
-        case .node:
-            words += [
-                "--cluster-enabled", "yes", "--cluster-config-file", folder.file("nodes.conf"),
-                "--cluster-port", "\(busPort ?? 0)", "--cluster-node-timeout", "60000",
-                "--cluster-allow-replica-migration", "no", "--cluster-replica-validity-factor", "0",
-            ]
+        case .node: words += clustering
         }
         return words + options.arguments
+    }
+
+    /// The stock snapshots depend on time and load, so a test could not know what a crash loses.
+    /// `RedisSnapshotChaosTests` covers crashes with an old snapshot.
+    private var persistence: [String] {
+        switch options.persistence {
+        case .none: return ["--save", ""]
+        // Redis 6.2 silently ignores the two numbers if they are one argument.
+        case .snapshots: return ["--save", "86400", "1"]
+        case .appendOnly:
+            // The stock 64 MB would not fit on a small disk.
+            let rewriting = options.disk == nil ? [] : ["--auto-aof-rewrite-min-size", "4mb"]
+            return ["--save", "", "--appendonly", "yes", "--appendfsync", "always"] + rewriting
+        }
+    }
+
+    private var clustering: [String] {
+        var words = ["--cluster-enabled", "yes", "--cluster-config-file", folder.file("nodes.conf")]
+        // The stock port, 10,000 above the server's, may be taken.
+        words += ["--cluster-port", "\(busPort ?? 0)"]
+        // With the stock 15 s, a stall of a busy machine could begin a failover.
+        words += ["--cluster-node-timeout", "60000"]
+        // A test must know which replica follows which primary.
+        words += ["--cluster-allow-replica-migration", "no"]
+        // The stock limit on a replica's age is ten node timeouts, so it would shrink when a test shortens those.
+        words += ["--cluster-replica-validity-factor", "0"]
+        return words
     }
 
     private func encryption(_ tls: TLSPort, _ port: Int) -> [String] {

@@ -114,8 +114,9 @@ final class TestRedisServer: TestServer {
 
     /// A field of `INFO`; `nil` if it is not there.
     func info(_ field: String) async throws -> String? {
+        // A sentinel of Redis 6.2 does not know "everything".
+        let words = ["INFO", options.role == .sentinel ? "all" : "everything"]
         // Retried once: a sentinel ends the connections of a server when it changes its role.
-        let words = ["INFO", "everything"]
         let reply = if let first = try? await command(words) { first } else { try await command(words) }
         return (reply.text ?? "").withCString { text in
             strstr(text, "\n\(field):").map {

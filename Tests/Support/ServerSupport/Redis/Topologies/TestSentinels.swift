@@ -31,7 +31,9 @@ struct TestSentinels: TestTopology {
         func id(_ sentinel: TestRedisServer) -> String { String(repeating: "\(sentinel.port)", count: 8) }
         for sentinel in sentinels {
             var lines = ["myid \(id(sentinel))", "monitor \(name) \(primary.host) \(primary.port) 2"]
+            // With the stock 30 s, a stall of a busy machine could begin a failover.
             lines += ["down-after-milliseconds \(name) 60000"]
+            // With the stock 3 minutes, an election without a winner is repeated only after 6, beyond `waitTimeout`.
             lines += ["failover-timeout \(name) 5000"]
             lines += replicas.map { "known-replica \(name) \($0.host) \($0.port)" }
             lines += sentinels.filter { $0 !== sentinel }.map {
@@ -41,6 +43,15 @@ struct TestSentinels: TestTopology {
             try await sentinel.start()
         }
         return TestSentinels(servers: [primary] + replicas, sentinels: sentinels)
+    }
+
+    /// Restores the stock times of a failover, which the test servers change.
+    func useStockTimes() async throws {
+        try await setDownAfter(milliseconds: 30_000)
+        for sentinel in sentinels {
+            try await sentinel.must("SENTINEL", "SET", Self.name, "failover-timeout", "180000")
+        }
+        for server in servers { try await server.must("CONFIG", "SET", "repl-diskless-sync-delay", "5") }
     }
 
     var url: String { url(of: sentinels) }
