@@ -18,14 +18,13 @@ static bool has_pipe(pid_t process, int descriptor, const struct stat *wanted) {
     return find_pipe(process, descriptor, &pipe) && pipe.st_dev == wanted->st_dev && pipe.st_ino == wanted->st_ino;
 }
 
-static bool reads_output_of_caller(const struct sharers *sharers, pid_t process) {
+static bool reads_errors_of_caller(const struct sharers *sharers, pid_t process) {
     struct stat input;
     if (!find_pipe(process, STDIN_FILENO, &input)) {
         return false;
     }
     for (int i = 0; i < sharers->caller_count; i++) {
-        pid_t caller = sharers->callers[i].number;
-        if (has_pipe(caller, STDOUT_FILENO, &input) || has_pipe(caller, STDERR_FILENO, &input)) {
+        if (has_pipe(sharers->callers[i].number, STDERR_FILENO, &input)) {
             return true;
         }
     }
@@ -46,7 +45,7 @@ static bool is_child_of_logger(struct work_record *record, uint32_t index) {
 void dlock_loggers_spare(const struct sharers *sharers, struct work_record *record) {
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];
-        if (is_child_of_logger(record, i) || reads_output_of_caller(sharers, atomic_load(&worker->number))) {
+        if (is_child_of_logger(record, i) || reads_errors_of_caller(sharers, atomic_load(&worker->number))) {
             atomic_store(&worker->is_logger, true);
         }
     }

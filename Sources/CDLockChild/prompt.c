@@ -13,8 +13,9 @@
 #include "shell.h"
 #include "signal_state.h"
 
-/// A shell saves its standard input at this descriptor or above while a command redirects it.
-enum { first_saved_descriptor = 10 };
+/// A shell saves its standard input among these descriptors while a command redirects it. 255 is not one of them: bash keeps the
+/// terminal there for job control, even if it reads a script.
+enum { first_saved_descriptor = 10, last_saved_descriptor = 254 };
 
 /// The device number of /dev/tty on Linux, which stands for the controlling terminal.
 enum { own_terminal_device = 0x500 };
@@ -41,7 +42,8 @@ struct input_search {
 static bool search_input(int folder, const char *number, void *context) {
     struct input_search *search = context;
     long descriptor = strtol(number, NULL, 10);
-    if (descriptor != STDIN_FILENO && descriptor < first_saved_descriptor) {
+    bool may_be_saved = descriptor >= first_saved_descriptor && descriptor <= last_saved_descriptor;
+    if (descriptor != STDIN_FILENO && !may_be_saved) {
         return true;
     }
     struct stat file;

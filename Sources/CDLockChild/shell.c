@@ -104,7 +104,8 @@ static void read_command_line(pid_t process, struct command_line *line) {
 bool dlock_shell_has_operand(pid_t process) {
     struct command_line line;
     read_command_line(process, &line);
-    return line.operand != NULL;
+    bool is_only_argument = is_among(line.program, shells) && line.reads_input && !line.has_inline_script;
+    return line.operand != NULL && !is_only_argument;
 }
 
 static bool has_script_file(const struct command_line *line) {

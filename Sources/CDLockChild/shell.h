@@ -7,7 +7,7 @@
 
 // Reads the command line of a process as a shell would.
 
-/// Whether a word follows the options, such as a script or the line of `-c`. Async-signal-safe.
+/// Whether a word follows the options, such as a script or the line of `-c`. The arguments of `sh -s` do not count. Async-signal-safe.
 bool dlock_shell_has_operand(pid_t process);
 
 /// Copies the name of the script that a process runs, or else of its program, without folders.

@@ -31,7 +31,7 @@ extension HoldArguments {
     var optionWarnings: [String] {
         var texts: [String] = []
         if request.conflictExitCode == 0, request.timeout != nil {
-            texts.append("with -E 0 the script continues without the lock; remove it, and write: || exit 0")
+            texts.append("with -E 0 the script continues without the lock; remove it, and test for exit code 75")
         }
         let hasChoice = request.pool.resources.count > request.pool.count ?? 1
         if hasChoice, !printsEnvironment {

@@ -38,7 +38,7 @@ enum HoldError: ExitingError {
         case .unusable(let number, .closed):
             """
             descriptor \(number) is not open; open it in the script first, as in: exec 9>>FILE. In ksh, also add \
-            \(number)>&\(number) to this command
+            \(number)>&\(number) to this command, and end the script with exit
             """
         case .unusable(let number, .readOnly):
             "descriptor \(number) is open only for reading; \(Self.fileAdvice)"

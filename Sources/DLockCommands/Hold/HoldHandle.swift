@@ -13,7 +13,7 @@ struct HoldHandle: Sendable {
         let mark: HoldMark
     }
 
-    /// A keeper that takes longer is stopped, or its store is out.
+    /// A keeper that takes longer is stopped, or its store has an outage.
     private static let longestRelease = Duration.seconds(10)
 
     let descriptor: Int32
@@ -54,12 +54,13 @@ struct HoldHandle: Sendable {
         )
     }
 
-    /// Waits while an earlier hold on this file is being released, for at most ``longestRelease``.
-    ///
-    /// A block ends before its keeper has released the lock. The script's next `--no-wait` must not fail for that.
-    func awaitEarlierRelease(clock: LeaseClock) async throws {
+    /// Whether the keeper of another hold on this file is releasing its lock.
+    var hasRelease: Bool { dlock_keeper_sees_release() }
+
+    /// Waits for the end of such releases, for at most ``longestRelease``.
+    func awaitRelease(clock: LeaseClock) async throws {
         let deadline = clock.now.advanced(by: Self.longestRelease)
-        while dlock_keeper_sees_release(), clock.now < deadline {
+        while hasRelease, clock.now < deadline {
             try await clock.sleep(for: .milliseconds(2))
         }
     }

@@ -67,10 +67,15 @@ struct Keeper {
         return .exited(isLost ? DLockExit.lost : 0)
     }
 
+    /// A block ends before its keeper has released the lock. The script's next `--no-wait` must not fail for that.
     private func acquire() async throws -> LeaseGroup {
-        guard arguments.request.timeout != nil else { return try await requester.acquire() }
-        try await handle.awaitEarlierRelease(clock: requester.clock)
-        return try await requester.acquire()
+        let followsRelease = arguments.request.timeout == .zero && handle.hasRelease
+        do {
+            return try await requester.acquire()
+        } catch let error as LockError where error.isConflict && followsRelease {
+            try await handle.awaitRelease(clock: requester.clock)
+            return try await requester.acquire()
+        }
     }
 
     /// A process keeps its current folder busy, so that the script could not unmount it.

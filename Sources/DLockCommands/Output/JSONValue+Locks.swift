@@ -120,6 +120,7 @@ extension JSONValue {
             "user": holder.user.map(JSONValue.string),
             "label": holder.label.map(JSONValue.string),
             "sequence": holder.sequence.map(JSONValue.unsigned),
+            "hold": holder.holdMark.map { _ in .boolean(true) },
             "guarded_by": holder.guardedBy.map { .integer(Int64($0)) },
         ])
     }

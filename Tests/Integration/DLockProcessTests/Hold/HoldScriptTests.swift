@@ -83,7 +83,9 @@ struct HoldScriptTests {
             echo "set -m; $steps" >monitoring
             echo "trap '' TSTP; $steps" >unstoppable
             echo "set -m; trap '' TERM QUIT TSTP TTOU; $steps" >disguised
-            for line in "$SH <monitoring" "$SH <unstoppable" "$SH <disguised" "$SH disguised" "$SH -ic '. ./plain'"; do
+            for line in "$SH <monitoring" "$SH <unstoppable" "$SH <disguised" "$SH disguised" "$SH -ic '. ./plain'" \
+                "$SH -i <plain"
+            do
                 rm -f working code
                 enter "$line"'; echo $? >code'
                 await test -e working
@@ -97,7 +99,7 @@ struct HoldScriptTests {
         try await HoldScene.play(scene, in: shell)
     }
 
-    @Test(arguments: ["busybox sh", "bash -norc", "./shell-5.2 --rcfile /dev/null"])
+    @Test(arguments: ["busybox sh", "bash -norc -s argument", "./shell-5.2 --rcfile /dev/null"])
     func `An interactive shell is spared under any name, with a trap, and in a loop with its own input`(shell: String)
         async throws
     {
@@ -116,6 +118,18 @@ struct HoldScriptTests {
             test $(<code) = 80
             """#
         try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test func `A reader of the script's data gets TERM, so that it does not take the loss for their end`() async throws
+    {
+        let scene = #"""
+            echo 'trap ": >rolled-back; exit" TERM; cat; : >committed' >consumer
+            begin 'exec 9>>handle; { dlock hold --fd 9 --hold-at-most 15s x || exit; sh step; } | sh consumer'
+            await all_ended
+            test -e rolled-back
+            test ! -e committed
+            """#
+        try await HoldScene.play(scene)
     }
 
     @Test func `A logger outlives TERM, so that the cleanup can write to it`() async throws {

@@ -84,7 +84,7 @@ struct KeeperTests {
             first=$(keeper)
             kill -STOP $first
             : >go
-            # The second keeper takes this title just before it looks for the first one.
+            # The second keeper takes this title just before its first attempt.
             has_waiter() { test "$(pgrep -cxf 'dlock hold')" = 2; }
             await has_waiter
             sleep 1
@@ -133,6 +133,7 @@ struct KeeperTests {
                 done
                 dlock status --json x >document
                 grep -q '"label": "job"' document
+                grep -q '"hold": true' document
                 kill $(<daemon)
                 await all_ended
             done
