@@ -4,7 +4,8 @@
 #
 #     sentinel-failover.sh NAME SENTINEL-HOST [SENTINEL-PORT]
 #
-# It needs redis-cli 6.2 or later. Add your options for TLS and logins to the two functions below.
+# It needs redis-cli 6.2 or later, which takes a password from REDISCLI_AUTH. Add other options, such as those for TLS, to
+# the two functions below.
 set -eu
 
 name=${1:?the name of the primary is missing}
@@ -20,6 +21,7 @@ fail() {
 }
 
 cancel() {
+    trap '' HUP INT TERM
     old_primary CLIENT UNPAUSE >/dev/null
     fail "$1 Nothing has changed."
 }
@@ -51,20 +53,25 @@ has_new_primary() {
     [ -n "$new_port" ] && [ "$new_host $new_port" != "$old_host $old_port" ]
 }
 
+sentinel MASTER "$name" >/dev/null || fail "The sentinel $sentinel_host:$sentinel_port cannot be asked about $name."
 [ "$(field flags)" = master ] || fail "The sentinel knows no healthy primary $name, or a failover is in progress."
 old_host=$(field ip)
 old_port=$(field port)
 replica_count=$(field num-slaves)
 
 # 1. Stop all writes. The pause must outlast the failover: step 4 ends it.
+trap 'cancel "Interrupted."' HUP INT TERM
 old_primary CLIENT PAUSE 600000 WRITE >/dev/null
 
 # 2. Wait for every replica, since the sentinel may choose any of them.
 within 3 replicas_have_caught_up || cancel "Not all $replica_count replicas are connected and up to date."
 
-# 3. Promote a replica.
-advice="$old_host:$old_port stays paused for ten minutes. If no failover is in progress, send CLIENT UNPAUSE to the primary."
-reply=$(sentinel FAILOVER "$name" 2>&1) || true
+# 3. Promote a replica. That cannot be taken back, so no signal may keep the script from step 4.
+trap '' HUP INT TERM
+advice="$old_host:$old_port stays paused for ten minutes. Wait until no failover is in progress. If the sentinel then names"
+advice="$advice another primary, send REPLICAOF HOST PORT to $old_host:$old_port. Then send it CLIENT UNPAUSE."
+# Warnings of redis-cli about a password come before the reply.
+reply=$(sentinel FAILOVER "$name" 2>&1 | grep . | tail -n 1)
 case $reply in
     OK) ;;
     NOGOODSLAVE* | NOPERM*) cancel "The sentinel refuses the failover: $reply." ;;
@@ -73,8 +80,8 @@ esac
 within 200 has_new_primary || fail "The sentinel names no new primary. $advice"
 
 # 4. Demote the old primary before it accepts writes again.
-old_primary REPLICAOF "$new_host" "$new_port" >/dev/null
-old_primary CLIENT UNPAUSE >/dev/null
+old_primary REPLICAOF "$new_host" "$new_port" >/dev/null || fail "The old primary has not been demoted. $advice"
+old_primary CLIENT UNPAUSE >/dev/null || fail "The pause has not ended. $advice"
 # Sentinels do this too, so that a restart keeps the role. It fails on a server without a configuration file.
 old_primary CONFIG REWRITE >/dev/null 2>&1 || true
 echo "The primary is now $new_host:$new_port."

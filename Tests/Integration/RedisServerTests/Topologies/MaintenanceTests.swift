@@ -41,6 +41,26 @@ import Testing
         }
     }
 
+    @Test func `A signal cancels the failover script before the promotion, and not after it`() async throws {
+        try await TestSentinels.with { group in
+            let former = try await group.primary(of: "")
+            let early = try startFailoverScript(group, interruptedAt: "ROLE")
+            #expect(try await early.status() != 0)
+            #expect(early.errors.contains("Interrupted. Nothing has changed."), "\(early.errors)")
+            // A pause would outlast the wait for this reply.
+            try await former.must("SET", "written", "1")
+
+            try await waitUntil("a failover", details: { group.logs }) {
+                let late = try startFailoverScript(group, interruptedAt: "GET-MASTER-ADDR-BY-NAME")
+                if try await late.status() == 0 { return true }
+                try #require(late.errors.contains("Nothing has changed"), "\(late.errors)")
+                try #require(!late.errors.contains("Interrupted"), "\(late.errors)")
+                return false
+            }
+            #expect(try await former.info("role") == "slave")
+        }
+    }
+
     @Test func `A manual failover in a cluster loses no lock`() async throws {
         try await TestRedisCluster.with { cluster in
             try await MaintenanceLoad.run(on: cluster.url) { try await cluster.failOver("contended-0") }
@@ -67,8 +87,21 @@ import Testing
     }
 
     private func startFailoverScript(_ group: TestSentinels) throws -> PeerProcess {
+        try PeerProcess(failoverCommand(group))
+    }
+
+    /// The script gets TERM whenever it sends this command.
+    private func startFailoverScript(_ group: TestSentinels, interruptedAt command: String) throws -> PeerProcess {
+        let line = """
+            redis-cli() { [[ $* != *\(command)* ]] || kill -TERM $$; command redis-cli "$@"; }
+            source "$0"
+            """
+        return try PeerProcess(["env", "--default-signal", "bash", "-c", line] + failoverCommand(group))
+    }
+
+    private func failoverCommand(_ group: TestSentinels) -> [String] {
         let sentinel = group.sentinels[0]
         let script = "\(PackageRoot.path)/docs/operating/sentinel-failover.sh"
-        return try PeerProcess([script, TestSentinels.name, sentinel.host, "\(sentinel.port)"])
+        return [script, TestSentinels.name, sentinel.host, "\(sentinel.port)"]
     }
 }
