@@ -13,6 +13,7 @@ extension StoreChoice {
     /// - Parameters:
     ///   - environment: Looks environment variables up.
     ///   - exists: Whether there is a file at a path.
+    /// - Returns: Whether the process has to stay.
     func needsCurrentFolder(
         environment: (String) -> String? = EnvironmentVariable.value,
         exists: (String) -> Bool = { access($0, F_OK) == 0 }
