@@ -11,6 +11,8 @@ struct KeeperTests {
             start 'exec 9>>handle; dlock hold --fd 9 shop-watchdog; exit' waiter
             await grep -q waiting errors
             await exits 1 pgrep -f shop
+            # A guard has its keeper's name until it first runs.
+            await pgrep -xf lock-guard
             test "$(pgrep -xf dlock-keeper)" = "$(keeper)"
             : >go
             wait $script
@@ -54,7 +56,11 @@ struct KeeperTests {
             for user in 0 65534; do
                 for kind in pipe socket terminal; do python3 caller.py $kind $user; done
             done
-            test "$(keeper | wc -l)" = 6
+            # A guard has its keeper's name, and a job that of its shell, until it first runs.
+            are_six() { test "$(pgrep -cr R,S,D -x "$1")" = 6; }
+            await are_six lock-guard
+            await are_six sleep
+            are_six dlock-keeper
             pkill -x sleep
             """#
         try await HoldScene.play(scene)
