@@ -1,6 +1,7 @@
 // @ts-self-types="./mod.d.ts"
 
 export { Locks } from "./src/locks.js";
+export { simulateLoss } from "./src/testing.js";
 export {
     AccessDeniedError,
     DlockError,
@@ -11,5 +12,6 @@ export {
     LockReleasedError,
     LocksClosedError,
     LockTimeoutError,
+    RunNotRecordedError,
     StoreError,
 } from "./src/errors.js";

@@ -1,4 +1,6 @@
-/** @import { Names } from "../mod.d.ts" */
+import { Buffer } from "node:buffer";
+
+/** @import { Name, Names } from "../mod.d.ts" */
 /** @import { LockError } from "./errors.js" */
 
 /** The program's call that has made a request. Most errors arise later, in a callback with no frame of the program. */
@@ -6,10 +8,19 @@ export class Call {
     #names;
     #site;
 
-    /** @param {Names} names @param {Error} site Made in the public method. V8 formats its stack only on demand. */
+    /**
+     * @param {Names | undefined} names
+     * @param {Error} site Made in the public method. V8 formats its stack only on demand.
+     */
     constructor(names, site) {
         this.#names = names;
         this.#site = site;
+    }
+
+    /** Compares bytes, as the store does. @param {Name} name */
+    hasName(name) {
+        const bytes = Buffer.from(name);
+        return [this.#names ?? []].flat().some((own) => bytes.equals(Buffer.from(own)));
     }
 
     /** Adds the lock's name. @template {LockError} E @param {E} error */

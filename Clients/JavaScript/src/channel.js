@@ -125,7 +125,9 @@ export class Channel {
 
     /** @param {Uint8Array} bytes */
     #split(bytes) {
-        const lines = (this.#partialLine + this.#decoder.write(bytes)).split("\n");
+        const lines = this.#decoder.write(bytes).split("\n");
+        // Joined after the split, so that the start of a long line is not searched again for each read.
+        lines[0] = this.#partialLine + lines[0];
         this.#partialLine = lines.pop() ?? "";
         for (const line of lines) this.#undelivered.push({ type: "line", line });
     }

@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DlockError, errorOf } from "./errors.js";
+import { DlockError, errorOf, InvalidRequestError } from "./errors.js";
 import { VERSION } from "./protocol.js";
 import { IS_DENO } from "./runtime.js";
 
@@ -30,8 +30,8 @@ function findDlock() {
     return "dlock";
 }
 
-/** @param {string | undefined} url @returns {Command} */
-export function serveCommand(url, program = findDlock()) {
+/** @param {string | undefined} url @param {{program?: string, sendsWarnings: boolean}} options @returns {Command} */
+export function serveCommand(url, { program = findDlock(), sendsWarnings }) {
     const args = ["serve", `--owner=${process.pid}`];
     // With `node -e`, this is an argument of the program, and may be the URL.
     const script = process.argv[1] ?? "";
@@ -39,7 +39,12 @@ export function serveCommand(url, program = findDlock()) {
     // After a chdir, a relative folder must still name the same store.
     const isRelative = url !== undefined && !url.startsWith("/") && !url.includes("://");
     const cwd = isRelative ? process.cwd() : undefined;
-    return { program, args, cwd, env: url === undefined ? {} : { DLOCK_STORE: url } };
+    /** @type {Record<string, string>} */
+    const env = {};
+    if (url !== undefined) env.DLOCK_STORE = url;
+    // Not a flag, which an older dlock would refuse.
+    if (sendsWarnings) env.DLOCK_SERVE_WARNINGS = "1";
+    return { program, args, cwd, env };
 }
 
 /** @param {Command} command @param {unknown} cause */
@@ -82,6 +87,13 @@ export function refusal({ env }, event) {
 export function earlyExit({ program }, status) {
     if (status === USAGE_EXIT_CODE) return new DlockError(`${program} is too old. ${INSTALL}`);
     return new DlockError(`${program} ended with status ${status} while it started. See its standard error.`);
+}
+
+/** @param {Command} command @param {string} op */
+export function unknownOperation({ program }, op) {
+    const advice = "Install a dlock newer than release 0.5.0, from swift-distributed-locks, on PATH, " +
+        "or set the option `dlock`.";
+    return new InvalidRequestError("unsupported", `${program} is too old for ${op}(). ${advice}`);
 }
 
 /** @param {Command} command */

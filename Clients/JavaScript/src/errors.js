@@ -29,6 +29,7 @@ export class LockBusyError extends LockError {}
 export class LockTimeoutError extends LockError {}
 export class StoreError extends LockError {}
 export class AccessDeniedError extends LockError {}
+export class RunNotRecordedError extends LockError {}
 
 export class InvalidRequestError extends LockError {
     /** @type {string | undefined} */
@@ -72,6 +73,7 @@ const ALL_CLASSES = {
     LockReleasedError,
     LocksClosedError,
     LockTimeoutError,
+    RunNotRecordedError,
     StoreError,
 };
 for (const [name, Class] of Object.entries(ALL_CLASSES)) {
@@ -87,6 +89,7 @@ const CLASSES_BY_KIND = new Map([
     ["denied", AccessDeniedError],
     ["invalid", InvalidRequestError],
     ["unsupported", InvalidRequestError],
+    ["not_recorded", RunNotRecordedError],
 ]);
 
 /** @param {{error?: string, reason?: string, message?: string}} event */

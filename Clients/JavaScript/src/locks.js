@@ -1,21 +1,30 @@
-import { onAbort } from "./abort.js";
 import { Call } from "./call.js";
 import { serveCommand } from "./command.js";
-import { LockBusyError, LockError, LockLostError, LocksClosedError } from "./errors.js";
-import { leaseOf, lossOf, releaseSoon } from "./lease.js";
-import { acquireFields, checkOptions, invalid, OPTION_NAMES, text } from "./protocol.js";
+import { leadUntilDone } from "./election.js";
+import { LockBusyError, LockError, LocksClosedError } from "./errors.js";
+import { runIfDue } from "./job.js";
+import { leaseOf } from "./lease.js";
+import { ACQUIRE, CONNECT, LEAD, ONCE, STATUS } from "./operations.js";
+import { checkOptions, invalid, requestFields, text } from "./protocol.js";
+import { answerTo, runAndRelease } from "./scope.js";
 import { Session } from "./session.js";
-import { startTimeout } from "./timeout.js";
+import { statusOf } from "./status.js";
+import { GET_REQUESTS } from "./testing.js";
+import { keepingAlive } from "./timeout.js";
+import { warningsTo } from "./warnings.js";
 
-/** @import { Lease, LockOptions, Locks as DeclaredLocks, Names } from "../mod.d.ts" */
+/** @import { ConnectOptions, LeadOptions, Lease, LockOptions, LocksOptions, Name, Names } from "../mod.d.ts" */
+/** @import { Locks as DeclaredLocks, PeriodOptions, PeriodRun, SlotOptions, StatusOptions } from "../mod.d.ts" */
+/** @import { Ended, Held } from "./protocol.js" */
 /** @template T @typedef {(lease: Lease) => T | PromiseLike<T>} Body */
 
-const TRY_OPTION_NAMES = OPTION_NAMES.filter((name) => name !== "timeoutMs");
+const TRY_OPTION_NAMES = ACQUIRE.options.filter((name) => name !== "timeoutMs");
 
 let hasWarnedOfURL = false;
 
 /**
- * Documented in mod.d.ts. All requests go through `acquire`, which a subclass may override to change the names.
+ * Documented in mod.d.ts. `withLock` and `tryAcquire` go through `acquire`, which a subclass may override to change the
+ * names. `once`, `lead` and `status` are other requests, and cannot.
  * @implements {DeclaredLocks}
  */
 export class Locks {
@@ -25,13 +34,20 @@ export class Locks {
     #isClosed = false;
     /** @type {Session | undefined} */
     #session;
+    #warn;
+    /** The methods whose names a subclass does not change, and that have said so. @type {Set<string>} */
+    #warnedMethods = new Set();
 
-    /** @param {string | URL} [url] @param {{dlock?: string}} options */
+    /** @param {string | URL} [url] @param {LocksOptions} options */
     constructor(url, options = {}) {
-        checkOptions(options, ["dlock"]);
+        checkOptions(options, ["dlock", "onWarning"]);
         const store = setting(url instanceof URL ? url.href : url, "The store's URL");
         const dlock = setting(options.dlock, "The option dlock");
-        this.#command = serveCommand(store, dlock);
+        const { onWarning } = options;
+        const sendsWarnings = onWarning !== undefined;
+        if (sendsWarnings && typeof onWarning !== "function") throw invalid("The option onWarning must be a function.");
+        this.#warn = warningsTo(onWarning);
+        this.#command = serveCommand(store, { program: dlock, sendsWarnings });
         this.#isURLUndefined = arguments.length > 0 && url === undefined;
     }
 
@@ -43,27 +59,22 @@ export class Locks {
     withLock(names, options, body) {
         if (typeof options === "function" && body === undefined) return this.#run(names, {}, options);
         if (typeof options === "function" || typeof body !== "function") {
-            const usage = "Call withLock(names, body) or withLock(names, options, body), with a function as the body.";
-            return Promise.reject(new Call(names, new Error()).adopt(invalid(usage)));
+            return wrongCall(names, "withLock(names, body) or withLock(names, options, body)");
         }
         return this.#run(names, options, body);
     }
 
     /** @param {Names} names @param {LockOptions} options */
     async acquire(names, options = {}) {
-        const request = this.#open(new Call(names, new Error()), names, options);
-        const { signal } = options;
-        const stopListening = signal ? onAbort(signal, () => request.withdraw(signal.reason)) : undefined;
+        const request = this.#open(ACQUIRE, new Call(names, new Error()), names, options);
         try {
-            const grant = await request.granted;
+            const grant = /** @type {Held} */ (await answerTo(request, options.signal));
             // The grant may have waited in the pipe.
             request.check();
             return leaseOf(request, grant);
         } catch (error) {
             if (request.state === "held") await request.release();
             throw error;
-        } finally {
-            stopListening?.();
         }
     }
 
@@ -82,6 +93,47 @@ export class Locks {
         }
     }
 
+    /**
+     * @template T
+     * @param {Name} name @param {PeriodOptions | SlotOptions} options
+     * @param {(run: PeriodRun) => T | PromiseLike<T>} body
+     */
+    once(name, options, body) {
+        if (typeof body !== "function") return wrongCall(name, "once(name, options, body)");
+        this.#warnOfSubclass("once");
+        return keepingAlive(() => {
+            const request = this.#open(ONCE, new Call(name, new Error()), name, options);
+            return runIfDue(request, { name, signal: options.signal, warn: this.#warn }, body);
+        });
+    }
+
+    /**
+     * @template T
+     * @param {Name} name @param {LeadOptions | Body<T>} options @param {Body<T>} [body]
+     * @returns {Promise<T>}
+     */
+    lead(name, options = {}, body) {
+        if (typeof options === "function" && body === undefined) return this.#lead(name, {}, options);
+        if (typeof options === "function" || typeof body !== "function") {
+            return wrongCall(name, "lead(name, body) or lead(name, options, body)");
+        }
+        return this.#lead(name, options, body);
+    }
+
+    /** @param {Name} name @param {StatusOptions} options */
+    async status(name, options = {}) {
+        this.#warnOfSubclass("status");
+        const request = this.#open(STATUS, new Call(name, new Error()), name, options);
+        const answer = /** @type {Required<Ended>} */ (await answerTo(request, options.signal));
+        return statusOf(answer.status);
+    }
+
+    /** @param {ConnectOptions} options */
+    async connect(options = {}) {
+        const request = this.#open(CONNECT, new Call(undefined, new Error()), undefined, options);
+        await answerTo(request, options.signal);
+    }
+
     async close() {
         this.#isClosed = true;
         await this.#session?.close();
@@ -91,42 +143,39 @@ export class Locks {
         return this.close();
     }
 
-    /** @template T @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body */
-    async #run(names, options, body) {
-        // The body may wait for nothing but the lease's signal, as a leader does.
-        const allowExit = startTimeout(Infinity, () => {});
-        try {
-            const lease = await this.acquire(names, options);
-            let result;
-            try {
-                result = await body(lease);
-            } catch (error) {
-                await releaseAfterFailure(lease, error);
-                throw error;
-            }
-            await releaseSoon(lease);
-            // A listener of the signal may have released first.
-            const loss = lossOf(lease);
-            if (loss) throw loss;
-            return result;
-        } finally {
-            allowExit();
-        }
+    [GET_REQUESTS]() {
+        return this.#session?.requests ?? [];
     }
 
-    /** @param {Call} call @param {Names} names @param {LockOptions} options */
-    #open(call, names, options) {
+    /** @template T @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body */
+    #run(names, options, body) {
+        return keepingAlive(async () => runAndRelease(await this.acquire(names, options), body));
+    }
+
+    /** @template T @param {Name} name @param {LeadOptions} options @param {Body<T>} body */
+    #lead(name, options, body) {
+        this.#warnOfSubclass("lead");
+        const call = new Call(name, new Error());
+        const campaign = () => this.#open(LEAD, call, name, options);
+        // The first campaign refuses options that are no object.
+        return keepingAlive(() => leadUntilDone(campaign, { name, signal: options?.signal, warn: this.#warn }, body));
+    }
+
+    /**
+     * @param {import("./operations.js").Operation} operation @param {Call} call
+     * @param {Names | undefined} names @param {import("./protocol.js").Options} options
+     */
+    #open(operation, call, names, options) {
         let fields;
         try {
-            checkOptions(options, OPTION_NAMES);
-            fields = acquireFields(names, options);
+            fields = requestFields(operation, names, options);
         } catch (error) {
             throw attributed(error, call);
         }
         // dlock may have died while the event loop was blocked.
         this.#session?.refresh();
         options.signal?.throwIfAborted();
-        return this.#liveSession(call).open(call, fields, options.timeoutMs);
+        return this.#liveSession(call).open(operation, call, fields, options.timeoutMs);
     }
 
     /** @param {Call} call */
@@ -134,7 +183,10 @@ export class Locks {
         if (this.#isClosed) throw call.adopt(new LocksClosedError());
         if (this.#session?.isUsable) return this.#session;
         try {
-            this.#session = new Session(this.#command, (hello) => this.#greet(hello));
+            this.#session = new Session(this.#command, {
+                onHello: (hello) => this.#greet(hello),
+                onWarning: this.#warn,
+            });
         } catch (error) {
             throw attributed(error, call);
         }
@@ -145,9 +197,24 @@ export class Locks {
     #greet(hello) {
         if (!this.#isURLUndefined || !hello.default_store || hasWarnedOfURL) return;
         hasWarnedOfURL = true;
-        console.warn(
-            "swift-distributed-locks: the URL given to new Locks is undefined, so the locks are in local files, and " +
+        this.#warn(
+            "the URL given to new Locks is undefined, so the locks are in local files, and " +
                 "do not exclude other hosts. Pass a URL or a folder, or set DLOCK_STORE.",
+        );
+    }
+
+    /**
+     * Tenants whose prefix only `acquire` adds would share one job or election.
+     * @param {"once" | "lead" | "status"} method
+     */
+    #warnOfSubclass(method) {
+        const subclass = Object.getPrototypeOf(this);
+        const isBypassed = subclass.acquire !== Locks.prototype.acquire && subclass[method] === Locks.prototype[method];
+        if (!isBypassed || this.#warnedMethods.has(method)) return;
+        this.#warnedMethods.add(method);
+        this.#warn(
+            `A subclass of Locks overrides acquire(), but ${method}() does not call it, and uses the name as given. ` +
+                `Override ${method}() too.`,
         );
     }
 }
@@ -165,17 +232,8 @@ function attributed(error, call) {
     return error instanceof LockError ? call.adopt(error) : error;
 }
 
-/**
- * Throws only for a loss, which matters more than the body's error and often explains it.
- * @param {Lease} lease @param {unknown} bodyError
- */
-async function releaseAfterFailure(lease, bodyError) {
-    await Promise.allSettled([lease.release()]);
-    const loss = lossOf(lease);
-    if (!loss || loss === bodyError) return;
-    // A copy, since an AbortError has the loss as its own cause.
-    const copy = new LockLostError(loss.reason, loss.message, { cause: bodyError });
-    copy.lockName = loss.lockName;
-    copy.stack = loss.stack;
-    throw copy;
+/** @param {Names} names @param {string} forms @returns {Promise<never>} */
+function wrongCall(names, forms) {
+    const error = invalid(`Call ${forms}, with a function as the body.`);
+    return Promise.reject(new Call(names, new Error()).adopt(error));
 }

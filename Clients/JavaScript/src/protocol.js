@@ -1,18 +1,22 @@
 // The messages of `dlock serve`. dlock judges the values; this file refuses what it could not read or answer.
 
 import { Buffer } from "node:buffer";
-import { isUint8Array } from "node:util/types";
+import { isDate, isUint8Array } from "node:util/types";
 import { errorOf, InvalidRequestError } from "./errors.js";
 
 /**
  * @typedef {{deadline?: number, reason: string}} Deadline
  * @typedef {{tokens: string[], guard_tokens: string[], resources?: string[]}} Grant
- * @typedef {({event: "held", id: number} & Grant & Deadline)
- *   | ({event: "renewed", id: number} & Deadline)
- *   | {event: "lost", id: number, reason: string, message: string}
+ * @typedef {{event: "held", period_start?: string, period_end?: string} & Grant & Deadline} Held
+ * @typedef {Held
+ *   | ({event: "renewed"} & Deadline)
+ *   | {event: "lost", reason: string, message: string}
  *   | Ended} RequestEvent
- * @typedef {{event: "ended", id: number, error?: string, reason?: string, message?: string, pending?: boolean}} Ended
- * @typedef {{event: "hello", protocol: number, default_store?: boolean}} Hello
+ * @typedef {{event: "ended", error?: string, reason?: string, message?: string, pending?: boolean} & Results} Ended
+ * @typedef {{already_done?: Record<string, unknown>, status?: Record<string, unknown>}} Results
+ * @typedef {"succeeded" | "failed" | "not_started"} Outcome
+ * @typedef {{event: "hello", protocol: number, default_store?: boolean, ops?: string[]}} Hello
+ * @typedef {{event: "warning", message: string}} Warning
  * @typedef {{event: "error", error: string, message: string, url_problem?: string}} Refusal
  */
 
@@ -64,13 +68,20 @@ function flag(value, name) {
     return value;
 }
 
+/** @param {unknown} value @param {string} name */
+function secondsSince1970(value, name) {
+    if (!isDate(value) || Number.isNaN(value.getTime())) throw invalid(`${name} must be a valid Date.`);
+    return value.getTime() / 1000;
+}
+
 /** @param {unknown} value */
-function lockName(value) {
+export function lockName(value) {
     // `instanceof` fails for an array of another realm, as a Buffer is in Jest.
     if (isUint8Array(value)) return { hex: Buffer.from(value).toString("hex") };
     return text(value, "A lock's name");
 }
 
+/** @type {Record<string, {field: string, encode: (value: unknown, name: string) => unknown}>} */
 const OPTIONS = {
     timeoutMs: { field: "timeout_seconds", encode: limit },
     ttlMs: { field: "ttl_seconds", encode: seconds },
@@ -81,11 +92,15 @@ const OPTIONS = {
     count: { field: "count", encode: integer },
     pick: { field: "pick", encode: text },
     label: { field: "label", encode: text },
+    each: { field: "each", encode: text },
+    zone: { field: "zone", encode: text },
+    perMs: { field: "per_seconds", encode: seconds },
+    start: { field: "from_seconds", encode: secondsSince1970 },
+    slot: { field: "slot", encode: text },
+    guarantee: { field: "guarantee", encode: text },
 };
 
 const OPTION_ENTRIES = Object.entries(OPTIONS);
-
-export const OPTION_NAMES = [...Object.keys(OPTIONS), "signal"];
 
 /** @param {unknown} options @param {string[]} known */
 export function checkOptions(options, known) {
@@ -96,19 +111,26 @@ export function checkOptions(options, known) {
     }
 }
 
+/** @typedef {{timeoutMs?: number, signal?: AbortSignal | null}} Options */
+
 /**
- * The caller's part of an `acquire`, as JSON without the braces.
- * @param {unknown} names @param {import("../mod.d.ts").LockOptions} options
+ * The caller's part of a request, as JSON without the braces.
+ * @param {import("./operations.js").Operation} operation @param {unknown} names @param {Options} options
  */
-export function acquireFields(names, options) {
+export function requestFields(operation, names, options) {
+    checkOptions(options, operation.options);
     const signal = options.signal ?? undefined;
     if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid("signal must be an AbortSignal.");
-    const list = Array.isArray(names) ? names : [names];
     /** @type {Record<string, unknown>} */
-    const fields = { names: Array.from(list, lockName) };
-    for (const [name, { field, encode }] of OPTION_ENTRIES) {
+    const fields = {};
+    const list = operation.names === "several" && Array.isArray(names) ? names : [names];
+    if (operation.names !== "none") fields.names = Array.from(list, lockName);
+    if (operation.defaultTimeoutMs !== undefined) fields.timeout_seconds = operation.defaultTimeoutMs / 1000;
+    for (const name of operation.options) {
         const value = Reflect.get(options, name);
-        if (value !== undefined) fields[field] = encode(value, name);
+        if (value === undefined || name === "signal") continue;
+        const { field, encode } = OPTIONS[name];
+        fields[field] = encode(value, name);
     }
     const json = JSON.stringify(fields);
     if (Buffer.byteLength(json) > MAX_FIELDS_BYTES) {

@@ -1,9 +1,10 @@
 import { DlockError, LockLostError, LockReleasedError } from "./errors.js";
+import { ACQUIRE } from "./operations.js";
 import { requestError } from "./protocol.js";
 import { clearTimeout, setTimeout } from "./runtime.js";
 
 /** @import { LockError } from "./errors.js" */
-/** @import { Deadline, Grant, RequestEvent } from "./protocol.js" */
+/** @import { Deadline, Ended, Held, Outcome, RequestEvent } from "./protocol.js" */
 
 /** When a line is written. Only a line whose moment the program cannot see may wait. @typedef {"now" | "soon"} When */
 
@@ -13,7 +14,7 @@ import { clearTimeout, setTimeout } from "./runtime.js";
  * @property {() => number} now
  * @property {() => void} refresh Delivers waiting events.
  * @property {(deadline: () => number) => boolean} hasPassed Reads waiting renewals before it says yes.
- * @property {(when: When) => boolean} release Sends `release`. False if no answer can come.
+ * @property {(when: When, outcome?: Outcome) => boolean} release Sends `release`. False if no answer can come.
  * @property {() => void} forget
  * @property {typeof import("./timeout.js").startTimeout} startTimeout
  */
@@ -33,7 +34,7 @@ function noAnswer() {
     return new DlockError("dlock does not answer. See whether its process is stopped.");
 }
 
-/** One id of the protocol, from `acquire` to `ended`. */
+/** One id of the protocol, from its request to `ended`. */
 export class Request {
     /** @type {"waiting" | "held" | "ending" | "ended"} */
     state = "waiting";
@@ -41,8 +42,13 @@ export class Request {
     loss;
     /** Whether the store has not confirmed the release. */
     isReleasePending = false;
+    /** How the body of a job has ended so far. Other requests have none. @type {Outcome | undefined} */
+    outcome;
     #link;
     #call;
+    #operation;
+    /** Why the success of a job may not be marked. @type {LockError | undefined} */
+    #markError;
     /** Made on demand: it is slow, and many bodies do not need it. @type {AbortController | undefined} */
     #controller;
     #deadline = Infinity;
@@ -50,14 +56,14 @@ export class Request {
     /** Each state has at most one timer. */
     #cancelTimer;
     #wasAnswered = true;
-    /** @type {(grant: Grant) => void} */
-    #grant = () => {};
+    /** @type {(answer: Held | Ended) => void} */
+    #answer = () => {};
     /** @type {(error: unknown) => void} */
     #refuse = () => {};
     #markEnded = () => {};
-    /** @type {Promise<Grant>} */
-    granted = new Promise((resolve, reject) => {
-        this.#grant = resolve;
+    /** The grant, or an end that is a result. @type {Promise<Held | Ended>} */
+    answer = new Promise((resolve, reject) => {
+        this.#answer = resolve;
         this.#refuse = reject;
     });
     /** @type {Promise<void>} */
@@ -66,9 +72,11 @@ export class Request {
     });
 
     /** @param {Link} link @param {import("./call.js").Call} call */
-    constructor(link, call) {
+    constructor(link, call, operation = ACQUIRE) {
         this.#link = link;
         this.#call = call;
+        this.#operation = operation;
+        this.outcome = operation.outcome;
         this.#cancelTimer = link.startTimeout(START_MS, () => this.fail(noAnswer()));
     }
 
@@ -80,14 +88,27 @@ export class Request {
         return this.#controller.signal;
     }
 
-    /** dlock has started, and the wait begins. */
-    wasSent(timeoutMs = Infinity) {
+    /** @param {import("../mod.d.ts").Name} name */
+    holds(name) {
+        return this.#isValid && this.#call.hasName(name);
+    }
+
+    /** dlock has started, and the wait begins. @param {number} [givenTimeoutMs] */
+    wasSent(givenTimeoutMs) {
+        // A request that cannot be granted waits only for the store's answer, as a try does.
+        const timeoutMs = givenTimeoutMs ?? this.#operation.defaultTimeoutMs ?? (this.#operation.isHold ? Infinity : 0);
         const limitMs = timeoutMs === 0 ? START_MS : timeoutMs + ANSWER_MS;
         this.#cancelTimer();
         this.#cancelTimer = this.#link.startTimeout(limitMs, () => {
             this.fail(noAnswer());
             this.#end();
         });
+    }
+
+    /** dlock does not know the request, so it was not sent, and needs no release. @param {LockError} error */
+    wasNotSent(error) {
+        this.#refuse(this.#call.adopt(error));
+        this.#end();
     }
 
     /** @param {RequestEvent} event */
@@ -97,7 +118,7 @@ export class Request {
                 if (this.state !== "waiting") return;
                 this.state = "held";
                 this.#setDeadline(event);
-                this.#grant(event);
+                this.#answer(event);
                 return;
             case "renewed":
                 if (this.state === "held") this.#setDeadline(event);
@@ -106,7 +127,8 @@ export class Request {
                 this.#lose(event.reason, event.message);
                 return;
             case "ended":
-                if (this.state === "waiting") this.#refuse(this.#call.adopt(requestError(event)));
+                if (this.state === "waiting") this.#endWait(event);
+                else if (event.error === "not_recorded") this.#markError = this.#call.adopt(requestError(event));
                 this.isReleasePending = event.pending === true;
                 this.#end();
                 if (event.error === "lost") this.#lose(event.reason ?? "unknown", event.message ?? "The lock is lost.");
@@ -147,6 +169,8 @@ export class Request {
         if (this.state !== "held") return this.ended;
         this.#beginEnding(when);
         await this.ended;
+        // It says more than the loss that may have caused it: the work is done.
+        if (this.#markError) throw this.#markError;
         if (this.loss) throw this.loss;
         if (!this.#wasAnswered) throw this.#call.adopt(noAnswer());
     }
@@ -159,6 +183,12 @@ export class Request {
 
     get #isValid() {
         return this.state === "held" && !this.loss;
+    }
+
+    /** @param {Ended} event */
+    #endWait(event) {
+        if (this.#operation.isResult?.(event)) this.#answer(event);
+        else this.#refuse(this.#call.adopt(requestError(event)));
     }
 
     #judge() {
@@ -193,15 +223,21 @@ export class Request {
         this.#cancelTimer = () => clearTimeout(timer);
     }
 
+    /** dlock retries the mark of a job while the lease lasts, before it answers the release. */
+    get #recordingMs() {
+        if (this.outcome === undefined || this.#deadline === Infinity) return 0;
+        return Math.max(this.#deadline - this.#link.now(), 0);
+    }
+
     /** @param {When} when */
     #beginEnding(when) {
         this.state = "ending";
         this.#cancelTimer();
-        this.#cancelTimer = this.#link.startTimeout(ANSWER_MS, () => {
+        this.#cancelTimer = this.#link.startTimeout(ANSWER_MS + this.#recordingMs, () => {
             this.#wasAnswered = false;
             this.#end();
         });
-        const willAnswer = this.#link.release(when);
+        const willAnswer = this.#link.release(when, this.outcome);
         if (!willAnswer) this.#end();
     }
 

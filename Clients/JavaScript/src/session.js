@@ -1,6 +1,6 @@
 import { Channel } from "./channel.js";
 import { Clock } from "./clock.js";
-import { cannotStart, earlyExit, refusal, wrongProtocol } from "./command.js";
+import { cannotStart, earlyExit, refusal, unknownOperation, wrongProtocol } from "./command.js";
 import { DlockError, LocksClosedError } from "./errors.js";
 import { VERSION } from "./protocol.js";
 import { ANSWER_MS, Request, WATCH_MS } from "./request.js";
@@ -8,7 +8,8 @@ import { clearInterval, setInterval } from "./runtime.js";
 import { beforeThreadExit } from "./thread-exit.js";
 import { startTimeout } from "./timeout.js";
 
-/** @import { Hello, Refusal, RequestEvent } from "./protocol.js" */
+/** @import { Hello, Outcome, Refusal, RequestEvent, Warning } from "./protocol.js" */
+/** @typedef {{onHello: (hello: Hello) => void, onWarning: (message: string) => void}} Listener */
 
 /** One `dlock serve` process, and its open requests. */
 export class Session {
@@ -17,7 +18,9 @@ export class Session {
     #isClosing = false;
     #isInputOpen = true;
     #command;
-    #onHello;
+    #listener;
+    /** The requests that dlock knows. Release 0.5.0 does not list them. */
+    #ops = ["acquire"];
     #channel;
     #lastID = 0;
     /** @type {Map<number, Request>} */
@@ -39,10 +42,10 @@ export class Session {
     #disposed;
     #ignoreThreadExit;
 
-    /** @param {import("./child.d.ts").Command} command @param {(hello: Hello) => void} onHello */
-    constructor(command, onHello) {
+    /** @param {import("./child.d.ts").Command} command @param {Listener} listener */
+    constructor(command, listener) {
         this.#command = command;
-        this.#onHello = onHello;
+        this.#listener = listener;
         try {
             this.#channel = new Channel(command, this.#clock, (news) => this.#receive(news));
         } catch (error) {
@@ -58,13 +61,20 @@ export class Session {
         return !this.#isClosing;
     }
 
+    get requests() {
+        return [...this.#requests.values()];
+    }
+
     /** Delivers waiting events. Listeners of a lease's signal can run meanwhile. */
     refresh() {
         if (this.#state === "ready") this.#channel.refresh();
     }
 
-    /** @param {import("./call.js").Call} call @param {string} fields @param {number | undefined} timeoutMs */
-    open(call, fields, timeoutMs) {
+    /**
+     * @param {import("./operations.js").Operation} operation @param {import("./call.js").Call} call
+     * @param {string} fields @param {number | undefined} timeoutMs
+     */
+    open(operation, call, fields, timeoutMs) {
         this.#lastID += 1;
         const id = this.#lastID;
         /** @type {import("./request.js").Link} */
@@ -72,16 +82,23 @@ export class Session {
             now: () => this.#clock.now(),
             refresh: () => this.refresh(),
             hasPassed: (deadline) => this.#hasPassed(deadline),
-            release: (when) => this.#release(id, when),
+            release: (when, outcome) => this.#release(id, when, outcome),
             forget: () => this.#forget(id),
             startTimeout,
         };
-        const request = new Request(link, call);
+        const request = new Request(link, call, operation);
         this.#requests.set(id, request);
         this.#ticker ??= setInterval(() => this.#tick(), WATCH_MS).unref();
         const send = () => {
+            if (!this.#ops.includes(operation.op)) {
+                request.wasNotSent(unknownOperation(this.#command, operation.op));
+                return;
+            }
             request.wasSent(timeoutMs);
-            this.#channel.send(`{"op":"acquire","id":${id},${fields},"clock":${this.#clock.now() / 1000}}`);
+            const members = [`"op":"${operation.op}"`, `"id":${id}`];
+            if (fields !== "") members.push(fields);
+            if (operation.isHold) members.push(`"clock":${this.#clock.now() / 1000}`);
+            this.#channel.send(`{${members.join(",")}}`);
         };
         if (this.#state === "ready") send();
         else this.#unsent.set(id, send);
@@ -90,7 +107,7 @@ export class Session {
 
     async close() {
         this.#isClosing = true;
-        const requests = [...this.#requests.values()];
+        const { requests } = this;
         for (const request of requests) request.fail(new LocksClosedError());
         this.#closeInputIfDone();
         // The caller may be the work under a lock, so holds are not awaited.
@@ -115,10 +132,11 @@ export class Session {
         }
     }
 
-    /** @param {number} id @param {import("./request.js").When} when */
-    #release(id, when) {
+    /** @param {number} id @param {import("./request.js").When} when @param {Outcome | undefined} outcome */
+    #release(id, when, outcome) {
         if (this.#state !== "ready") return false;
-        const line = `{"op":"release","id":${id}}`;
+        const outcomeField = outcome === undefined ? "" : `,"outcome":"${outcome}"`;
+        const line = `{"op":"release","id":${id}${outcomeField}}`;
         if (when === "now") this.#channel.send(line);
         else this.#channel.sendSoon(line);
         return true;
@@ -193,13 +211,15 @@ export class Session {
         if (event.event === "error") return this.#fail(() => refusal(this.#command, event));
         if (event.protocol !== VERSION) return this.#fail(() => wrongProtocol(this.#command));
         this.#state = "ready";
+        this.#ops = event.ops ?? this.#ops;
         for (const send of this.#unsent.values()) send();
         this.#unsent.clear();
-        this.#onHello(event);
+        this.#listener.onHello(event);
     }
 
-    /** @param {RequestEvent} event */
+    /** @param {Warning | RequestEvent & {id: number}} event */
     #route(event) {
+        if (event.event === "warning") return this.#listener.onWarning(event.message);
         if (event.event === "renewed") this.#wasRenewed = true;
         this.#requests.get(event.id)?.receive(event);
     }

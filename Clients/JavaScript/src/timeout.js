@@ -24,6 +24,19 @@ export function startTimeout(limitMs, giveUp) {
     return () => remove(timeout);
 }
 
+/**
+ * Keeps the program alive during `work`. A body may wait for nothing but its lease's signal, as a leader does.
+ * @template T @param {() => Promise<T>} work
+ */
+export async function keepingAlive(work) {
+    const allowExit = startTimeout(Infinity, () => {});
+    try {
+        return await work();
+    } finally {
+        allowExit();
+    }
+}
+
 function step() {
     for (const timeout of [...pending]) {
         timeout.remainingMs -= STEP_MS;

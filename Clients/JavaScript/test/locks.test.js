@@ -12,7 +12,7 @@ import { DLOCK, isGone, storeTest, until } from "./support.js";
 
 test("the declarations name what the module exports", () => {
     const source = readFileSync(new URL("../mod.d.ts", import.meta.url), "utf8");
-    const declared = Array.from(source.matchAll(/^export class (\w+)/gm), (match) => match[1]);
+    const declared = Array.from(source.matchAll(/^export (?:class|function) (\w+)/gm), (match) => match[1]);
     assert.deepEqual(declared.sort(), Object.keys(api).sort());
 });
 

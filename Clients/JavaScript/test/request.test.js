@@ -5,12 +5,12 @@ import { test } from "node:test";
 import { Call } from "../src/call.js";
 import { Clock } from "../src/clock.js";
 import { leaseOf } from "../src/lease.js";
+import { CONNECT, LEAD, ONCE, STATUS } from "../src/operations.js";
 import { Request } from "../src/request.js";
 import { createRing, put, take } from "../src/ring.js";
-import { until } from "./support.js";
+import { HELD, until } from "./support.js";
 
 const CALL = new Call("a", new Error());
-const HELD = { event: "held", tokens: ["1"], guard_tokens: ["1"], reason: "expired" };
 
 /** A session whose dlock never answers, and whose time is set by the test. */
 class SilentLink {
@@ -39,7 +39,7 @@ test("a start, a try and a wait give up, and withdraw", async () => {
         if (timeoutMs !== undefined) request.wasSent(timeoutMs);
         assert.equal(link.timer.limitMs, limitMs);
         link.timer.giveUp();
-        await assert.rejects(request.granted, { name: "DlockError" });
+        await assert.rejects(request.answer, { name: "DlockError" });
         assert.equal(link.releases, 1);
     }
 });
@@ -52,6 +52,24 @@ test("a release gives up", async () => {
     assert.equal(link.timer.limitMs, 15_000);
     link.timer.giveUp();
     await assert.rejects(release, { name: "DlockError" });
+});
+
+test("without a timeout, only a campaign waits for dlock without a limit", () => {
+    for (const [operation, limitMs] of [[ONCE, 60_000], [STATUS, 60_000], [CONNECT, 60_000], [LEAD, Infinity]]) {
+        const link = new SilentLink();
+        new Request(link, CALL, operation).wasSent(undefined);
+        assert.equal(link.timer.limitMs, limitMs, operation.op);
+    }
+});
+
+test("the release of a job gives dlock the rest of the lease to record the run", async () => {
+    const link = new SilentLink();
+    const request = new Request(link, CALL, ONCE);
+    request.receive({ ...HELD, deadline: 25 });
+    const release = request.release();
+    assert.equal(link.timer.limitMs, 40_000);
+    request.receive({ event: "ended" });
+    await release;
 });
 
 test("a renewal moves the deadline, which aborts the signal for good", async () => {
@@ -80,7 +98,7 @@ test("errors of the store have their class and kind", async () => {
     for (const [kind, name] of Object.entries(names)) {
         const request = new Request(new SilentLink(), CALL);
         request.receive({ event: "ended", error: kind, message: "why" });
-        await assert.rejects(request.granted, { name, kind, message: "why" });
+        await assert.rejects(request.answer, { name, kind, message: "why" });
     }
 });
 
@@ -94,7 +112,7 @@ test("a signal that is first read after the loss is aborted", () => {
 test("the limit of open requests has its reason", async () => {
     const request = new Request(new SilentLink(), CALL);
     request.receive({ event: "ended", error: "invalid", reason: "too_many_requests", message: "why" });
-    await assert.rejects(request.granted, { name: "InvalidRequestError", reason: "too_many_requests" });
+    await assert.rejects(request.answer, { name: "InvalidRequestError", reason: "too_many_requests" });
 });
 
 test("a lease tells whether the store has confirmed its release", async () => {

@@ -13,6 +13,8 @@ import { Locks } from "../mod.js";
 export const DLOCK = process.env.DLOCK ?? "dlock";
 export const IS_DENO = "Deno" in globalThis;
 export const MODULE = new URL("../mod.js", import.meta.url);
+export const HELD = { event: "held", tokens: ["1"], guard_tokens: ["1"], reason: "expired" };
+const ALL_OPS = ["acquire", "release", "clock", "once", "lead", "status", "connect"];
 const WAIT_LIMIT_MS = 120_000;
 
 /** A store in a temporary folder, and its clients. */
@@ -20,11 +22,17 @@ class Fixture {
     folder = mkdtempSync(join(tmpdir(), "dlock-js-"));
     url = join(this.folder, "store");
     #clients = [];
+    /** What the clients from `warnedClient` were told. */
+    warnings = [];
 
-    client(dlock = DLOCK, url = this.url) {
-        const locks = new Locks(url, { dlock });
+    client(dlock = DLOCK, url = this.url, options = {}) {
+        const locks = new Locks(url, { dlock, ...options });
         this.#clients.push(locks);
         return locks;
+    }
+
+    warnedClient(dlock = DLOCK) {
+        return this.client(dlock, this.url, { onWarning: (message) => this.warnings.push(message) });
     }
 
     /** Writes a shell script that stands in for dlock. */
@@ -38,7 +46,7 @@ class Fixture {
     watchedClient() {
         const path = this.script(`echo $$ >"$0.pid"; echo "$@" >"$0.args"; exec "${DLOCK}" "$@"`);
         return {
-            locks: this.client(path),
+            locks: this.warnedClient(path),
             pid: () => Number(readFileSync(`${path}.pid`, "utf8")),
             args: () => readFileSync(`${path}.args`, "utf8"),
         };
@@ -58,6 +66,29 @@ class Fixture {
                     *clock*) touch "$0.clock" ;;
                 esac
             done`);
+    }
+
+    /**
+     * A dlock that answers the request with the id N by `answers[N - 1]`, and each release by `released`.
+     * `requests()` returns what it has read.
+     */
+    scriptedAnswers(answers, { hello = { ops: ALL_OPS }, released = {} } = {}) {
+        const say = (event) => `echo '${JSON.stringify(event)}'`;
+        const cases = answers.map((events, index) => {
+            const id = index + 1;
+            const answer = events.map((event) => say({ id, ...event })).join("; ");
+            return `
+                *'"release","id":${id}'[,}]*) ${say({ event: "ended", id, ...released })} ;;
+                *'"id":${id}'[,}]*) ${answer} ;;`;
+        });
+        const dlock = this.script(`
+            ${say({ event: "hello", protocol: 1, ...hello })}
+            while read -r request; do
+                echo "$request" >>"$0.input"
+                case $request in ${cases.join("")} esac
+            done`);
+        const lines = () => readFileSync(`${dlock}.input`, "utf8").trim().split("\n");
+        return { dlock, requests: () => lines().map((line) => JSON.parse(line)) };
     }
 
     /** Writes a file into the folder, and returns its path. */
@@ -134,6 +165,11 @@ export async function until(condition) {
         if (performance.now() > end) throw new Error(`Never true: ${condition}`);
         await pause(20);
     }
+}
+
+/** Unlike a listener, it also returns for a signal that has aborted already. */
+export async function aborted(signal) {
+    if (!signal.aborted) await once(signal, "abort");
 }
 
 /** Blocks the event loop. */

@@ -1,0 +1,61 @@
+import { onAbort } from "./abort.js";
+import { LockLostError } from "./errors.js";
+import { leaseOf } from "./lease.js";
+import { answerTo, runAndRelease } from "./scope.js";
+import { described, quoted } from "./warnings.js";
+
+/** @import { Lease, Name } from "../mod.d.ts" */
+/** @import { Request } from "./request.js" */
+
+/**
+ * Serves terms until a body ends while it leads. dlock retries outages during a campaign, so no pause is needed here.
+ * @template T
+ * @param {() => Request} campaign Throws after the signal has aborted, and after `close()`.
+ * @param {{name: Name, signal?: AbortSignal | null, warn: (message: string) => void}} election
+ * @param {(term: Lease) => T | PromiseLike<T>} body
+ */
+export async function leadUntilDone(campaign, { name, signal, warn }, body) {
+    while (true) {
+        const request = campaign();
+        try {
+            const grant = /** @type {import("./protocol.js").Held} */ (await answerTo(request, signal));
+            return await runAndRelease(leaseOf(request, grant), (lease) => serveTerm(lease, signal, body));
+        } catch (error) {
+            // The body may have lost another lock.
+            if (!(error instanceof LockLostError) || !request.loss) throw error;
+            warn(lossWarning(name, request.loss, error));
+        }
+    }
+}
+
+/**
+ * Runs `body` with a signal that aborts on a loss, and with the caller's.
+ *
+ * Node 18 lacks `AbortSignal.any`, and later versions keep each of its signals for as long as the caller's lives.
+ * @template T
+ * @param {Lease} lease @param {AbortSignal | null | undefined} signal @param {(term: Lease) => T | PromiseLike<T>} body
+ */
+async function serveTerm(lease, signal, body) {
+    // The grant may have waited in the pipe, or behind other code.
+    lease.check();
+    signal?.throwIfAborted();
+    if (!signal) return await body(lease);
+
+    const controller = new AbortController();
+    onAbort(lease.signal, () => controller.abort(lease.signal.reason));
+    const stopListening = onAbort(signal, () => controller.abort(signal.reason));
+    try {
+        return await body({ ...lease, signal: controller.signal });
+    } finally {
+        stopListening();
+    }
+}
+
+/** @param {Name} name @param {LockLostError} loss @param {LockLostError} error What the term has thrown. */
+function lossWarning(name, loss, error) {
+    const warning = `The leadership of ${quoted(name)} was lost (${loss.reason}).`;
+    const bodyError = error === loss ? undefined : error.cause;
+    // An AbortError that the loss has caused says nothing new.
+    if (bodyError === undefined || Object(bodyError).cause === loss) return warning;
+    return `${warning} Its body then threw ${described(bodyError)}`;
+}

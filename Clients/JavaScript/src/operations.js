@@ -1,0 +1,64 @@
+// What differs between the requests of `dlock serve`.
+
+/**
+ * @typedef {object} Operation
+ * @property {string} op
+ * @property {"several" | "one" | "none"} names How many names it takes.
+ * @property {string[]} options
+ * @property {boolean} isHold Whether it can be granted. Then it needs the client's clock.
+ * @property {number} [defaultTimeoutMs] Sent without the option `timeoutMs`.
+ * @property {import("./protocol.js").Outcome} [outcome] What its release says if no body has begun.
+ * @property {(event: import("./protocol.js").Ended) => boolean} [isResult] Whether an end without a grant is no error.
+ */
+
+/** @type {Operation} */
+export const ACQUIRE = {
+    op: "acquire",
+    names: "several",
+    options: ["timeoutMs", "ttlMs", "holdAtMostMs", "shared", "permits", "oneOf", "count", "pick", "label", "signal"],
+    isHold: true,
+};
+
+/** @type {Operation} */
+export const ONCE = {
+    op: "once",
+    names: "one",
+    options: [
+        "each",
+        "zone",
+        "perMs",
+        "start",
+        "slot",
+        "guarantee",
+        "timeoutMs",
+        "ttlMs",
+        "holdAtMostMs",
+        "label",
+        "signal",
+    ],
+    isHold: true,
+    defaultTimeoutMs: 0,
+    outcome: "not_started",
+    isResult: (event) => event.already_done !== undefined || event.error === "busy" || event.error === "timed_out",
+};
+
+/** @type {Operation} */
+export const LEAD = { op: "lead", names: "one", options: ["ttlMs", "label", "signal"], isHold: true };
+
+/** @type {Operation} */
+export const STATUS = {
+    op: "status",
+    names: "one",
+    options: ["signal"],
+    isHold: false,
+    isResult: (event) => event.status !== undefined,
+};
+
+/** @type {Operation} */
+export const CONNECT = {
+    op: "connect",
+    names: "none",
+    options: ["timeoutMs", "signal"],
+    isHold: false,
+    isResult: (event) => event.error === undefined,
+};
