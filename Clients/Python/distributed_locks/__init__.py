@@ -1,5 +1,6 @@
 """Fair, fenced locks for threads, asyncio and greenlets. A child process, `dlock serve`, holds and renews them."""
 
+from ._campaign import Campaign
 from ._errors import (
     AccessDeniedError,
     DlockError,
@@ -10,23 +11,33 @@ from ._errors import (
     LockReleasedError,
     LocksClosedError,
     LockTimeoutError,
+    RunNotRecordedError,
     StoreError,
 )
-from ._lease import Lease
-from ._locks import Locks, LockScope
+from ._lease import Lease, Run
+from ._locks import Locks
+from ._scope import LockScope, OnceScope
+from ._status import LastRun, LockStatus, Participant
 
 __all__ = [
     "AccessDeniedError",
+    "Campaign",
     "DlockError",
     "InvalidRequestError",
+    "LastRun",
     "Lease",
     "LockBusyError",
     "LockError",
     "LockLostError",
     "LockReleasedError",
     "LockScope",
+    "LockStatus",
     "LockTimeoutError",
     "Locks",
     "LocksClosedError",
+    "OnceScope",
+    "Participant",
+    "Run",
+    "RunNotRecordedError",
     "StoreError",
 ]

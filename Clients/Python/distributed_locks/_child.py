@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Callable
+from functools import partial
 
 from ._connection import RECHECK_SECONDS, Connection, clock
-from ._errors import InvalidRequestError, LockError, LockLostError, LockReleasedError, LocksClosedError
+from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, LockReleasedError, LocksClosedError
 from ._green import current_scheduler
 from ._keeper import Keeper
 from ._program import Program
 from ._request import CHANNEL_CLOSED, Request
 from ._tasks import WaitingTasks, require_asyncio
 from ._threads import WaitingThreads
+from ._watch import Watch
 
 CANNOT_ACQUIRE = "A signal handler or a finalizer cannot acquire a lock. Let other code do it."
 
@@ -37,6 +40,12 @@ class Child:
     def uses_default_store(self) -> bool:
         return self._connection.uses_default_store
 
+    @property
+    def has_died(self) -> bool:
+        """Whether the child had started well, and is gone now."""
+        connection = self._connection
+        return connection.greeted and connection.failure is not None and not connection.is_inherited()
+
     def has_store_of(self, other: Child) -> bool:
         """False in a fork: the parent can leave a block although this process never does."""
         return not self._connection.is_inherited() and self._connection.program.has_store_of(other._connection.program)
@@ -55,7 +64,7 @@ class Child:
         """After an exception the caller must call `give_up`."""
         self._connection.locked(self._submit, request, self._threads.flush)
         self._threads.wait(request)
-        if not self._connection.is_fresh(request):
+        if request.answer is None and not self._connection.is_fresh(request):
             request.raise_error()
             self.check(request)
 
@@ -64,7 +73,7 @@ class Child:
         request.bind(asyncio.current_task())
         self._connection.locked(self._submit, request, self._tasks.flush_soon)
         await self._tasks.wait(request)
-        if not self._connection.is_fresh(request):
+        if request.answer is None and not self._connection.is_fresh(request):
             while not self._verify(request):
                 await asyncio.sleep(RECHECK_SECONDS)
             request.raise_error()
@@ -92,6 +101,76 @@ class Child:
         elif clock() >= request.deadline:
             request.expire()
         return True
+
+    def wait_lost(self, request: Request, timeout: float) -> bool:
+        """The keeper enforces the deadline meanwhile."""
+        watch = Watch(request)
+        try:
+            if self._must_wait(watch):
+                self._connection.locked(self._begin_watch, watch)
+                self._threads.wait(watch, until=clock() + timeout)
+            self._end_watch(watch)
+        except BaseException as error:  # Not `finally`, which an interrupt could end before it has done anything.
+            self._end_watch(watch)
+            if not (isinstance(error, DlockError) and self._connection.is_inherited()):  # A fork is a loss.
+                raise
+        return self._is_lost(request)
+
+    async def wait_lost_async(self, request: Request, timeout: float) -> bool:
+        require_asyncio(request)
+        watch = Watch(request)
+        if self._must_wait(watch):
+            loop = asyncio.get_running_loop()
+            timer = None if timeout == math.inf else loop.call_later(timeout, watch.time_out)
+            try:
+                self._connection.locked(self._tasks.read_in, loop)
+                self._connection.locked(self._begin_watch, watch)
+                await self._tasks.wait(watch)
+            finally:
+                self._end_watch(watch)
+                if timer is not None:
+                    timer.cancel()
+        return self._is_lost(request)
+
+    def _must_wait(self, watch: Watch) -> bool:
+        if watch.answered or self._connection.is_inherited():
+            return False
+        if not self._connection.can_lock():
+            raise watch.request.named(InvalidRequestError("A signal handler or a finalizer cannot wait. Use check() there."))
+        return True
+
+    def _begin_watch(self, watch: Watch) -> None:
+        watch.begin()
+
+    def _end_watch(self, watch: Watch) -> None:
+        watch.end()
+        if self._connection.can_lock():
+            self._connection.locked(self._threads.leave, watch)
+
+    def _is_lost(self, request: Request) -> bool:
+        try:
+            self.check(request)
+        except LockLostError:
+            return True
+        except LockReleasedError:
+            pass
+        return False
+
+    def change(self, step: Callable[[], None]) -> None:
+        """Runs a step of a request that a signal handler may run without the mutex. In a fork it does nothing."""
+        if self._connection.can_lock():
+            self._connection.locked(step)
+        elif not self._connection.is_inherited():
+            step()
+
+    def revoke(self, name: bytes, message: str) -> bool:
+        """Acts as if dlock had reported the loss of the leases of `name`. Returns whether there were any."""
+        if self._connection.is_inherited():
+            return False
+        held = [request for request in self._connection.requests.copy().values() if request.held and name in request.name_bytes]
+        for request in held:
+            self.change(partial(request.apply, {"event": "lost", "reason": "revoked", "message": message}))
+        return bool(held)
 
     def release(self, request: Request) -> None:
         try:

@@ -19,6 +19,7 @@ from ._channel import Channel
 from ._descriptor import DescriptorLost
 from ._errors import DlockError, LockError, LocksClosedError
 from ._green import native_mutex
+from ._log import current_log
 from ._process import current_process
 from ._program import Program
 from ._request import CHANNEL_CLOSED, Request
@@ -48,7 +49,9 @@ class Connection:
         self.mutex = native_mutex()
         self.channel = Channel()
         self.requests: dict[int, Request] = {}
+        self.log = current_log()
         self.greeted = False
+        self._ops = {"acquire"}  # dlock 0.5.0 lists none.
         self.uses_default_store = False
         self.ready = False  # The keeper has sent the requests that waited for the greeting.
         self.closing = False
@@ -69,11 +72,14 @@ class Connection:
         """Runs `step` under the mutex, which the caller does not hold."""
         try:
             with self.mutex:
-                return step(*arguments)
+                result = step(*arguments)
         except BaseException:
             if self.mutex._is_owned():  # In Python 3.9 and 3.14, a signal can strike between `with` and its block.
                 self.mutex.release()
             raise
+        if self.log.has_news:
+            self.log.deliver_soon()
+        return result
 
     def call_keeper(self) -> None:
         if not self.is_inherited():
@@ -86,16 +92,18 @@ class Connection:
             request.fail(LocksClosedError())
         elif self.failure is not None:
             request.fail(self.failure)
+        elif self.greeted and request.op not in self._ops:
+            request.fail(self.program.lacks(request.op))
         elif self.channel.unsent_bytes > _MAX_UNSENT_BYTES:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
             self.requests[request.id] = request
-            self._queue(request.acquire_line(clock()))
+            self._queue(request.first_line(clock()))
 
     def become_ready(self) -> None:
         self.ready = True
         for request in list(self.requests.values()):
-            self._send(request.acquire_line(clock()))
+            self._send(request.first_line(clock()))
 
     def release(self, request: Request) -> None:
         if clock() >= request.deadline:
@@ -208,13 +216,16 @@ class Connection:
         if not self.greeted:
             self._handle_greeting(event)
             return
+        if kind == "warning":
+            self.log.add(event["message"])
+            return
         request = self.requests.get(event.get("id"))
         if request is None:
             return
         request.apply(event)
         if kind == "ended":
             self._forget(request)
-        elif kind == "released" and request.error is not None:
+        elif kind == "released" and request.error is not None and not request.has_outcome:
             self._close_request(request)  # A lost lease may never be released, and open requests are limited.
         elif request.deadline < self.keeper_wakes_at:
             self.call_keeper()
@@ -227,10 +238,19 @@ class Connection:
             self.fail(self.program.refusal(event))
         elif event["event"] == "hello" and event["protocol"] == 1:
             self.uses_default_store = event.get("default_store") is True
+            self._ops.update(event.get("ops") or ())
+            self._refuse_unknown_ops()
             self.greeted = True
             self.call_keeper()
         else:
             raise ValueError("The greeting is unknown.")
+
+    def _refuse_unknown_ops(self) -> None:
+        """An older dlock would answer them without their id."""
+        for request in list(self.requests.values()):
+            if request.op not in self._ops:
+                request.fail(self.program.lacks(request.op))
+                self._forget(request)
 
     def flush(self) -> None:
         """The keeper sends what does not fit now."""

@@ -46,6 +46,12 @@ class LockReleasedError(LockError):
     kind = "released"
 
 
+class RunNotRecordedError(LockError):
+    """At-least-once work has succeeded, but its slot may not be marked. So the work may be repeated."""
+
+    kind = "not_recorded"
+
+
 class StoreError(LockError):
     """The store does not answer (`unreachable`), or answers with an error (`store_failed`)."""
 
@@ -82,6 +88,7 @@ class LocksClosedError(LockError):
 _CLASSES: dict[str, type[LockError]] = {
     "busy": LockBusyError,
     "timed_out": LockTimeoutError,
+    "not_recorded": RunNotRecordedError,
     "unreachable": StoreError,
     "store_failed": StoreError,
     "denied": AccessDeniedError,

@@ -15,7 +15,7 @@ import types
 from _queue import SimpleQueue
 from collections.abc import Callable, Container
 from select import POLLIN
-from threading import get_native_id
+from threading import Thread, get_native_id
 from typing import Any
 
 
@@ -27,6 +27,20 @@ def _gevent_has_patched() -> bool:
 def _eventlet_has_patched() -> bool:
     patcher = sys.modules.get("eventlet.patcher")
     return patcher is not None and bool(patcher.already_patched)
+
+
+def is_patched() -> bool:
+    return _gevent_has_patched() or _eventlet_has_patched()
+
+
+def start_in_background(function: Callable[[], None]) -> None:
+    """For the program's own code. After a patch its mutexes are green, so it runs in a greenlet of the caller's hub."""
+    if _gevent_has_patched():
+        sys.modules["gevent"].spawn(function)
+    elif _eventlet_has_patched():
+        sys.modules["eventlet"].spawn_n(function)
+    else:
+        Thread(target=function, name="distributed_locks", daemon=True).start()
 
 
 def _original(module: str, name: str) -> Any:
@@ -46,7 +60,7 @@ native_poll: Callable[[], Any] = _original("select", "poll")
 
 def native_popen() -> type[subprocess.Popen[bytes]]:
     """gevent's Popen works only in the main thread, and runs the hooks of a fork."""
-    if _gevent_has_patched() or _eventlet_has_patched():
+    if is_patched():
         return _unpatched_popen()
     return subprocess.Popen
 

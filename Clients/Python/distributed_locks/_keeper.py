@@ -11,7 +11,7 @@ from threading import get_native_id
 from ._channel import Channel
 from ._connection import RECHECK_SECONDS, TICK_SECONDS, Connection, clock
 from ._errors import DlockError, LocksClosedError
-from ._green import current_scheduler, native_popen, start_native_thread
+from ._green import current_scheduler, is_patched, native_popen, start_native_thread
 from ._request import ANSWER_TIMEOUT, NO_ANSWER, START_TIMEOUT, Request
 
 _MAX_GAP_SECONDS = 2 * TICK_SECONDS
@@ -68,7 +68,14 @@ class Keeper:
                 connection.fail(error)
             return
         while self._tick(self._process):
+            self._deliver_warnings()
             self._sleep()
+        self._deliver_warnings()
+
+    def _deliver_warnings(self) -> None:
+        """This thread has no hub. After a patch, the next caller delivers them."""
+        if self._connection.log.has_news and not is_patched():
+            self._connection.log.deliver_soon()
 
     def _fail(self, error: BaseException) -> None:
         cause = f"the thread of distributed_locks has failed with {error!r}"
@@ -141,7 +148,7 @@ class Keeper:
 
     def _watch(self, request: Request, now: float, elapsed: float) -> None:
         connection = self._connection
-        if connection.ready:
+        if connection.ready and not request.is_recording(now):
             request.pass_time(elapsed)
         if request.held:
             connection.enforce_deadline(request, now)

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import sys
+from datetime import datetime
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NoReturn
 
 from ._child import Child
 from ._errors import InvalidRequestError, LockError, LockLostError
+from ._operations import JobRequest
+from ._options import seconds
 from ._request import Request
+from ._status import time_from
 from ._tasks import call_in_loop, require_asyncio
 from ._warnings import enter_block
 
@@ -54,6 +59,17 @@ class Lease:
         """Raises LockLostError or LockReleasedError unless the locks are held. It does not ask the store."""
         self._child.check(self._request)
 
+    def wait_lost(self, timeout: float | None = None) -> bool:
+        """Waits until the lease is lost, and returns True. It does not release.
+
+        Returns False after `timeout` seconds, after a release, and in a term after `Campaign.stop()`.
+        """
+        return self._child.wait_lost(self._request, _limit(timeout))
+
+    async def wait_lost_async(self, timeout: float | None = None) -> bool:
+        """Like `wait_lost`. Inside `async with`, the loss also cancels the task."""
+        return await self._child.wait_lost_async(self._request, _limit(timeout))
+
     def release(self) -> None:
         """Releases the locks. The first call raises LockLostError if they were lost; later calls do nothing."""
         self._child.release(self._request)
@@ -63,7 +79,7 @@ class Lease:
         await self._child.release_async(self._request)
 
     def __repr__(self) -> str:
-        return f"<Lease {self._request.title} token={self.token}>"
+        return f"<{type(self).__name__} {self._request.title} token={self.token}>"
 
     def __enter__(self) -> Self:
         try:
@@ -111,6 +127,51 @@ class Lease:
                 raise
         if cancelled_by_loss and isinstance(raised, asyncio.CancelledError):
             self._request.raise_error()
+
+
+class Run(Lease):
+    """The lease of a job that is due. Only the end of its block releases it, since that tells how the job has ended."""
+
+    _request: JobRequest
+
+    @property
+    def period_start(self) -> datetime | None:
+        """The start of the period by the store's clock, with the offset of the job's zone. None for a `slot`."""
+        return self._time("period_start")
+
+    @property
+    def period_end(self) -> datetime | None:
+        """The start of the next period. None for a `slot`."""
+        return self._time("period_end")
+
+    def release(self) -> None:
+        """Raises InvalidRequestError inside the block, and does nothing after it."""
+        self._require_outcome()
+        super().release()
+
+    async def release_async(self) -> None:
+        """Like `release`."""
+        self._require_outcome()
+        await super().release_async()
+
+    def __enter__(self) -> NoReturn:
+        self._refuse_release()
+
+    def _time(self, field: str) -> datetime | None:
+        text = self._request.grant.get(field)
+        return None if text is None else time_from(text)
+
+    def _require_outcome(self) -> None:
+        if self._request.in_use and self._request.outcome is None:
+            self._refuse_release()
+
+    def _refuse_release(self) -> NoReturn:
+        message = "Only the end of the once() block releases a run, since it records the result. Leave the block instead."
+        raise self._request.named(InvalidRequestError(message))
+
+
+def _limit(timeout: float | None) -> float:
+    return math.inf if timeout is None else seconds("timeout", timeout)
 
 
 def _replaces(error: LockError, raised: BaseException | None) -> bool:

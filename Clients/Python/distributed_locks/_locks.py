@@ -5,24 +5,31 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, TypeVar
 
+from ._campaign import Campaign
 from ._child import CANNOT_ACQUIRE, Child
 from ._errors import DlockError, InvalidRequestError, LockBusyError, LockError, LocksClosedError, cannot_open
 from ._exit import release_at_exit
 from ._lease import Lease
-from ._options import Names, Options, TryOptions
-from ._process import current_process
+from ._operations import ConnectRequest, JobRequest, StatusRequest
+from ._options import LeadOptions, Name, Names, OnceOptions, Options, TryOptions, one_name
+from ._process import current_process, in_uwsgi_master
 from ._program import Program
 from ._request import Request
+from ._scope import LockScope, OnceScope
+from ._status import LockStatus, status_from
 from ._tasks import require_asyncio
-from ._uwsgi import MasterChild, in_uwsgi_master
-from ._warnings import enter_block, waits_for_own_block, warn_of_default_store, warn_of_own_block
+from ._uwsgi import MasterChild
+from ._warnings import waits_for_own_block, warn_of_default_store, warn_of_own_block
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
 
 _OMITTED: Any = object()
+_Request = TypeVar("_Request", bound=Request)
+_Result = TypeVar("_Result")
 
 release_at_exit()
 
@@ -50,10 +57,10 @@ class Locks:
         self._closed = False
 
     def lock(self, names: Names, **options: Unpack[Options]) -> LockScope:
-        """Holds all of `names` for one `with` or `async with` block. Locks are not re-entrant.
+        """Holds all of `names` for one `with` or `async with` block, or for each call of a decorated function.
 
-        After a loss, leaving the block raises LockLostError. `async with` also cancels the task; synchronous code must
-        call `Lease.check()`.
+        Locks are not re-entrant. After a loss, leaving the block raises LockLostError. `async with` also cancels the
+        task; synchronous code must call `Lease.check()`.
 
         Args:
             timeout: Seconds to wait. The default is no limit.
@@ -69,25 +76,75 @@ class Locks:
 
     def acquire(self, names: Names, **options: Unpack[Options]) -> Lease:
         """Waits for the locks, with the options of `lock`. The caller must release the lease."""
-        return self._acquire(Request(names, options))
+        return self._send(Request(names, options), Lease)
 
     async def acquire_async(self, names: Names, **options: Unpack[Options]) -> Lease:
         """Like `acquire`. A cancellation leaves the queue."""
-        return await self._acquire_async(Request(names, options))
+        return await self._send_async(Request(names, options), Lease)
 
     def try_acquire(self, names: Names, **options: Unpack[TryOptions]) -> Lease | None:
         """Like `acquire`, but returns None if it would have to wait for others."""
         try:
-            return self._acquire(_try_request(names, options))
+            return self._send(_try_request(names, options), Lease)
         except LockBusyError:
             return None
 
     async def try_acquire_async(self, names: Names, **options: Unpack[TryOptions]) -> Lease | None:
         """Like `acquire_async`, but returns None if it would have to wait for others."""
         try:
-            return await self._acquire_async(_try_request(names, options))
+            return await self._send_async(_try_request(names, options), Lease)
         except LockBusyError:
             return None
+
+    def once(self, name: Name, **options: Unpack[OnceOptions]) -> OnceScope:
+        """Runs a job once in each period, among all processes. Pass one of `each`, `per` and `slot`.
+
+        `with` and `async with` give a `Run` if the job is due. They give None if it has run, or if another has the
+        lock. The block runs in both cases, so do the work under `if run:`. An exception counts as a failed run.
+
+        Args:
+            each: A calendar period, in UTC or in `zone`. Weeks begin on Monday.
+            per: A period of this many seconds, counted from 1970 or from `start`.
+            slot: A name, such as a version.
+            guarantee: "at_most_once" (the default) marks the period before the block. "at_least_once" marks it after
+                a block without an exception, so the next call retries a failed run.
+            timeout: Seconds to wait for the lock; 0 by default.
+            ttl, hold_at_most, label: As for `lock`.
+        """
+        if options.get("timeout") is None:
+            options["timeout"] = 0
+        return OnceScope(self, JobRequest(one_name(name, "once"), options))
+
+    def lead(self, name: Name, **options: Unpack[LeadOptions]) -> Campaign:
+        """Elects one leader among all processes. `for` and `async for` wait to lead, and give a lease for each term.
+
+        When the body ends, the term is released, and the loop campaigns again. `break`, `return` and exceptions also
+        release it. A loss does not interrupt the body: it must watch `wait_lost()`, and then stop its work.
+
+        Args:
+            ttl: As for `lock`.
+            label: The election's value, such as this process's address.
+        """
+        return Campaign(self, one_name(name, "lead"), options)
+
+    def status(self, name: Name) -> LockStatus:
+        """Reads the holders, the waiters and the last run of `name` from the store."""
+        return self._send(StatusRequest(one_name(name, "status"), {}), _status)
+
+    async def status_async(self, name: Name) -> LockStatus:
+        """Like `status`."""
+        return await self._send_async(StatusRequest(one_name(name, "status"), {}), _status)
+
+    def connect(self, *, timeout: float | None = None) -> None:
+        """Starts dlock and logs in to the store now, and not at the first request. Raises if that fails.
+
+        `timeout` is in seconds. The default is the store's connect timeout.
+        """
+        self._send(ConnectRequest((), {"timeout": timeout}), _no_result)
+
+    async def connect_async(self, *, timeout: float | None = None) -> None:
+        """Like `connect`."""
+        await self._send_async(ConnectRequest((), {"timeout": timeout}), _no_result)
 
     def close(self) -> None:
         """Fails all waits, and refuses new requests. Leases stay held; dlock ends after the last release."""
@@ -117,21 +174,24 @@ class Locks:
         if self._child is not None:
             self._child.close_soon()
 
-    def _acquire(self, request: Request) -> Lease:
+    def _send(self, request: _Request, result: Callable[[Child, _Request], _Result]) -> _Result:
+        """Waits for the grant or the answer. `result` runs where an interrupt still withdraws the request."""
         child = self._child_for(request, blocks_thread=True)
         try:
             child.acquire(request)
-            return self._lease(child, request)
+            self._warn_of_store(child)
+            return result(child, request)
         except BaseException as error:
             child.give_up(request, error)
             raise
 
-    async def _acquire_async(self, request: Request) -> Lease:
+    async def _send_async(self, request: _Request, result: Callable[[Child, _Request], _Result]) -> _Result:
         require_asyncio(request)
         child = self._child_for(request, blocks_thread=False)
         try:
             await child.acquire_async(request)
-            return self._lease(child, request)
+            self._warn_of_store(child)
+            return result(child, request)
         except BaseException as error:
             child.give_up(request, error)
             raise
@@ -147,10 +207,9 @@ class Locks:
             warn_of_own_block(request)
         return child
 
-    def _lease(self, child: Child, request: Request) -> Lease:
+    def _warn_of_store(self, child: Child) -> None:
         if self._url_is_none and child.uses_default_store:
             warn_of_default_store()
-        return Lease(child, request)
 
     def _mark_closed(self) -> Child | None:
         with current_process().opening:
@@ -193,6 +252,15 @@ def _try_request(names: Names, options: TryOptions) -> Request:
     return request
 
 
+def _status(child: Child, request: StatusRequest) -> LockStatus:
+    assert request.answer is not None
+    return status_from(request.names[0], request.answer["status"])
+
+
+def _no_result(child: Child, request: ConnectRequest) -> None:
+    pass
+
+
 def _start_failure(error: OSError | RuntimeError) -> DlockError:
     if "interpreter shutdown" in str(error):
         return DlockError(
@@ -200,44 +268,3 @@ def _start_failure(error: OSError | RuntimeError) -> DlockError:
             "Make a first request before that."
         )
     return cannot_open(error)
-
-
-class LockScope:
-    """The result of `Locks.lock`, for one `with` or `async with` statement."""
-
-    _request: Request
-    _lease: Lease
-
-    def __init__(self, locks: Locks, request: Request) -> None:
-        self._locks = locks
-        self._request = request
-        self._unused = [request]
-
-    def _take_request(self) -> Request:
-        try:
-            return self._unused.pop()  # Only one thread can succeed.
-        except IndexError:
-            message = "The result of lock() serves one block. Call lock() again."
-            raise self._request.named(InvalidRequestError(message)) from None
-
-    def __enter__(self) -> Lease:
-        self._lease = self._locks._acquire(self._take_request())
-        enter_block(self._lease._child, self._request)
-        return self._lease
-
-    def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
-        self._lease.__exit__(kind, raised, traceback)
-
-    async def __aenter__(self) -> Lease:
-        self._lease = await self._locks._acquire_async(self._take_request())
-        enter_block(self._lease._child, self._request)
-        self._lease._cancel_task_on_loss()
-        return self._lease
-
-    async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
-        await self._lease.__aexit__(kind, raised, traceback)
-
-    def __del__(self) -> None:
-        # No `try` can catch a KeyboardInterrupt at the first instruction of __exit__. The keeper then releases.
-        if hasattr(self, "_request"):  # An interrupt can also end __init__.
-            self._request.abandon()

@@ -1,4 +1,4 @@
-"""Turns names and options into the fields of `acquire`.
+"""Turns names and options into the fields of a request.
 
 dlock judges the values. This only refuses what could make a line unreadable, since that error would come without an id.
 """
@@ -8,11 +8,13 @@ from __future__ import annotations
 import json
 import reprlib
 from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime
 from typing import Literal, TypedDict, Union
 
 from ._errors import InvalidRequestError
 
-Names = Union[str, bytes, Sequence[Union[str, bytes]]]
+Name = Union[str, bytes]
+Names = Union[str, bytes, Sequence[Name]]
 
 _MAX_BYTES = 2**20 - 128  # The rest of the line is for `op`, `id` and `clock`.
 _MAX_NUMBER = 2**53
@@ -34,13 +36,29 @@ class Options(TryOptions, total=False):
     timeout: float | None
 
 
+class LeadOptions(TypedDict, total=False):
+    ttl: float | None
+    label: str | None
+
+
+class OnceOptions(LeadOptions, total=False):
+    each: Literal["hour", "day", "week", "month"] | None
+    zone: str | None
+    per: float | None
+    start: datetime | None
+    slot: str | None
+    guarantee: Literal["at_most_once", "at_least_once"] | None
+    timeout: float | None
+    hold_at_most: float | None
+
+
 def _shown(value: object) -> str:
     if isinstance(value, int) and abs(value) > _MAX_NUMBER:
         return "one of this size"
     return reprlib.repr(value)
 
 
-def _seconds(option: str, value: object) -> float:
+def seconds(option: str, value: object) -> float:
     if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 <= value <= _MAX_NUMBER:
         raise InvalidRequestError(f"{option} must be a finite number of seconds, and not negative; not {_shown(value)}.")
     return value
@@ -70,6 +88,12 @@ def _texts(option: str, value: object) -> list[str]:
     return [_text(f"Each item of {option}", item) for item in value]
 
 
+def _time(option: str, value: object) -> float:
+    if not isinstance(value, datetime) or value.utcoffset() is None:
+        raise InvalidRequestError(f"{option} must be a datetime with a time zone, not {_shown(value)}.")
+    return value.timestamp()
+
+
 def _name(name: object) -> object:
     if isinstance(name, str):
         return name
@@ -79,32 +103,52 @@ def _name(name: object) -> object:
 
 
 _FIELDS: dict[str, tuple[str, Callable[[str, object], object]]] = {
-    "timeout": ("timeout_seconds", _seconds),
-    "ttl": ("ttl_seconds", _seconds),
-    "hold_at_most": ("hold_at_most_seconds", _seconds),
+    "timeout": ("timeout_seconds", seconds),
+    "ttl": ("ttl_seconds", seconds),
+    "hold_at_most": ("hold_at_most_seconds", seconds),
     "shared": ("shared", _flag),
     "permits": ("permits", _count),
     "one_of": ("one_of", _texts),
     "count": ("count", _count),
     "pick": ("pick", _text),
     "label": ("label", _text),
+    "each": ("each", _text),
+    "zone": ("zone", _text),
+    "per": ("per_seconds", seconds),
+    "start": ("from_seconds", _time),
+    "slot": ("slot", _text),
+    "guarantee": ("guarantee", _text),
 }
 
 
-def encode_fields(names: Names, options: Mapping[str, object]) -> bytes:
+def encode_fields(names: Names, options: Mapping[str, object], option_names: Sequence[str]) -> bytes:
     """Returns the members of a JSON object, without its braces."""
     if isinstance(names, str) and not options:  # The encoder has a shortcut for a string.
         return _to_bytes(f'"names":[{_ENCODER.encode(names)}]')
     if isinstance(names, (str, bytes)) or not isinstance(names, Sequence):
         names = [names]
-    fields: dict[str, object] = {"names": [_name(name) for name in names]}
+    return encode_options({"names": [_name(name) for name in names]}, options, option_names)
+
+
+def encode_options(fields: dict[str, object], options: Mapping[str, object], option_names: Sequence[str]) -> bytes:
+    """Adds the options to `fields`, and returns the members as `encode_fields` does."""
     for option, value in options.items():
-        if option not in _FIELDS:
-            raise InvalidRequestError(f"There is no option {option!r}. The options are {', '.join(_FIELDS)}.")
+        if option not in option_names:
+            raise InvalidRequestError(f"There is no option {option!r}. The options are {', '.join(option_names)}.")
         if value is not None:
             field, convert = _FIELDS[option]
             fields[field] = convert(option, value)
     return _to_bytes(_ENCODER.encode(fields)[1:-1])
+
+
+def one_name(name: object, function: str) -> Name:
+    if not isinstance(name, (str, bytes)):
+        raise InvalidRequestError(f"{function}() takes one name, which is str or bytes, not {type(name).__name__}.")
+    return name
+
+
+def name_bytes(name: Name) -> bytes:
+    return name.encode(errors="surrogatepass") if isinstance(name, str) else name
 
 
 def name_tuple(names: Names) -> tuple[str | bytes, ...]:

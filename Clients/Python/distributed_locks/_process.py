@@ -5,6 +5,7 @@ A fork from C, as in uWSGI, runs no hook. So each use compares the pid.
 
 from __future__ import annotations
 
+import sys
 import weakref
 from os import getpid, register_at_fork
 from typing import Protocol
@@ -53,6 +54,14 @@ def current_process() -> Process:
         process = _processes.setdefault(pid, Process())  # All threads get the same one.
         _leave_all(except_pid=pid)
     return process
+
+
+def in_uwsgi_master() -> bool:
+    """Without a master, the first process forks the other workers before it becomes one. A mule is no worker either."""
+    uwsgi = sys.modules.get("uwsgi")
+    if uwsgi is None or not hasattr(uwsgi, "masterpid"):
+        return False
+    return uwsgi.worker_id() == 0 and uwsgi.masterpid() in (0, getpid())
 
 
 def _leave_all(except_pid: int | None = None) -> None:

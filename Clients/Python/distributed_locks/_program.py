@@ -10,8 +10,8 @@ from typing import Any
 
 from ._channel import Channel
 from ._descriptor import DescriptorLost
-from ._errors import DlockError, LockError, cannot_open, error_from
-from ._process import current_process
+from ._errors import DlockError, LockError, cannot_open, error_from, unsupported
+from ._process import current_process, in_uwsgi_master
 
 _INSTALL = (
     "Install the wheel of swift-distributed-locks, which contains dlock; or put dlock 0.5.0 or later on PATH; "
@@ -38,6 +38,10 @@ class Program:
         environment = dict(os.environ)
         if self._url is not None:
             environment["DLOCK_STORE"] = self._url
+        # A uWSGI master has no thread that could read and log warnings, so there dlock writes them to standard error.
+        environment.pop("DLOCK_SERVE_WARNINGS", None)
+        if not in_uwsgi_master():
+            environment["DLOCK_SERVE_WARNINGS"] = "1"
         with current_process().spawning:  # A fork would inherit the pipe whose end Popen waits for.
             try:
                 return popen(
@@ -70,6 +74,12 @@ class Program:
 
     def unusable(self, problem: str) -> DlockError:
         return DlockError(f"{self._path} {problem}. {_INSTALL}")
+
+    def lacks(self, op: str) -> LockError:
+        return unsupported(
+            f"{self._path} is too old for {op}(), which needs a dlock newer than release 0.5.0. Install the wheel of "
+            "swift-distributed-locks, which contains one; or put one on PATH; or pass Locks(dlock=...)."
+        )
 
     def exited_at_start(self, code: int) -> DlockError:
         if code == os.EX_USAGE:

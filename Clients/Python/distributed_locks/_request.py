@@ -15,11 +15,11 @@ import copy
 import enum
 import itertools
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
 from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, error_from
-from ._options import Names, Options, encode_fields, name_tuple, with_option_names
+from ._options import Names, encode_fields, encode_options, name_bytes, name_tuple, with_option_names
 
 # How many seconds dlock may take before it counts as stopped.
 ANSWER_TIMEOUT = 15.0
@@ -51,17 +51,25 @@ def nothing() -> None:
 class Request:
     """The caller of a method that changes it holds the connection's mutex, unless that method says otherwise."""
 
-    def __init__(self, names: Names, options: Options) -> None:
+    op = "acquire"
+    option_names: tuple[str, ...] = ("timeout", "ttl", "hold_at_most", "shared", "permits", "one_of", "count", "pick", "label")
+    has_names = True
+    has_outcome = False  # Whether the release reports how the work has ended.
+    can_queue = True
+    asked_to_end = False  # The work should end, although the lock is still held.
+    answer: dict[str, Any] | None = None  # The `ended` of a request that has its result without a grant.
+
+    def __init__(self, names: Names, options: Mapping[str, Any]) -> None:
         self.id = next(_ids)
         self.names = name_tuple(names)
         self.options = options
         try:
-            self._fields = encode_fields(names, options)
+            self._fields = self._encode(names)
         except InvalidRequestError as error:
             self.named(error)
             raise
         self._phase = _WAITING
-        self._seconds_to_answer = _answer_timeout(options.get("timeout"))
+        self._seconds_to_answer = self._answer_timeout()
         self._deadline_reason = "expired"
         self._wake: Callable[[], None] = nothing
         self._task: asyncio.Task[object] | None = None
@@ -69,10 +77,15 @@ class Request:
         self.deadline = math.inf
         self.error: LockError | None = None
         self.abandoned = False
+        self.observers: set[Callable[[], None]] = set()  # They are woken too, and also when the release begins.
 
     @property
     def title(self) -> str:
         return repr(self.names[0] if len(self.names) == 1 else list(self.names))
+
+    @property
+    def name_bytes(self) -> set[bytes]:
+        return set(map(name_bytes, self.names))
 
     @property
     def held(self) -> bool:
@@ -99,8 +112,8 @@ class Request:
 
     @property
     def needs_timer(self) -> bool:
-        """Whether somebody waits for an answer, or a task has to be cancelled at the deadline."""
-        return not self.answered or self._task is not None
+        """Whether somebody waits for an answer or a loss, or a task has to be cancelled at the deadline."""
+        return not self.answered or bool(self.observers) or self._task is not None
 
     @property
     def orphaned(self) -> bool:
@@ -114,8 +127,12 @@ class Request:
         """Sets the task that waits for it, or runs its block. Needs no mutex."""
         self._task = task
 
-    def acquire_line(self, clock: float) -> bytes:
-        return b'{"op":"acquire","id":%d,"clock":%.6f,%b}\n' % (self.id, clock, self._fields)
+    def is_recording(self, now: float) -> bool:
+        """Whether the answer to the release can rightly be late: dlock retries the mark of a job while the lease lasts."""
+        return False
+
+    def first_line(self, clock: float) -> bytes:
+        return b'{"op":"%b","id":%d,"clock":%.6f,%b}\n' % (self.op.encode(), self.id, clock, self._fields)
 
     def release_line(self) -> bytes:
         return b'{"op":"release","id":%d}\n' % self.id
@@ -126,6 +143,12 @@ class Request:
 
     def wake(self) -> None:
         self._wake()
+        self._wake_observers()
+
+    def _wake_observers(self) -> None:
+        if self.observers:
+            for wake in self.observers.copy():
+                wake()
 
     def apply(self, event: dict[str, Any]) -> None:
         """Applying the latest events a second time changes nothing."""
@@ -146,11 +169,12 @@ class Request:
             return False
         self._seconds_to_answer = ANSWER_TIMEOUT
         self._phase = _RELEASING
+        self._wake_observers()
         return True
 
     def end(self) -> None:
         self._phase = _OVER
-        self._wake()
+        self.wake()
 
     def abandon(self) -> None:
         """Asks the keeper to end it. Needs no mutex."""
@@ -169,7 +193,7 @@ class Request:
         if self.error is None and self._phase is not _OVER:
             self.error = error
         self._phase = _LOST if self._phase in (_HELD, _LOST) else _OVER
-        self._wake()
+        self.wake()
 
     def lose(self, reason: str, cause: str) -> None:
         """A signal handler may call it without the mutex."""
@@ -192,6 +216,23 @@ class Request:
         error.names = self.names
         return error
 
+    def _encode(self, names: Names) -> bytes:
+        if self.has_names:
+            return encode_fields(names, self.options, self.option_names)
+        return encode_options({}, self.options, self.option_names)
+
+    def _answer_timeout(self) -> float:
+        timeout: float | None = self.options.get("timeout")
+        if timeout is None:
+            return math.inf
+        if timeout == 0:
+            return START_TIMEOUT
+        return timeout + ANSWER_TIMEOUT
+
+    def _is_answer(self, event: dict[str, Any]) -> bool:
+        """Whether this `ended` is the result of a request that has no grant."""
+        return False
+
     def _limit_text(self) -> str:
         limit = self.options.get("hold_at_most") or 0
         margin = min(limit / 3, _MAX_MARGIN_SECONDS)
@@ -209,7 +250,10 @@ class Request:
         self._wake()
 
     def _handle_end(self, event: dict[str, Any]) -> None:
-        if event.get("error") == "invalid":
+        if self._phase is _WAITING and self._is_answer(event):
+            self.answer = event
+            self.end()
+        elif event.get("error") == "invalid":
             self.fail(InvalidRequestError(with_option_names(event.get("message", "invalid"))))
         elif event.get("error"):
             self.fail(error_from(event["error"], event))
@@ -219,11 +263,3 @@ class Request:
             self.fail(DlockError(f"The request has failed: {CHANNEL_CLOSED}. Try again."))
         else:
             self.lose("dlock_ended", CHANNEL_CLOSED)
-
-
-def _answer_timeout(timeout: float | None) -> float:
-    if timeout is None:
-        return math.inf
-    if timeout == 0:
-        return START_TIMEOUT
-    return timeout + ANSWER_TIMEOUT

@@ -12,6 +12,7 @@ from ._connection import Connection
 from ._descriptor import DescriptorLost
 from ._errors import cannot_open, unsupported
 from ._request import Request
+from ._watch import Watch
 
 _BATCH_BYTES = 512  # With larger batches, dlock and the loop would take turns instead of working at the same time.
 
@@ -38,15 +39,17 @@ class WaitingTasks:
             if connection.channel.unsent_bytes >= _BATCH_BYTES:
                 connection.flush()
             return
-        if id(loop) not in self._readers and not connection.output_ended:
-            self._add_reader(loop)
+        self.read_in(loop)
         if len(connection.requests) == 1:  # Most likely no other line follows.
             connection.flush()
             return
         loop.call_soon(self._flush)
         self._flushing_loop = loop
 
-    def _add_reader(self, loop: asyncio.AbstractEventLoop) -> None:
+    def read_in(self, loop: asyncio.AbstractEventLoop) -> None:
+        """The caller holds the mutex."""
+        if id(loop) in self._readers or self._connection.output_ended:
+            return
         try:
             self._readers[id(loop)] = _LoopReader(loop, self._connection)
         except DescriptorLost:
@@ -59,7 +62,7 @@ class WaitingTasks:
         if not self._connection.is_inherited():
             self._connection.locked(self._connection.flush)
 
-    async def wait(self, request: Request) -> None:
+    async def wait(self, request: Request | Watch) -> None:
         while not request.answered:
             woken = asyncio.get_running_loop().create_future()
             request.on_change(partial(_wake_task, woken))

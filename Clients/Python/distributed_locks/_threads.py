@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import math
 from _queue import Empty, SimpleQueue
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from threading import get_native_id
 
-from ._connection import TICK_SECONDS, Connection
+from ._connection import TICK_SECONDS, Connection, clock
 from ._descriptor import DescriptorLost
 from ._doorbell import Doorbell
 from ._errors import DlockError, cannot_open
 from ._green import Scheduler, current_scheduler
 from ._request import Request, nothing
+from ._watch import Watch
 
 
 class WaitingThreads:
@@ -30,8 +32,8 @@ class WaitingThreads:
         if len(connection.requests) == 1 and connection.ready and current_scheduler().thread is None:
             connection.read_prompt_answer()
 
-    def wait(self, request: Request) -> None:
-        """After an exception the caller must call `leave`."""
+    def wait(self, request: Request | Watch, until: float = math.inf) -> None:
+        """After an exception, or once the time `until` has come, the caller must call `leave`."""
         if request.answered:
             return
         connection = self._connection
@@ -39,15 +41,16 @@ class WaitingThreads:
         has_slept = False
         while not connection.is_inherited():
             sleep = connection.locked(self._next_sleep, request, scheduler, has_slept)
-            if sleep is None:
+            remaining = until - clock()
+            if sleep is None or remaining <= 0:
                 return
-            sleep(TICK_SECONDS)
+            sleep(min(TICK_SECONDS, remaining))
             has_slept = True
         for line in self._lines.values():
             line.close_in_fork()
         raise DlockError("The process has forked during a wait. Request the lock again.")
 
-    def leave(self, request: Request) -> None:
+    def leave(self, request: Request | Watch) -> None:
         """The caller holds the mutex."""
         for line in self._lines.values():
             line.leave(request)
@@ -61,7 +64,7 @@ class WaitingThreads:
                 line.close()
                 del self._lines[thread]
 
-    def _next_sleep(self, request: Request, scheduler: Scheduler, has_slept: bool) -> Callable[[float], None] | None:
+    def _next_sleep(self, request: Request | Watch, scheduler: Scheduler, has_slept: bool) -> Callable[[float], None] | None:
         if has_slept:
             request.on_change(nothing)
             self._connection.read(once=True)
@@ -82,7 +85,7 @@ class _Line:
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
-        self._requests: dict[Request, None] = {}
+        self._requests: dict[Request | Watch, None] = {}
         self._doorbell: Doorbell | None = None
         self._due: list[SimpleQueue[None]] = []  # Greenlets that the first one wakes for another thread.
 
@@ -90,7 +93,7 @@ class _Line:
     def is_empty(self) -> bool:
         return not self._requests
 
-    def prepare_sleep(self, request: Request, scheduler: Scheduler) -> Callable[[float], None]:
+    def prepare_sleep(self, request: Request | Watch, scheduler: Scheduler) -> Callable[[float], None]:
         self._requests[request] = None
         if next(iter(self._requests)) is request:
             while self._due:
@@ -104,7 +107,7 @@ class _Line:
         request.on_change(partial(self._call, calls, scheduler.thread))
         return partial(_wait_for_call, calls)
 
-    def leave(self, request: Request) -> None:
+    def leave(self, request: Request | Watch) -> None:
         was_first = next(iter(self._requests), None) is request
         self._requests.pop(request, None)
         if was_first and self._requests:

@@ -7,8 +7,6 @@ The master forks from C at any time. If another thread has the GIL or waits for 
 from __future__ import annotations
 
 import asyncio
-import os
-import sys
 from _queue import SimpleQueue
 from collections.abc import Callable
 
@@ -16,17 +14,11 @@ from ._child import Child
 from ._connection import Connection, clock
 from ._green import native_sleep
 from ._keeper import Keeper
+from ._process import in_uwsgi_master
 from ._request import ANSWER_TIMEOUT, Request
+from ._watch import Watch
 
 _POLL_SECONDS = 0.001
-
-
-def in_uwsgi_master() -> bool:
-    """Without a master, the first process forks the other workers before it becomes one. A mule is no worker either."""
-    uwsgi = sys.modules.get("uwsgi")
-    if uwsgi is None or not hasattr(uwsgi, "masterpid"):
-        return False
-    return uwsgi.worker_id() == 0 and uwsgi.masterpid() in (0, os.getpid())
 
 
 class PausingKeeper(Keeper):
@@ -109,6 +101,14 @@ class MasterChild(Child):
     def _send_release(self, request: Request, flush: Callable[[], None]) -> bool:
         self._keeper.resume()
         return super()._send_release(request, flush)
+
+    def _begin_watch(self, watch: Watch) -> None:
+        self._keeper.resume()
+        super()._begin_watch(watch)
+
+    def _end_watch(self, watch: Watch) -> None:
+        super()._end_watch(watch)
+        self._keeper.pause()
 
     def _withdraw(self, request: Request) -> None:
         self._keeper.resume()

@@ -5,11 +5,10 @@ from __future__ import annotations
 import asyncio
 import sys
 import threading
-import warnings
 from contextvars import ContextVar
-from types import FrameType
 
 from ._child import Child
+from ._log import warn
 from ._request import Request
 
 _MAX_BLOCKS = 64  # Only the innermost ones count, so that a request's cost is bounded.
@@ -37,11 +36,11 @@ def enter_block(child: Child, request: Request) -> None:
 
 def waits_for_own_block(child: Child, request: Request, *, blocks_thread: bool) -> bool:
     held = _held_blocks()
-    if not held or request.options.get("timeout") == 0:
+    if not held or not request.can_queue or request.options.get("timeout") == 0:
         return False
     enclosing = [block.request for block in held if block.child.has_store_of(child) and _encloses(block, blocks_thread)]
-    for name in _name_bytes(request):
-        if _must_wait(request, [holder for holder in enclosing if name in _name_bytes(holder)]):
+    for name in request.name_bytes:
+        if _must_wait(request, [holder for holder in enclosing if name in holder.name_bytes]):
             return True
     return False
 
@@ -84,7 +83,8 @@ def _must_wait(request: Request, holders: list[Request]) -> bool:
     holders = [holder for holder in holders if not holder.options.get("one_of")]
     if any(_is_exclusive(holder) for holder in holders):
         return True
-    if permits := options.get("permits"):
+    permits: int | None = options.get("permits")
+    if permits:
         return sum(1 for holder in holders if holder.options.get("permits")) >= permits
     return bool(holders) and _is_exclusive(request)
 
@@ -93,20 +93,14 @@ def _is_exclusive(request: Request) -> bool:
     return not (request.options.get("shared") or request.options.get("permits"))
 
 
-def _name_bytes(request: Request) -> set[bytes]:
-    return {name.encode() if isinstance(name, str) else name for name in request.names}
-
-
 def _task_id() -> int | None:
     loop = asyncio._get_running_loop()
     return None if loop is None else id(asyncio.current_task(loop))
 
 
 def _warn(message: str) -> None:
-    """Points at the line that has called this package."""
-    level = 1
-    frame: FrameType | None = sys._getframe()
-    while frame is not None and frame.f_globals.get("__package__") == __package__:
+    """Names the line that has called this package."""
+    frame = sys._getframe()
+    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:
         frame = frame.f_back
-        level += 1
-    warnings.warn(message, RuntimeWarning, stacklevel=level)
+    warn(f"{frame.f_code.co_filename}:{frame.f_lineno}: {message}")

@@ -1,0 +1,100 @@
+"""What `Locks.status` returns. A value that the store does not know is None."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+
+@dataclass(frozen=True)
+class Participant:
+    """A holder or a waiter. The fields are those of `dlock status --json`."""
+
+    host: str | None = None
+    pid: int | None = None
+    user: str | None = None
+    label: str | None = None
+    mode: str | None = None
+    permits: int | None = None
+    resource: str | None = None
+    wanted_count: int | None = None
+    wanted_resources: tuple[str, ...] | None = None
+    owner: str | None = None
+    token: int | None = None
+    sequence: int | None = None
+    held_since: datetime | None = None
+    held_seconds: float | None = None
+    waiting_since: datetime | None = None
+    waiting_seconds: float | None = None
+    remaining_seconds: float | None = None
+    guarded_by: int | None = None
+    goes_next: bool = False
+    paused: bool = False
+    hold: bool = False
+
+
+@dataclass(frozen=True)
+class LastRun:
+    """The last recorded run of a job. `state` is "running", "ended", "interrupted" or "unknown"."""
+
+    slot: str
+    state: str
+    began: datetime | None = None
+    ended: datetime | None = None
+    exit_code: int | None = None
+    host: str | None = None
+    pid: int | None = None
+    label: str | None = None
+
+
+@dataclass(frozen=True)
+class LockStatus:
+    """A snapshot, which can be out of date when it arrives. `waiters` are in the order of the queue."""
+
+    name: str | bytes
+    held: bool
+    holders: tuple[Participant, ...] = ()
+    waiters: tuple[Participant, ...] = ()
+    server: str | None = None
+    last_run: LastRun | None = None
+
+
+def status_from(name: str | bytes, members: dict[str, Any]) -> LockStatus:
+    return LockStatus(
+        name=name,
+        held=members["held"],
+        holders=tuple(map(_participant, members["holders"])),
+        waiters=tuple(map(_participant, members["waiters"])),
+        server=members.get("server"),
+        last_run=LastRun(**_known(LastRun, members["last_run"])) if "last_run" in members else None,
+    )
+
+
+def time_from(text: str) -> datetime | None:
+    """Returns None for a year that `datetime` lacks: other programs write the times in a store."""
+    try:
+        return datetime.fromisoformat(text.replace("Z", "+00:00"))  # Before Python 3.11, it knows no Z.
+    except ValueError:
+        return None
+
+
+_CONVERSIONS: dict[str, Any] = {
+    "token": int,
+    "sequence": int,
+    "wanted_resources": tuple,
+    "held_since": time_from,
+    "waiting_since": time_from,
+    "began": time_from,
+    "ended": time_from,
+}
+
+
+def _participant(members: dict[str, Any]) -> Participant:
+    return Participant(**_known(Participant, members))
+
+
+def _known(kind: type[Participant | LastRun], members: dict[str, Any]) -> dict[str, Any]:
+    """Converts the members that `kind` has. A later dlock may send more."""
+    known = {key: value for key, value in members.items() if key in kind.__dataclass_fields__}
+    return {key: _CONVERSIONS[key](value) if key in _CONVERSIONS else value for key, value in known.items()}
