@@ -49,8 +49,9 @@ private struct LibraryLogHandler: LogHandler {
         event.message = "\(printable(event.message.description))"
         event.metadata = event.metadata?.mapValues { .string(printable($0.description)) }
         guard let thread else { return base.log(event: event) }
-        // A provider reads task-local values, which the other thread lacks.
-        if let provided = base.metadataProvider?.get(), !provided.isEmpty {
+        // A provider may read state that changes before the other thread runs. But a multiplexer offers only the merged
+        // providers of its handlers, whose values must not reach each other, so those handlers call their own.
+        if !(base is MultiplexLogHandler), let provided = base.metadataProvider?.get(), !provided.isEmpty {
             event.metadata = provided.merging(event.metadata ?? [:]) { _, explicit in explicit }
         }
         thread.log(event, to: base)

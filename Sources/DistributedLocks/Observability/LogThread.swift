@@ -1,15 +1,14 @@
 import DequeModule
 import Logging
-import ServiceContextModule
 import Synchronization
 import SystemCLibrary
 
 /// Calls log handlers on a thread of its own, so that one that blocks stops no timer and no event loop.
 ///
-/// The thread starts with the first message. Messages keep their order.
+/// The thread starts with the first message. Messages keep their order, and the task-local values of their sender.
 package final class LogThread: Sendable {
     private enum Entry {
-        case message(LogEvent, any LogHandler, ServiceContext?)
+        case message(DeferredCall)
         /// Stands where the first dropped message would have stood.
         case dropReport(any LogHandler)
     }
@@ -70,7 +69,7 @@ package final class LogThread: Sendable {
             state.dropped += 1
             return
         }
-        state.entries.append(.message(event, handler, ServiceContext.current))
+        state.entries.append(.message(DeferredCall { handler.log(event: event) }))
         guard state.drained == nil else { return }
         state.drained = Latch()
         state.thread.wakeNow()
@@ -79,8 +78,8 @@ package final class LogThread: Sendable {
     private func writeEntries() {
         while let entry = nextEntry() {
             switch entry {
-            case .message(let event, let handler, let context):
-                ServiceContext.$current.withValue(context) { handler.log(event: event) }
+            case .message(let call):
+                call.run()
             case .dropReport(let handler):
                 reportDrops(to: handler)
             }

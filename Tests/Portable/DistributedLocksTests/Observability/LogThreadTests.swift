@@ -82,6 +82,37 @@ import Testing
         #expect(traces.all == ["trace"])
     }
 
+    @Test func `The handlers of a multiplexer keep their own provided metadata, with the values of the task`()
+        async throws
+    {
+        let lines = Recorder<Logger.Metadata>()
+        let provider = Logger.MetadataProvider { ["request": "\(Self.request)"] }
+        let shipped = Handler(receive: { lines.add($0.metadata ?? [:]) })
+        let audit = Handler(receive: { _ in lines.add(provider.get()) }, metadataProvider: provider)
+        let log = Logger(label: "test") { _ in MultiplexLogHandler([shipped, audit]) }
+        Self.$request.withValue("42") { log.escaping(on: thread).warning("text") }
+        try await thread.drained?.value()
+        #expect(lines.all == [[:], ["request": "42"]])
+    }
+
+    @Test func `Closing waits for the line of a loss that has only just cancelled its body`() async throws {
+        var configuration = LockConfiguration()
+        configuration.cleanupTimeout = .seconds(60)
+        configuration.logger = logger { events.add($0) }
+        let service = LockService(MemoryStore(), configuration: configuration)
+        let isLost = Latch<Void>()
+        let lease = try await service.lock("a", options: LockOptions(holdAtMost: .seconds(1))).acquire()
+        lease.onLoss { _ in
+            isLost.open(())
+            // Delays the line, as a thread that is preempted does.
+            usleep(200_000)
+        }
+        try await isLost.value()
+        await service.close()
+        #expect(events.all.map(\.message).contains("The lease is lost"))
+        withExtendedLifetime(lease) {}
+    }
+
     @Test func `Closing a service waits for its messages`() async throws {
         var configuration = LockConfiguration()
         configuration.cleanupTimeout = .seconds(60)
