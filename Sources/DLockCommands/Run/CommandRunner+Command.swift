@@ -14,12 +14,12 @@ extension CommandRunner {
     }
 
     /// Runs the command until it ends, or is ended because a lease is lost.
-    func supervise(_ held: HeldLocks) async throws -> CommandEnd {
+    func supervise(_ held: HeldLocks, period: JobPeriod?) async throws -> CommandEnd {
         let leases = held.leases
         let watch = held.makeWatch()
         let supervisor = ChildSupervisor(
             command: invocation.commandBytes,
-            environment: environment(held),
+            environment: environment(held, period: period),
             signals: signals,
             ending: ending(held, watch),
             clock: service.clock
@@ -79,10 +79,15 @@ extension CommandRunner {
         }
     }
 
-    private func environment(_ held: HeldLocks) -> ChildEnvironment {
+    private func environment(_ held: HeldLocks, period: JobPeriod?) -> ChildEnvironment {
         var environment = ChildEnvironment.inherited
         held.setVariables(in: &environment)
         if held.isBorrowed { environment["DLOCK_STEP"] = ByteString(step.description) }
+        if let schedule = marker?.schedule {
+            // A named slot has no period, and must not inherit that of an enclosing job.
+            environment["DLOCK_PERIOD_START"] = period.map { ByteString(schedule.localText(of: $0.start)) }
+            environment["DLOCK_PERIOD_END"] = period.map { ByteString(schedule.localText(of: $0.end)) }
+        }
         // The command must not see the password of this store.
         let store = requester.choice.store
         if request.store == nil, store.hasWrittenPassword { environment["DLOCK_STORE"] = ByteString(store.url) }

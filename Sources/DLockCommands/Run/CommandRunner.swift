@@ -134,7 +134,7 @@ struct CommandRunner {
     {
         var hasRun = false
         do {
-            let end = try await supervise(held)
+            let end = try await supervise(held, period: due?.period)
             hasRun = true
             recorder?.stop()
             if end.wasReplaced { recorder?.markReplaced() }

@@ -1,4 +1,4 @@
-/// A period of the calendar in a time zone; see ``DistributedLock/once(each:zone:guarantee:timeout:_:)``.
+/// A period of the calendar in a time zone; see ``DistributedLock/once(each:zone:guarantee:timeout:_:)-3e33j``.
 @nonexhaustive
 public enum CalendarPeriod: String, Hashable, Sendable, CaseIterable {
     /// An hour. The hour that repeats when daylight saving time ends counts twice.
@@ -24,21 +24,26 @@ public enum CalendarPeriod: String, Hashable, Sendable, CaseIterable {
     func start(around time: Int64, in zone: ZoneRules) -> Int64 {
         var span = zone.span(at: time)
         let local = time + span.offset
-        var days = local.floored(by: CivilDate.secondsPerDay)
-        switch self {
-        case .hour: return max(time - local.remainder(by: 3_600), span.start)
-        case .day: break
-        case .week: days -= (CivilDate.weekday(of: days) - 1).remainder(by: 7)
-        case .month: days -= CivilDate(days: days).day - 1
-        }
+        guard self != .hour else { return max(time - local.remainder(by: 3_600), span.start) }
         // The offset may have changed since midnight, and midnight itself may have been skipped or repeated.
-        let midnight = days * CivilDate.secondsPerDay
+        let midnight = firstMidnight(atLocal: local)
         while midnight - span.offset <= span.start {
             let before = zone.span(at: span.start - 1)
             guard span.start - 1 + before.offset >= midnight else { return span.start }
             span = before
         }
         return midnight - span.offset
+    }
+
+    /// The local time at which the first day of the period around a local time begins, even if the zone skips it.
+    func firstMidnight(atLocal local: Int64) -> Int64 {
+        var days = local.floored(by: CivilDate.secondsPerDay)
+        switch self {
+        case .hour, .day: break
+        case .week: days -= (CivilDate.weekday(of: days) - 1).remainder(by: 7)
+        case .month: days -= CivilDate(days: days).day - 1
+        }
+        return days * CivilDate.secondsPerDay
     }
 
     /// When the next period after `time` begins. It is found by bisection, so that both ends follow one rule.

@@ -20,6 +20,20 @@ struct ZoneRules: Hashable, Sendable {
         guard index == spans.count - 1, let span = rule?.span(at: time) else { return spans[index] }
         return Span(start: max(span.start, spans[index].start), offset: span.offset)
     }
+
+    /// The first time in a range at which the zone's clocks show `local` or later; `nil` if there is none.
+    func firstTime(reachingLocal local: Int64, in range: ClosedRange<Int64>) -> Int64? {
+        var first: Int64?
+        var last = range.upperBound
+        // Backwards, since a span knows only its start.
+        while true {
+            let span = span(at: last)
+            let candidate = max(local - span.offset, span.start, range.lowerBound)
+            if candidate <= last { first = candidate }
+            guard span.start > range.lowerBound else { return first }
+            last = span.start - 1
+        }
+    }
 }
 
 extension ZoneRules {

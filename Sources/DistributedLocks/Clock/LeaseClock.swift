@@ -78,11 +78,13 @@ public struct LeaseClock: Clock {
     /// The wall clock that moves with this clock: the system's, unless it has a ``startTime``.
     package var wallClock: WallClock {
         guard let startTime else { return .system }
-        return WallClock {
+        var wallClock = WallClock {
             UnixTime(
                 microseconds: Int64(clamping: Int128(startTime.microseconds) + Int128(now.offset.wholeMicroseconds))
             )
         }
+        wallClock.canStep = false
+        return wallClock
     }
 
     /// The smallest step this clock can tell apart.

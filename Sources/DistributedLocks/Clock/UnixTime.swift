@@ -36,14 +36,24 @@ extension UnixTime {
 
 extension UnixTime: CustomStringConvertible {
     /// For example `2026-01-31T12:00:00.123Z` (ISO 8601, in UTC).
-    public var description: String {
-        let milliseconds = microseconds.floored(by: 1_000)
+    public var description: String { civilText(ofMilliseconds: milliseconds) + "Z" }
+
+    /// For example `2026-01-31T13:00:00.123+01:00`.
+    func text(minutesFromUTC offset: Int64) -> String {
+        let sign = offset < 0 ? "-" : "+"
+        let zone = "\(sign)\(padded(abs(offset) / 60, 2)):\(padded(abs(offset) % 60, 2))"
+        return civilText(ofMilliseconds: milliseconds + offset * 60_000) + zone
+    }
+
+    private var milliseconds: Int64 { microseconds.floored(by: 1_000) }
+
+    private func civilText(ofMilliseconds milliseconds: Int64) -> String {
         let (days, ofDay) = (milliseconds.floored(by: 86_400_000), milliseconds.remainder(by: 86_400_000))
         let civil = CivilDate(days: days)
         let date = "\(padded(civil.year, 4))-\(padded(civil.month, 2))-\(padded(civil.day, 2))"
         let (hours, minutes) = (ofDay / 3_600_000, ofDay / 60_000 % 60)
         let seconds = "\(padded(ofDay / 1_000 % 60, 2)).\(padded(ofDay % 1_000, 3))"
-        return "\(date)T\(padded(hours, 2)):\(padded(minutes, 2)):\(seconds)Z"
+        return "\(date)T\(padded(hours, 2)):\(padded(minutes, 2)):\(seconds)"
     }
 
     private func padded(_ number: Int64, _ width: Int) -> String {

@@ -3,6 +3,8 @@ import SystemCLibrary
 /// A source of wall-clock times; injected so that tests own it.
 public struct WallClock: Sendable {
     private let read: @Sendable () -> UnixTime
+    /// `false` for a test's clock that moves only with its ``LeaseClock``.
+    var canStep = true
 
     /// Wraps a function that returns the current time.
     public init(_ read: @escaping @Sendable () -> UnixTime) {

@@ -15,6 +15,9 @@ import ServiceLifecycle
 /// began to campaign. If a leader dies, the next one follows when its lease ends. A candidate also waits for programs
 /// that lock the same name.
 public struct Election: Sendable {
+    /// Longer than the pauses in an outage: each denial comes at once, and is logged.
+    private static let denialPauses = Duration.seconds(1)...Duration.seconds(8)
+
     let lock: DistributedLock
 
     /// The name of the election, which is also that of its lock.
@@ -41,26 +44,38 @@ public struct Election: Sendable {
         _ body: @escaping @isolated(any) @Sendable (Leadership) async throws -> Result
     ) async throws -> Result {
         while true {
-            let lease = try await awaitTerm()
+            let lease = try await awaitTerm { try await campaign(denials: nil) }
             if let result = try await run(body, under: lease) { return result }
         }
     }
 
-    /// Campaigns until this process leads, or graceful shutdown begins.
-    func awaitTerm() async throws -> Lease {
-        let lease = try await lock.service.untilShutdown { try await campaign() }
+    /// Runs a campaign until this process leads, or graceful shutdown begins.
+    func awaitTerm(_ campaign: @escaping @Sendable () async throws -> Lease) async throws -> Lease {
+        let lease = try await lock.service.untilShutdown(campaign)
         try await lease.declineIfShuttingDown()
         return lease
     }
 
-    private func campaign() async throws -> Lease {
+    /// Campaigns until this process leads. Once the store has accepted the ``LockService``, denials are retried for
+    /// five minutes.
+    ///
+    /// - Parameter onRetry: Gets each error that is retried, after it was logged.
+    package func campaignThroughDenials(onRetry: (LockError) -> Void = { _ in }) async throws -> Lease {
+        try await campaign(denials: DenialGrace(lock.service), onRetry: onRetry)
+    }
+
+    private func campaign(denials: DenialGrace?, onRetry: (LockError) -> Void = { _ in }) async throws -> Lease {
         var backoff = Backoff(random: lock.service.configuration.random)
+        var denialPauses = PollInterval(Self.denialPauses, factor: 2)
         while true {
             do {
-                return try await lock.acquire()
-            } catch let error as LockError where error.isTemporary {
+                guard let denials else { return try await lock.acquire() }
+                return try await lock.acquire(onQueued: { _ in denials.storeAccepted() })
+            } catch let error as LockError {
+                guard error.isTemporary || denials?.tolerates(error) == true else { throw error }
                 log(error, "The request for the leadership failed; retrying")
-                try await lock.service.clock.sleep(for: backoff.next())
+                onRetry(error)
+                try await lock.service.clock.sleep(for: error.isTemporary ? backoff.next() : denialPauses.next())
             }
         }
     }

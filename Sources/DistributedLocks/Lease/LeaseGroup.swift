@@ -6,6 +6,10 @@ public struct LeaseGroup: Sendable {
     /// The leases, in the order of ``LockGroup/locks``.
     public let leases: [Lease]
 
+    package init(leases: [Lease]) {
+        self.leases = leases
+    }
+
     /// The lease of a name, for example for its fencing token; `nil` if the group does not have the name.
     public subscript(name: LockName) -> Lease? { leases.first { $0.name == name } }
 

@@ -57,6 +57,7 @@ final class LeaseKeeper: Sendable {
     private let defaultTerms: LockTerms
     private let leases: Mutex<Leases>
     private let reference = Reference()
+    private let acceptance = Atomic(false)
 
     init(store: any LockStore, configuration: LockConfiguration) {
         self.store = store
@@ -93,6 +94,14 @@ final class LeaseKeeper: Sendable {
     }
 
     var isClosed: Bool { usage.isClosed }
+
+    /// Whether the store has accepted this service, which shows that its credentials were right.
+    var wasAccepted: Bool { acceptance.load(ordering: .relaxed) }
+
+    func storeAccepted() {
+        // Each lease passes here, and a write would make the cores contend for the cache line.
+        if !wasAccepted { acceptance.store(true, ordering: .relaxed) }
+    }
 
     /// The end of a clean-up that begins now.
     var cleanupDeadline: LeaseClock.Instant { clock.now.advanced(by: configuration.cleanupTimeout) }
@@ -153,7 +162,8 @@ final class LeaseKeeper: Sendable {
     ///
     /// - Returns: The state; a lost lease must not be handed out.
     func handOut(_ record: LeaseRecord) -> LeaseState {
-        handle(record) { machine, now in machine.handOut(at: now) }.state
+        storeAccepted()
+        return handle(record) { machine, now in machine.handOut(at: now) }.state
     }
 
     /// The state of a lease by the clock; acts on it if a timer is late.
@@ -262,10 +272,23 @@ extension LeaseKeeper {
         onCallersThread: Bool = false,
         _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects
     ) -> LeaseRecord.Change {
-        let change = record.apply(on: clock, event)
+        let change = apply(event, to: record)
         carryOut(change, of: record, onCallersThread: onCallersThread)
         if change.effects.contains(.renew) { renew([record]) }
         return change
+    }
+
+    /// Passes an event to a lease. A loss counts as being announced from before its body can see it.
+    @inline(always)
+    private func apply(
+        _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects,
+        to record: LeaseRecord
+    ) -> LeaseRecord.Change {
+        record.apply(on: clock) { machine, now in
+            let effects = event(&machine, now)
+            if effects.contains(.announce), case .lost = machine.state(at: now) { usage.lossAnnouncements.begin() }
+            return effects
+        }
     }
 
     /// Carries out the effects of an event except the renewal, which may go out together with others.
@@ -291,7 +314,7 @@ extension LeaseKeeper {
                 sweep()
             case .lease(let record, let wake):
                 record.timerFired(wake, at: clock.now)
-                let change = record.apply(on: clock) { machine, now in machine.clockReached(now) }
+                let change = apply({ machine, now in machine.clockReached(now) }, to: record)
                 carryOut(change, of: record)
                 if change.effects.contains(.renew) { renewals.append(record) }
             }
@@ -394,5 +417,6 @@ extension LeaseKeeper {
         let reason = change.isHandedOut ? change.state.lossReason : nil
         if change.isHandedOut { metrics?.ended(lost: reason, heldFor: record.start.duration(to: change.now)) }
         record.span?.end(lost: reason)
+        if case .lost = change.state { usage.lossAnnouncements.end() }
     }
 }

@@ -12,6 +12,8 @@ final class StoreUsage: Sendable {
 
     /// Counts the running bodies, once for each of their leases.
     let bodies = BackgroundTasks()
+    /// Counts the losses that have happened, and are not logged yet.
+    let lossAnnouncements = BackgroundTasks()
     /// Opens when the store has been closed.
     let end = Latch<Void>()
     private let store: any LockStore
@@ -85,6 +87,7 @@ final class StoreUsage: Sendable {
             await closeStore(afterReleasesUntil: deadline)
         }
         // The application may shut its logging down next.
+        _ = await caller.value(of: lossAnnouncements.idle, until: deadline)
         if caller.clock.isContinuous, let drained = LogThread.shared.drained {
             _ = await caller.value(of: drained, until: deadline)
         }

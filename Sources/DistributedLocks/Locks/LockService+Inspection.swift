@@ -15,7 +15,9 @@ extension LockService {
 
     /// The claims on the name itself, with one request.
     package func claims(on name: LockName) async throws -> LockStatus {
-        forUsers(try await store.status(of: name))
+        let status = try await store.status(of: name)
+        keeper.storeAccepted()
+        return forUsers(status)
     }
 
     /// All names that are held or waited for.

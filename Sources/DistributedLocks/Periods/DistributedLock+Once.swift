@@ -40,11 +40,33 @@ extension DistributedLock {
         timeout: Duration? = .zero,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
     ) async throws -> OnceResult<Value> {
-        try await once(OnceSchedule(every: period, from: start), guarantee, timeout: timeout, body)
+        try await once(OnceSchedule(every: period, from: start), guarantee, timeout: timeout) { lease, _ in
+            try await body(lease)
+        }
+    }
+
+    /// Runs `body` once in each period, and tells it that period; otherwise as the form whose body takes only the lease.
+    ///
+    /// ```swift
+    /// try await locks.lock("rollup").once(per: .seconds(900)) { lease, period in
+    ///     try await rollUp(until: period.start)
+    /// }
+    /// ```
+    @discardableResult
+    public func once<Value: Sendable>(
+        per period: Duration,
+        from start: UnixTime = UnixTime(microseconds: 0),
+        guarantee: OnceGuarantee = .atMostOnce,
+        timeout: Duration? = .zero,
+        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease, JobPeriod) async throws -> Value
+    ) async throws -> OnceResult<Value> {
+        try await once(OnceSchedule(every: period, from: start), guarantee, timeout: timeout) { lease, due in
+            try await body(lease, due.requirePeriod())
+        }
     }
 
     /// Runs `body` once in each hour, day, week or month of a time zone, over all machines; see
-    /// ``once(per:from:guarantee:timeout:_:)``.
+    /// ``once(per:from:guarantee:timeout:_:)-5kf6a``.
     ///
     /// ```swift
     /// try await locks.lock("report").once(each: .month, zone: "Europe/Berlin") { lease in … }
@@ -56,11 +78,11 @@ extension DistributedLock {
     /// - Parameters:
     ///   - period: The period of the calendar.
     ///   - zone: A name in the system's time zone database, which each call reads.
-    ///   - guarantee: As for ``once(per:from:guarantee:timeout:_:)``.
-    ///   - timeout: As for ``once(per:from:guarantee:timeout:_:)``.
+    ///   - guarantee: As for `once(per:)`.
+    ///   - timeout: As for `once(per:)`.
     ///   - body: Receives the lease, with its fencing token.
-    /// - Returns: As ``once(per:from:guarantee:timeout:_:)``.
-    /// - Throws: As ``once(per:from:guarantee:timeout:_:)``; ``LockError/invalid(_:)`` for an unknown zone.
+    /// - Returns: As for `once(per:)`.
+    /// - Throws: As for `once(per:)`; ``LockError/invalid(_:)`` for an unknown zone.
     @discardableResult
     public func once<Value: Sendable>(
         each period: CalendarPeriod,
@@ -69,11 +91,34 @@ extension DistributedLock {
         timeout: Duration? = .zero,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
     ) async throws -> OnceResult<Value> {
-        try await once(OnceSchedule(each: period, zone: zone), guarantee, timeout: timeout, body)
+        try await once(OnceSchedule(each: period, zone: zone), guarantee, timeout: timeout) { lease, _ in
+            try await body(lease)
+        }
+    }
+
+    /// Runs `body` once in each hour, day, week or month, and tells it that period; otherwise as the form whose body
+    /// takes only the lease.
+    ///
+    /// ```swift
+    /// try await locks.lock("invoices").once(each: .month, zone: "Europe/Berlin") { lease, period in
+    ///     try await sendInvoices(until: period.start)
+    /// }
+    /// ```
+    @discardableResult
+    public func once<Value: Sendable>(
+        each period: CalendarPeriod,
+        zone: String = "UTC",
+        guarantee: OnceGuarantee = .atMostOnce,
+        timeout: Duration? = .zero,
+        @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease, JobPeriod) async throws -> Value
+    ) async throws -> OnceResult<Value> {
+        try await once(OnceSchedule(each: period, zone: zone), guarantee, timeout: timeout) { lease, due in
+            try await body(lease, due.requirePeriod())
+        }
     }
 
     /// Runs `body` once in a slot that the caller names, over all machines; see
-    /// ``once(per:from:guarantee:timeout:_:)``.
+    /// ``once(per:from:guarantee:timeout:_:)-5kf6a``.
     ///
     /// ```swift
     /// try await locks.lock("invoices").once(in: "2026-11") { lease in … }
@@ -84,11 +129,11 @@ extension DistributedLock {
     ///
     /// - Parameters:
     ///   - slot: One line of up to 256 bytes.
-    ///   - guarantee: As for ``once(per:from:guarantee:timeout:_:)``.
-    ///   - timeout: As for ``once(per:from:guarantee:timeout:_:)``.
+    ///   - guarantee: As for `once(per:)`.
+    ///   - timeout: As for `once(per:)`.
     ///   - body: Receives the lease, with its fencing token.
-    /// - Returns: As ``once(per:from:guarantee:timeout:_:)``.
-    /// - Throws: As ``once(per:from:guarantee:timeout:_:)``.
+    /// - Returns: As for `once(per:)`.
+    /// - Throws: As for `once(per:)`.
     @discardableResult
     public func once<Value: Sendable>(
         in slot: String,
@@ -96,14 +141,14 @@ extension DistributedLock {
         timeout: Duration? = .zero,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
     ) async throws -> OnceResult<Value> {
-        try await once(OnceSchedule(named: slot), guarantee, timeout: timeout, body)
+        try await once(OnceSchedule(named: slot), guarantee, timeout: timeout) { lease, _ in try await body(lease) }
     }
 
     private func once<Value: Sendable>(
         _ schedule: OnceSchedule,
         _ guarantee: OnceGuarantee,
         timeout: Duration?,
-        _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
+        _ body: sending @escaping @concurrent (Lease, OnceMarker.DueRun) async throws -> Value
     ) async throws -> OnceResult<Value> {
         let marker = try OnceMarker(self, schedule, guarantee)
         let lease: Lease
@@ -117,25 +162,37 @@ extension DistributedLock {
         } catch LockError.timedOut(_, _, let contention) {
             return .busy(contention)
         }
-        return try await runIfDue(marker, under: lease, body)
+        return try await runIfDue(marker, under: lease, body: body)
     }
 
     /// Acquires the lock, unless the present slot has had its run.
-    func awaitTurn(_ marker: OnceMarker, timeout: Duration?) async throws -> CheckedWait<OnceRun> {
+    package func awaitTurn(
+        _ marker: OnceMarker,
+        timeout: Duration?,
+        onQueued: (@Sendable (Contention) -> Void)? = nil
+    ) async throws -> CheckedWait<OnceRun> {
         // The usual case, for which no lock is needed.
-        if let run = try await marker.earlierRun() { return .obsolete(run) }
+        if let run = try await marker.earlierRun() {
+            service.keeper.storeAccepted()
+            return .obsolete(run)
+        }
         // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
         let limit = service.waitLimit(timeout: timeout)
         return try await marker.wait {
-            LeaseGroup(leases: [try await service.acquire(self, waitLimit: limit, isHandedOut: false)])
+            LeaseGroup(leases: [
+                try await service.acquire(self, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
+            ])
         }
     }
 
     /// Runs `body` and records the run, if the present slot still needs one. Releases the lease in every case.
+    ///
+    /// `admit` is called before anything is marked. It throws to leave the slot without a run.
     func runIfDue<Value: Sendable>(
         _ marker: OnceMarker,
         under lease: Lease,
-        _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
+        admit: @escaping @Sendable (OnceMarker.DueRun) async throws -> Void = { _ in },
+        body: sending @escaping @concurrent (Lease, OnceMarker.DueRun) async throws -> Value
     ) async throws -> OnceResult<Value> {
         try await ScopedHold(lease, form: .job).run { lease in
             let due: OnceMarker.DueRun
@@ -143,6 +200,7 @@ extension DistributedLock {
             case .done(let earlier): return .alreadyDone(earlier)
             case .due(let run): due = run
             }
+            try await admit(due)
             do {
                 try await marker.begin(due, lease)
                 if let loss = lease.handOut() { throw loss }
@@ -152,7 +210,7 @@ extension DistributedLock {
             }
             let value: Value
             do {
-                value = try await body(lease)
+                value = try await body(lease, due)
             } catch {
                 _ = try? await marker.end(due, code: 1, lease)
                 throw error
@@ -160,5 +218,12 @@ extension DistributedLock {
             try await marker.end(due, code: 0, lease)
             return .ran(value)
         }
+    }
+}
+
+extension OnceMarker.DueRun {
+    fileprivate func requirePeriod() throws(LockError) -> JobPeriod {
+        guard let period else { throw .invalid("a named slot has no period") }
+        return period
     }
 }

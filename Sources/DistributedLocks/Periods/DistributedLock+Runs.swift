@@ -1,5 +1,6 @@
 extension DistributedLock {
-    /// The last run of work that runs once in a slot, in whatever state; see ``once(per:from:guarantee:timeout:_:)``.
+    /// The last run of work that runs once in a slot, in whatever state; see
+    /// ``once(per:from:guarantee:timeout:_:)-5kf6a``.
     ///
     /// - Returns: The run; `nil` if the store remembers none.
     /// - Throws: The errors of the store; ``LockError/storeFailed(store:reason:)`` if a newer version of this package

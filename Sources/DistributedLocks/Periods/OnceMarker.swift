@@ -13,16 +13,25 @@ package struct OnceMarker: Sendable {
     /// The run that the present slot needs.
     package struct DueRun: Sendable {
         fileprivate let run: OnceRun
+        /// `nil` for a named slot.
+        package let period: JobPeriod?
         /// The note that its mark replaces.
         fileprivate let noteBefore: [UInt8]
         fileprivate let start: LeaseClock.Instant
 
+        /// The time of the store at which the run was found to be due.
+        var began: UnixTime { run.began }
+
         /// The note of the run.
-        fileprivate var note: OnceNote { OnceNote(run, after: OnceNote(noteBefore)) }
+        fileprivate var note: OnceNote {
+            var note = OnceNote(run, after: OnceNote(noteBefore))
+            note.periodEnd = period?.end
+            return note
+        }
     }
 
     private let lock: DistributedLock
-    private let schedule: OnceSchedule
+    package let schedule: OnceSchedule
     private let guarantee: OnceGuarantee
     private let repeats: Bool
 
@@ -80,7 +89,8 @@ package struct OnceMarker: Sendable {
             began: note.storeTime,
             holder: lock.service.configuration.holder
         )
-        return .due(DueRun(run: run, noteBefore: note.bytes, start: store.clock.now))
+        let period = schedule.period(at: note.storeTime)
+        return .due(DueRun(run: run, period: period, noteBefore: note.bytes, start: store.clock.now))
     }
 
     /// Looks without the lock, since most calls have nothing to do.

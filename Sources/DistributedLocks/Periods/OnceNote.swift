@@ -23,6 +23,8 @@ struct OnceNote: Hashable, Sendable {
 
     /// The last run.
     var run: OnceRun
+    /// When the period of the last run ends; `nil` for a named slot, and in the marks of 0.5.0 and earlier.
+    var periodEnd: UnixTime?
     /// The hold under which the last run was begun; `nil` once its end is noted.
     var owner: OwnerID?
     /// The latest first.
@@ -39,6 +41,12 @@ struct OnceNote: Hashable, Sendable {
         guard let last, !run.slot.covers(last.run.slot), !last.run.isFarAhead(of: run.began) else { return }
         earlier.insert(EarlierSlot(last.run), at: 0)
         earlier.removeLast(max(0, earlier.count - Self.mostEarlier))
+    }
+
+    /// The period of the last run, if the mark has its end.
+    var period: JobPeriod? {
+        guard case .period(let start) = run.slot, let periodEnd else { return nil }
+        return JobPeriod(start: start, end: periodEnd)
     }
 
     /// The run that a slot had before the last run.
@@ -71,6 +79,7 @@ extension OnceNote {
             let value = String(Substring(line.utf8.dropFirst(word.utf8.count + 1)))
             switch word {
             case "period": slot = Int64(value).map { .period(UnixTime(microseconds: $0)) }
+            case "period-end": periodEnd = Int64(value).map { UnixTime(microseconds: $0) }
             case "slot": slot = .named(value)
             case "began": began = Int64(value).map { UnixTime(microseconds: $0) }
             case "host": holder.host = value
@@ -98,6 +107,7 @@ extension OnceNote {
     /// The text of the note.
     var bytes: [UInt8] {
         var lines = [Self.header.description, run.slot.line, "began \(run.began.microseconds)"]
+        if let periodEnd { lines.append("period-end \(periodEnd.microseconds)") }
         if let host = run.holder.host { lines.append("host \(Self.line(host))") }
         if let processID = run.holder.processID { lines.append("pid \(processID)") }
         if let label = run.holder.label { lines.append("label \(Self.line(label))") }

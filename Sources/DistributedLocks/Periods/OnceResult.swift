@@ -1,4 +1,4 @@
-/// The outcome of work that runs once in a slot; see ``DistributedLock/once(per:from:guarantee:timeout:_:)``.
+/// The outcome of work that runs once in a slot; see ``DistributedLock/once(per:from:guarantee:timeout:_:)-5kf6a``.
 public enum OnceResult<Value: Sendable>: Sendable {
     /// This call has run the body, which returned a value.
     case ran(Value)

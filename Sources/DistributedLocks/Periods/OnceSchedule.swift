@@ -92,6 +92,21 @@ package struct OnceSchedule: Hashable, Sendable {
         }
     }
 
+    /// The start and the end of ``slot(at:)``; `nil` for a named slot.
+    func period(at time: UnixTime) -> JobPeriod? {
+        guard case .period(let start) = slot(at: time) else { return nil }
+        let microsecondsLeft = timeLeft(at: time).attoseconds / 1_000_000_000_000
+        let end = Int128(time.microseconds) + microsecondsLeft
+        return JobPeriod(start: start, end: UnixTime(microseconds: Int64(clamping: end)))
+    }
+
+    /// A time in ISO 8601, with the offset of the schedule's zone, so that the text shows the local date.
+    package func localText(of time: UnixTime) -> String {
+        guard case .calendar(_, let zone) = slots else { return time.text(minutesFromUTC: 0) }
+        let offset = zone.span(at: time.microseconds.floored(by: 1_000_000)).offset
+        return time.text(minutesFromUTC: offset / 60)
+    }
+
     /// How long after `time` its ``slot(at:)`` ends. A named slot lasts while it is remembered.
     func timeLeft(at time: UnixTime) -> Duration {
         switch slots {
@@ -127,10 +142,16 @@ package struct OnceSchedule: Hashable, Sendable {
         if last.run.slot.covers(present) {
             return last.run.isFarAhead(of: note.storeTime) ? .unclear(.ahead(last.run)) : .marked(last.run)
         }
-        // The periods may have had another length when the run was marked.
-        if case (.period, .period) = (last.run.slot, present), slot(at: last.run.began) == present {
-            return .marked(last.run)
-        }
+        if counts(last, forPeriodAt: note.storeTime) { return .marked(last.run) }
         return last.earlierRun(in: present).map { .marked($0) } ?? .due(present)
+    }
+
+    /// Whether the run of a period that began earlier counts for the present one, as after a change of the schedule.
+    private func counts(_ last: OnceNote, forPeriodAt time: UnixTime) -> Bool {
+        guard case .period = last.run.slot, let present = period(at: time) else { return false }
+        // Another zone or start. When the run began says nothing: a job can be due late in its period.
+        if let marked = last.period, marked.isAboutAsLong(as: present) { return marked.overlapsMost(of: present) }
+        // Another length, or a mark without an end.
+        return slot(at: last.run.began) == .period(present.start)
     }
 }

@@ -6,8 +6,9 @@ struct JobAlarm {
     /// No timer reports a step of the wall clock, so it is read this often.
     private static let longestSleep = Duration.seconds(60)
 
+    /// The time to pass, from when the alarm was made.
+    var delay: Duration
     private let locks: LockService
-    private let delay: Duration
     private let start: LeaseClock.Instant
     private let wallStart: UnixTime
 
@@ -23,6 +24,7 @@ struct JobAlarm {
         let elapsed = start.duration(to: locks.clock.now)
         let wallElapsed = locks.configuration.wallClock.now.age(of: wallStart) ?? .zero
         let rest = delay - max(elapsed, wallElapsed)
-        return rest > .zero ? min(rest, Self.longestSleep) : nil
+        guard rest > .zero else { return nil }
+        return locks.configuration.wallClock.canStep ? min(rest, Self.longestSleep) : rest
     }
 }

@@ -26,8 +26,8 @@ public struct LeaderService: Service {
     /// - Parameters:
     ///   - election: The election to campaign in.
     ///   - cancelsBodyOnShutdown: Whether graceful shutdown cancels the body. Pass `false` for a body that then ends by
-    ///     itself, such as the `run()` of another service. Either way this process leads until the body has returned.
-    ///   - body: Runs once in each term of this process.
+    ///     itself. Either way this process leads until the body has returned.
+    ///   - body: Runs once in each term of this process. To run another service, use ``init(eachTermOf:makeService:)``.
     public init(
         _ election: Election,
         cancelsBodyOnShutdown: Bool = true,
@@ -38,10 +38,34 @@ public struct LeaderService: Service {
         self.body = body
     }
 
+    /// Makes a candidate that runs a new service in each of its terms.
+    ///
+    /// ```swift
+    /// let worker = try LeaderService(eachTermOf: locks.election("worker")) { _ in
+    ///     ServiceGroup(services: [QueueConsumer()], logger: logger)
+    /// }
+    /// ```
+    ///
+    /// A loss of the leadership cancels that service. Graceful shutdown is passed on to it, and this process leads until
+    /// its `run()` has returned.
+    ///
+    /// - Parameters:
+    ///   - election: The election to campaign in.
+    ///   - makeService: Makes the service of a term. It must be a new one, since most services can run only once.
+    public init(
+        eachTermOf election: Election,
+        makeService: @escaping @isolated(any) @Sendable (Leadership) async throws -> any Service
+    ) {
+        self.init(election, cancelsBodyOnShutdown: false) { leadership in
+            try await makeService(leadership).run()
+        }
+    }
+
     /// Campaigns and leads. Returns after graceful shutdown or cancellation, and not before, even if the
     /// ``LockService`` is closed.
     ///
-    /// - Throws: A ``LockError`` of the campaign that waiting cannot solve: `denied`, `unsupported` or `invalid`.
+    /// - Throws: A ``LockError`` of the campaign that waiting cannot solve: `denied`, `unsupported` or `invalid`. Once the
+    ///   store has accepted the ``LockService``, `denied` is first retried for five minutes.
     public func run() async throws {
         try await loop.run {
             if cancelsBodyOnShutdown {
@@ -55,7 +79,7 @@ public struct LeaderService: Service {
     private func serveTerms() async throws {
         var pauses = PollInterval(ServiceLoop.pauses, factor: 2)
         while true {
-            let lease = try await election.awaitTerm()
+            let lease = try await election.awaitTerm { try await election.campaignThroughDenials() }
             let start = locks.clock.now
             do {
                 _ = try await election.run(body, under: lease)

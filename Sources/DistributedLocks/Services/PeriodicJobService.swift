@@ -1,18 +1,23 @@
-import Logging
 public import ServiceLifecycle
 
 /// A service that runs its body once in each period, over all processes that have it.
 ///
 /// ```swift
-/// let report = try PeriodicJobService(locks.lock("report"), each: .day, zone: "Europe/Berlin") { lease in
-///     try await sendReport()
+/// let report = try PeriodicJobService(
+///     locks.lock("report"), each: .day, at: TimeOfDay(hour: 3), zone: "Europe/Berlin"
+/// ) { lease, period in
+///     try await sendReport(until: period.start)
 /// }
 /// try await ServiceGroup(services: [locks, report], logger: logger).run()
 /// ```
 ///
-/// The body runs at once if the present period has had no run, and then at the start of each period, by the store's
-/// clock. In between the service sends no request. Periods that have passed without a run are not made up for. Runs are
-/// recorded as by ``DistributedLock/once(per:from:guarantee:timeout:_:)``, so other programs can share the job.
+/// The job is due from the start of each period, or from its time of day, until the period ends. The store's clock
+/// decides. The body runs as soon as the job is due and the period has had no run. In between the service sends no
+/// request. A period that ends without a run is logged, and is not made up for. Runs are recorded as by
+/// ``DistributedLock/once(per:from:guarantee:timeout:_:)-5kf6a``, so other programs can share the job.
+///
+/// Compute dates from the body's ``JobPeriod``. If this machine's clock is up to 30 s behind the store's, the service
+/// also waits until it has reached the due time, but for at most half of the rest of the period.
 ///
 /// Errors of the body are logged. With ``OnceGuarantee/atLeastOnce`` the body is then retried, and the other processes
 /// wait for the lock during a run, to take over if it fails. Outages of the store are retried with either guarantee.
@@ -20,30 +25,39 @@ public import ServiceLifecycle
 /// Graceful shutdown ends a wait, and lets a running body finish. A body that stops early has to throw, since a return
 /// counts as success.
 public struct PeriodicJobService: Service {
-    /// Tells the body's errors, which may be about other locks, from those of the job's own lock.
-    private struct BodyFailure: Error {
-        let error: any Error
-    }
-
     private let lock: DistributedLock
-    private let schedule: OnceSchedule
+    private let timetable: JobTimetable
     private let marker: OnceMarker
-    private let retryPauses: ClosedRange<Duration>
-    private let body: @isolated(any) @Sendable (Lease) async throws -> Void
-
-    private var locks: LockService { lock.service }
-    private var loop: ServiceLoop { ServiceLoop(lock: lock) }
+    private let body: JobLoop.Body
 
     /// Makes a job for each hour, day, week or month. List it after its ``LockService`` in the service group.
     ///
     /// - Parameters:
     ///   - lock: The exclusive lock of the job.
     ///   - period: The period of the calendar.
+    ///   - time: When the job is due on the first day of a day, week or month; at the start of the period if `nil`. A
+    ///     time that daylight saving skips is due when the gap ends, but at the latest a minute before the period ends.
+    ///     One that it repeats is due the first time.
     ///   - zone: A name in the system's time zone database, which is read now.
     ///   - guarantee: Whether failed or interrupted work is skipped (the default) or retried.
-    ///   - body: The work. It is cancelled when its lease is lost.
-    /// - Throws: ``LockError/invalid(_:)`` for an unknown zone, or a lock that is not exclusive;
-    ///   ``LockError/unsupported(store:feature:)`` for a store without ``StoreCapabilities/keepsNotes``.
+    ///   - body: The work, with the period that it counts for. It is cancelled when its lease is lost.
+    /// - Throws: ``LockError/invalid(_:)`` for an unknown zone, a time out of range, an hourly job with a time, or a
+    ///   lock that is not exclusive; ``LockError/unsupported(store:feature:)`` for a store without
+    ///   ``StoreCapabilities/keepsNotes``.
+    public init(
+        _ lock: DistributedLock,
+        each period: CalendarPeriod,
+        at time: TimeOfDay? = nil,
+        zone: String = "UTC",
+        guarantee: OnceGuarantee = .atMostOnce,
+        _ body: @escaping @isolated(any) @Sendable (Lease, JobPeriod) async throws -> Void
+    ) throws(LockError) {
+        try self.init(lock, JobTimetable(each: period, at: time, zone: zone), guarantee, body)
+    }
+
+    /// Makes a job for each hour, day, week or month, whose body takes only the lease.
+    ///
+    /// - Throws: As the form whose body also takes a ``JobPeriod``.
     public init(
         _ lock: DistributedLock,
         each period: CalendarPeriod,
@@ -51,7 +65,23 @@ public struct PeriodicJobService: Service {
         guarantee: OnceGuarantee = .atMostOnce,
         _ body: @escaping @isolated(any) @Sendable (Lease) async throws -> Void
     ) throws(LockError) {
-        try self.init(lock, OnceSchedule(each: period, zone: zone), length: period.length, guarantee, body)
+        try self.init(lock, each: period, zone: zone, guarantee: guarantee) { lease, _ in try await body(lease) }
+    }
+
+    /// Makes a job with a time of day, whose body takes only the lease.
+    ///
+    /// - Throws: As the form whose body also takes a ``JobPeriod``.
+    public init(
+        _ lock: DistributedLock,
+        each period: CalendarPeriod,
+        at time: TimeOfDay,
+        zone: String = "UTC",
+        guarantee: OnceGuarantee = .atMostOnce,
+        _ body: @escaping @isolated(any) @Sendable (Lease) async throws -> Void
+    ) throws(LockError) {
+        try self.init(lock, each: period, at: time, zone: zone, guarantee: guarantee) { lease, _ in
+            try await body(lease)
+        }
     }
 
     /// Makes a job for periods of equal length. List it after its ``LockService`` in the service group.
@@ -61,7 +91,7 @@ public struct PeriodicJobService: Service {
     ///   - period: How long each period is, from a millisecond to five years.
     ///   - start: When one of the periods begins; 1970-01-01 00:00 UTC by default.
     ///   - guarantee: Whether failed or interrupted work is skipped (the default) or retried.
-    ///   - body: The work. It is cancelled when its lease is lost.
+    ///   - body: The work, with the period that it counts for. It is cancelled when its lease is lost.
     /// - Throws: ``LockError/invalid(_:)`` for a period out of range, or a lock that is not exclusive;
     ///   ``LockError/unsupported(store:feature:)`` for a store without ``StoreCapabilities/keepsNotes``.
     public init(
@@ -69,83 +99,44 @@ public struct PeriodicJobService: Service {
         per period: Duration,
         from start: UnixTime = UnixTime(microseconds: 0),
         guarantee: OnceGuarantee = .atMostOnce,
+        _ body: @escaping @isolated(any) @Sendable (Lease, JobPeriod) async throws -> Void
+    ) throws(LockError) {
+        try self.init(lock, JobTimetable(per: period, from: start), guarantee, body)
+    }
+
+    /// Makes a job for periods of equal length, whose body takes only the lease.
+    ///
+    /// - Throws: As the form whose body also takes a ``JobPeriod``.
+    public init(
+        _ lock: DistributedLock,
+        per period: Duration,
+        from start: UnixTime = UnixTime(microseconds: 0),
+        guarantee: OnceGuarantee = .atMostOnce,
         _ body: @escaping @isolated(any) @Sendable (Lease) async throws -> Void
     ) throws(LockError) {
-        try self.init(lock, OnceSchedule(every: period, from: start), length: period, guarantee, body)
+        try self.init(lock, per: period, from: start, guarantee: guarantee) { lease, _ in try await body(lease) }
     }
 
     private init(
         _ lock: DistributedLock,
-        _ schedule: OnceSchedule,
-        length: Duration,
+        _ timetable: JobTimetable,
         _ guarantee: OnceGuarantee,
-        _ body: @escaping @isolated(any) @Sendable (Lease) async throws -> Void
+        _ body: @escaping JobLoop.Body
     ) throws(LockError) {
         self.lock = lock
-        // An early run would count for the next period, but its body would see the old date.
-        self.schedule = schedule.withoutLead
+        self.timetable = timetable
         self.body = body
-        marker = try OnceMarker(lock, self.schedule, guarantee)
-        // A long pause would skip short periods.
-        retryPauses = (Duration.zero...(length / 10)).clamped(to: ServiceLoop.pauses)
+        marker = try OnceMarker(lock, timetable.schedule, guarantee)
     }
 
     /// Runs the job whenever it is due. Returns after graceful shutdown or cancellation, and not before, even if the
     /// ``LockService`` is closed.
     ///
-    /// - Throws: A ``LockError`` of the job's lock that waiting cannot solve: `denied`, `unsupported` or `invalid`.
+    /// - Throws: A ``LockError`` of the job's lock that waiting cannot solve: `denied`, `unsupported` or `invalid`. Once
+    ///   the store has accepted the ``LockService``, `denied` is first retried for five minutes.
     public func run() async throws {
-        try await loop.run {
-            while true {
-                let alarm = try await settlePeriod()
-                while let time = alarm.nextSleep { try await loop.pause(for: time) }
-            }
-        }
-    }
-
-    /// Retries until the present period needs no further run.
-    private func settlePeriod() async throws -> JobAlarm {
-        var pauses = PollInterval(retryPauses, factor: 2)
-        while true {
-            do {
-                return try await attempt()
-            } catch let failure as BodyFailure {
-                loop.report(failure.error, "The body of a job failed")
-            } catch let error as LockError where !error.isTemporary {
-                throw error
-            } catch {
-                loop.report(error, "An attempt to run a job failed")
-            }
-            try await loop.pause(for: pauses.next())
-        }
-    }
-
-    private func attempt() async throws -> JobAlarm {
-        try locks.checkOpen()
-        let now = try await locks.untilShutdown { try await locks.store.note(of: lock.name).storeTime }
-        let alarm = JobAlarm(after: schedule.timeLeft(at: now), on: locks)
-        // No timeout: the holder may fail, or may still work for an earlier period.
-        let turn = try await locks.untilShutdown { try await lock.awaitTurn(marker, timeout: nil) }
-        if case .granted(let held) = turn { try await work(under: held.leases[0]) }
-        return alarm
-    }
-
-    private func work(under lease: Lease) async throws {
-        try await lease.declineIfShuttingDown()
-        do {
-            _ = try await lock.runIfDue(marker, under: lease) { try await runBody($0) }
-        } catch let error as OnceMarkError where lease.state.lossReason == nil {
-            guard error.reason.isTemporary else { throw error.reason }
-            // With a store that refuses every mark, retries would repeat finished work for the whole period.
-            loop.report(error, "The run of a job could not be recorded")
-        }
-    }
-
-    private func runBody(_ lease: Lease) async throws {
-        do {
-            try await body(lease)
-        } catch  where !(error is CancellationError) {
-            throw BodyFailure(error: error)
+        try await ServiceLoop(lock: lock).run {
+            try await JobLoop(lock, timetable, marker, body).run()
         }
     }
 }

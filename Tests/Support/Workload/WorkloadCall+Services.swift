@@ -36,17 +36,20 @@ extension WorkloadCall {
     private func makeJob() throws -> PeriodicJobService {
         let lock = try service.lock(kind.names[1], options: options)
         let guarantee: OnceGuarantee = draw(3) == 0 ? .atLeastOnce : .atMostOnce
-        return try PeriodicJobService(lock, per: workload.settings.lease, guarantee: guarantee) { [self] lease in
+        return try PeriodicJobService(lock, per: workload.settings.lease, guarantee: guarantee) {
+            [self] lease, period in
             try await body([lease])
-            if guarantee == .atMostOnce { try await reportRun(of: lock, under: lease) }
+            if guarantee == .atMostOnce { try await reportRun(of: lock, under: lease, for: period) }
         }
     }
 
-    /// Only the store knows the period. The last run is this one if the lock is still held afterwards.
-    private func reportRun(of lock: DistributedLock, under lease: Lease) async throws {
+    /// The last run is this one if the lock is still held afterwards. Its mark has the period that the body was told.
+    private func reportRun(of lock: DistributedLock, under lease: Lease, for period: JobPeriod) async throws {
         guard let run = try await lock.lastRun() else { return }
         let holders = try await service.status(of: lock.name).holders
         guard holders.contains(where: { $0.owner == lease.owner }) else { return }
+        let isTold = run.slot == .period(period.start)
+        if !isTold, workload.settings.isHealthy { violate("a job was told \(period), and has marked \(run.slot)") }
         workload.record(.ran(slot: "\(run.slot)", asked...workload.now()))
     }
 }

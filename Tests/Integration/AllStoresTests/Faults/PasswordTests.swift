@@ -91,4 +91,39 @@ import Testing
             }
         }
     }
+
+    @Test(arguments: Scenario.refusedPassword.stores)
+    func `A job and a leader that the server has accepted outlast refused logins`(_ store: TestedStore) async throws {
+        try await withLogin(on: store) { target, client, folder, network in
+            let warnings = WarningLog()
+            var configuration = client.configuration
+            configuration.logger = warnings.logger
+            try await closing(LockService(target.open(client), configuration: configuration)) { locks in
+                let runs = Shared(0)
+                let terms = Shared(0)
+                let job = try PeriodicJobService(locks.lock("job"), per: .seconds(1)) { _ in runs.withLock { $0 += 1 } }
+                let leader = try LeaderService(locks.election("leader")) { _ in terms.withLock { $0 += 1 } }
+                let services = [Task { try await job.run() }, Task { try await leader.run() }]
+                defer { for service in services { service.cancel() } }
+                func waitForWork() async throws {
+                    let runCount = runs.withLock { $0 }
+                    let termCount = terms.withLock { $0 }
+                    try await waitUntil("a run and a term", details: { "\(warnings.all.suffix(5))" }) {
+                        runs.withLock { $0 > runCount + 1 } && terms.withLock { $0 > termCount }
+                    }
+                }
+                try await waitForWork()
+
+                let new = try await target.changePassword()
+                network.cut()
+                try await waitUntil("a denial") {
+                    await LockError.thrown { try await locks.status(of: "job") }?.kind == "denied"
+                }
+                // Time for both services to be refused.
+                try await Task.sleep(for: .seconds(3))
+                _ = try folder.file("password", new + "\n")
+                try await waitForWork()
+            }
+        }
+    }
 }

@@ -29,6 +29,18 @@ import Testing
         #expect(try await tool.run("list").output == "")
     }
 
+    @Test func `The command is told its period, in the local time of its zone`() async throws {
+        let line = #"echo "$DLOCK_PERIOD_START $DLOCK_PERIOD_END""#
+        let job = ["run", "--once-each", "month", "--zone", "Asia/Tokyo"]
+        let monthly = try await tool.run(job + ["a", "--", "sh", "-c", line])
+        let times = monthly.output.split(whereSeparator: \.isWhitespace)
+        try #require(times.count == 2)
+        #expect(times.allSatisfy { $0.hasSuffix("-01T00:00:00.000+09:00") })
+        #expect(times[0] < times[1])
+        let slot = [CommandLineTool.path, "run", "--slot", "v1", "c", "--", "sh", "-c", line]
+        #expect(try await tool.run(job + ["b", "--"] + slot).output == " \n")
+    }
+
     @Test func `A named slot has its run; the next one has another`() async throws {
         for (slot, output) in [("2026-11-26", "ran\n"), ("2026-11-26", ""), ("2026-11-27", "ran\n")] {
             #expect(try await tool.run("run", "--slot", slot, "nightly", "--", "echo", "ran").output == output)

@@ -1,4 +1,5 @@
 import DistributedLocks
+import Logging
 import ServiceLifecycle
 import ServiceLifecycleTestKit
 import Testing
@@ -11,6 +12,10 @@ import Testing
         func connect(to address: String?) {}
     }
 
+    private struct QueueConsumer: Service {
+        func run() async throws { try await gracefulShutdown() }
+    }
+
     private let locks = LockService(MemoryStore())
     private let catalog = "a catalog"
 
@@ -19,6 +24,7 @@ import Testing
     private func runScheduler(term: FencingToken) async throws {}
     private func runNightlyJob() async throws {}
     private func sendReport() async throws {}
+    private func sendInvoices(until end: UnixTime) async throws {}
     private func train(on gpu: Int, token: FencingToken) async throws { #expect(gpu == 0) }
     private func train(on gpus: [Int], tokens: [FencingToken]) async throws {
         #expect(Set(gpus).count == 2 && tokens.count == 2)
@@ -77,6 +83,9 @@ import Testing
 
     @Test func `Work runs once in its period`() async throws {
         try await locks.lock("report").once(each: .day) { _ in try await sendReport() }
+        try await locks.lock("invoices").once(each: .month, zone: "Europe/Berlin") { _, period in
+            print("billing up to \(period.start)")
+        }
         let result = try await locks.lock("nightly").once(per: .seconds(86_400)) { _ in try await runNightlyJob() }
         switch result {
         case .ran: print("done")
@@ -148,9 +157,18 @@ import Testing
         let report = try PeriodicJobService(locks.lock("report"), each: .day) { _ in try await sendReport() }
         let scheduler = try LeaderService(locks.election("scheduler")) { try await runScheduler(term: $0.term) }
         let services: [any Service] = [locks, report, scheduler]
+        let lock = try locks.lock("invoices")
+        let time = TimeOfDay(hour: 3)
+        let invoices = try PeriodicJobService(lock, each: .month, at: time, zone: "Europe/Berlin") { _, period in
+            try await sendInvoices(until: period.start)
+        }
+        let logger = Logger(label: "server")
+        let consumer = try LeaderService(eachTermOf: locks.election("consumer")) { _ in
+            ServiceGroup(services: [QueueConsumer()], logger: logger)
+        }
         try await testGracefulShutdown { trigger in
             trigger.triggerGracefulShutdown()
-            for service in services.reversed() { try await service.run() }
+            for service in (services + [invoices, consumer]).reversed() { try await service.run() }
         }
     }
 

@@ -11,6 +11,16 @@ import Testing
         case returns, fails, resigns
     }
 
+    private struct Worker: Service {
+        let events: Recorder<String>
+
+        func run() async {
+            events.add("started")
+            try? await gracefulShutdown()
+            events.add(Task.isCancelled ? "cancelled" : "shut down")
+        }
+    }
+
     private let clock = ManualClock()
     private let logs = InMemoryLogHandler()
     private let store: FaultyStore
@@ -91,9 +101,22 @@ import Testing
         #expect(await leader.shutDown() == .returned)
     }
 
-    @Test func `A denial ends the service`() async throws {
-        try store.keepInjecting(.refusal(denial), into: [.acquire])
-        #expect(try await start().end == .threw(denial))
+    @Test func `Each term gets a new service, which is told of the shutdown`() async throws {
+        let events = Recorder<String>()
+        let leader = try LeaderService(eachTermOf: locks.election("e")) { _ in
+            // A group can run only once.
+            ServiceGroup(services: [Worker(events: events)], logger: locks.configuration.logger)
+        }
+        let running = try await RunningService(leader, on: clock)
+        #expect(await clock.settle { events.all == ["started"] })
+        _ = try await locks.forceRelease("e")
+        #expect(await clock.settle { events.count == 2 })
+        await clock.advance(by: .seconds(1))
+        #expect(await clock.settle { events.count == 3 })
+        _ = await running.shutDown()
+        #expect(await clock.settle { await running.end == .returned })
+        #expect(events.all == ["started", "cancelled", "started", "shut down"])
+        #expect(try await locks.list().isEmpty)
     }
 
     @Test(arguments: [true, false])

@@ -167,8 +167,9 @@ import Testing
         #expect(await job.shutDown() == .returned)
     }
 
-    @Test func `Finished work is not repeated because the store refuses its mark`() async throws {
-        try line.keepInjecting(.refusal(.storeFailed(store: "s", reason: "full")), into: [.writeNote])
+    @Test(arguments: [LockError.storeFailed(store: "s", reason: "full"), .denied(store: "s", reason: "no")])
+    func `Finished work is not repeated because the store refuses its mark`(_ refusal: LockError) async throws {
+        try line.keepInjecting(.refusal(refusal), into: [.writeNote])
         let job = try await start(.atLeastOnce)
         await clock.advance(by: .seconds(301))
         #expect(starts.all == [0, 300])
@@ -176,16 +177,10 @@ import Testing
     }
 
     @Test(arguments: [FaultyStore.Operation.note, .acquire, .writeNote])
-    func `A denial ends the service`(_ operation: FaultyStore.Operation) async throws {
+    func `A denial at the first start ends the service`(_ operation: FaultyStore.Operation) async throws {
         try line.keepInjecting(.refusal(denial), into: [operation])
         #expect(try await start().end == .threw(denial))
         #expect(starts.all.isEmpty)
-    }
-
-    @Test func `A denied mark also ends an at-least-once job`() async throws {
-        try line.keepInjecting(.refusal(denial), into: [.writeNote])
-        #expect(try await start(.atLeastOnce).end == .threw(denial))
-        #expect(starts.all == [0])
     }
 
     @Test func `Wrong settings fail at the start, even if the job is not due`() async throws {
