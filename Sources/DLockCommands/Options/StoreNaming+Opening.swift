@@ -27,11 +27,20 @@ extension StoreNaming {
     ) throws -> OpenedStore {
         let choice = try choice ?? self.choice
         warn(about: choice, quiet: quiet)
+        return try openStore(choice, storeLogger: quiet ? .silent : .console, configure)
+    }
+
+    /// The same, for a command that reports the warnings itself.
+    func openStore(
+        _ choice: StoreChoice,
+        storeLogger: Logger,
+        _ configure: (inout LockConfiguration) -> Void
+    ) throws -> OpenedStore {
         var configuration = LockConfiguration()
         configuration.logger = .silent
         configuration.tokenOffset = try Self.tokenOffset
         configure(&configuration)
-        let store = try choice.store.open(quiet ? .silent : .console)
+        let store = try choice.store.open(storeLogger)
         return OpenedStore(
             store: store,
             service: LockService(store, configuration: configuration),
@@ -88,10 +97,10 @@ extension StoreNaming {
 
     /// Prints the ``warnings(about:)``, and the ``StoreChoice/serviceWarning(_:)`` even if `quiet`: units often are,
     /// and nothing else would show that they exclude nobody.
-    func warn(about choice: StoreChoice, quiet: Bool = false) {
-        if let text = choice.serviceWarning(EnvironmentVariable.value) { Console.error("warning: \(text)") }
+    func warn(about choice: StoreChoice, quiet: Bool = false, write: (String) -> Void = Console.error) {
+        if let text = choice.serviceWarning(EnvironmentVariable.value) { write("warning: \(text)") }
         if quiet { return }
-        for text in warnings(about: choice) { Console.error("warning: \(text)") }
+        for text in warnings(about: choice) { write("warning: \(text)") }
     }
 
     /// Likely mistakes: `DLOCK_STORE` is empty, a password is among the arguments, which every user of this machine can

@@ -1,9 +1,10 @@
 import Logging
 
-/// Writes the warnings of a store to standard error, and drops its other log messages.
+/// Writes the warnings of a store, by default to standard error, and drops its other log messages.
 struct ConsoleLogHandler: LogHandler {
     var metadata: Logger.Metadata = [:]
     var logLevel = Logger.Level.warning
+    var write: @Sendable (String) -> Void = Console.errorWithoutFlush
 
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
@@ -11,7 +12,7 @@ struct ConsoleLogHandler: LogHandler {
     }
 
     func log(event: LogEvent) {
-        Console.errorWithoutFlush("\(event.message)")
+        write("\(event.message)")
     }
 }
 

@@ -88,7 +88,7 @@ extension JSONValue {
     }
 
     /// A period is named by the time at which it begins. The state is unknown if an earlier version has noted the run.
-    private init(_ run: OnceRun) {
+    init(_ run: OnceRun) {
         let state =
             run.isUnderWay ? "running" : run.end != nil ? "ended" : run.isInterrupted ? "interrupted" : "unknown"
         let members = Self.members([

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DistributedLocks
+import Logging
 import SystemCLibrary
 
 /// `dlock serve`. It starts no ``SignalSource``, so the signals stay blocked.
@@ -33,8 +34,10 @@ struct ServeCommand: AsyncParsableCommand {
 
     func run() async throws {
         let output = EventOutput(to: STDOUT_FILENO)
+        let warnings = ServeWarnings(to: output, asEvents: EnvironmentVariable.value(of: "DLOCK_SERVE_WARNINGS") == "1")
+        defer { warnings.endEvents() }
         do {
-            try await serve(to: output)
+            try await serve(to: output, warnings)
         } catch let error as any ExitingError {
             output.send(.error(ServeFailure(starting: error)))
             await output.flush(on: .continuous)
@@ -42,30 +45,34 @@ struct ServeCommand: AsyncParsableCommand {
         }
     }
 
-    private func serve(to output: EventOutput) async throws {
+    private func serve(to output: EventOutput, _ warnings: ServeWarnings) async throws {
         try SignalSource.checkPreparation()
         let owner = try ServeOwner(processID: owner)
         let choice = try store.choice
-        let opened = try openStore(choice, for: owner)
+        try choice.checkIsShared()
+        store.warn(about: choice, write: warnings.send)
+        let logger = Logger(label: "dlock") { _ in ConsoleLogHandler(write: warnings.send) }
+        let opened = try openStore(choice, for: owner, logger: logger)
         let events = EventBatcher(on: opened.store.executor) { output.send($0) }
-        let session = ServeSession(opened.service, store: opened.store, send: events.send)
+        let session = ServeSession(opened.service, store: opened.store, logger: logger, send: events.send)
         let inputEnded = Latch<Void>()
         let error = BlockingThread.start {
             output.send(.hello(isDefaultStore: choice.isDefault))
+            warnings.beginEvents()
             owner.readRequests(pausingWhile: { output.isFull }, session.receive)
             inputEnded.open(())
         }
         guard error == 0 else { throw ChildLaunchError.thread(errno: error) }
         try await inputEnded.value()
+        warnings.endEvents()
         await session.close()
         events.flush()
         await output.flush(on: opened.service.clock)
     }
 
-    private func openStore(_ choice: StoreChoice, for owner: ServeOwner) throws -> OpenedStore {
-        try choice.checkIsShared()
+    private func openStore(_ choice: StoreChoice, for owner: ServeOwner, logger: Logger) throws -> OpenedStore {
         let label = label.map { ByteString(ForeignText.decode($0)).text } ?? owner.programName
-        let opened = try store.openStore(choice, quiet: false) { configuration in
+        let opened = try store.openStore(choice, storeLogger: logger) { configuration in
             configuration.holder.processID = owner.processID
             configuration.holder.label = label.isEmpty ? nil : label.cut(to: Self.labelLimit)
         }

@@ -1,4 +1,5 @@
 import DistributedLocks
+import Logging
 import Synchronization
 
 /// The open requests of one owner. Each is a task, and `release` cancels it.
@@ -7,17 +8,24 @@ final class ServeSession: Sendable {
         /// `nil` while it is being started.
         var task: Task<Void, any Error>?
         let turn: RequestTurns.Turn?
+        var isReleased = false
+        /// That of the first `release`.
+        var outcome: RunOutcome?
     }
 
     let service: LockService
+    /// `nil` for a store without a server.
+    let servers: (any Reconnecting)?
     let timers: Timers
     let turns: RequestTurns
     let ownerClock = Mutex(OwnerClock())
     /// Must not block.
     let send: @Sendable (ServeEvent) -> Void
+    private let logger: Logger
     /// On the store's executor, a request needs the fewest thread switches.
     private let executor: (any TaskExecutor)?
     private let limit: Int
+    private let closing = Latch<Void>()
     private let requests = Mutex<[Int64: OpenRequest]>([:])
     private let running = BackgroundTasks()
 
@@ -26,14 +34,17 @@ final class ServeSession: Sendable {
         _ service: LockService,
         store: any LockStore,
         limit: Int = ServeLimits.openRequests,
+        logger: Logger,
         send: @escaping @Sendable (ServeEvent) -> Void
     ) {
         self.service = service
         executor = store.executor
         self.limit = limit
+        self.logger = logger.forLibrary(clock: service.clock)
         self.send = send
         timers = Timers(clock: service.clock)
-        turns = RequestTurns(service, servers: store as? any Reconnecting)
+        servers = store as? any Reconnecting
+        turns = RequestTurns(service, servers: servers)
     }
 
     /// Only one thread at a time may call it.
@@ -42,8 +53,20 @@ final class ServeSession: Sendable {
         case .acquire(let id, let acquire):
             receive(.clock(acquire.clock))
             open(id, acquire)
-        case .release(let id):
-            release(id)
+        case .once(let id, let once):
+            receive(.clock(once.lock.clock))
+            // On this thread, since reading a zone would block the store's event loop.
+            let schedule = Result { try once.makeSchedule() }
+            open(id) { try await ServedJob(id: id, request: once, schedule: schedule.get(), session: self).run() }
+        case .lead(let id, let lead):
+            receive(.clock(lead.clock))
+            open(id) { try await ServedTerm(id: id, request: lead, session: self).run() }
+        case .status(let id, let name):
+            open(id) { try await ServedQuery(id: id, session: self).status(of: name) }
+        case .connect(let id, let timeout):
+            open(id) { try await ServedQuery(id: id, session: self).connect(timeout: timeout) }
+        case .release(let id, let outcome):
+            release(id, outcome)
         case .clock(let seconds):
             ownerClock.withLock { $0.report(seconds, at: service.clock.now) }
         case .bad(let id, let message):
@@ -53,12 +76,31 @@ final class ServeSession: Sendable {
 
     /// Ends all requests, and closes the service.
     func close() async {
+        closing.open(())
         // Newer requests tend to wait for older ones, and need not be granted on the way out.
         let open = requests.withLock { $0.sorted { $0.key > $1.key } }
         for (_, request) in open { request.task?.cancel() }
         try? await running.idle.value()
         timers.close()
         await service.close()
+    }
+
+    /// What the owner has reported about the body of an open job.
+    func outcome(of id: Int64) -> RunOutcome? { requests.withLock { $0[id]?.outcome } }
+
+    /// Runs `work` in a task that closing cancels, but not the `release` of the caller's request.
+    func untilClosing<Value: Sendable>(_ work: @escaping @Sendable () async -> Value) async -> Value {
+        let working = Task(executorPreference: executor) { await work() }
+        let cancelling = Task(executorPreference: executor) { [closing] in
+            try await closing.value()
+            working.cancel()
+        }
+        defer { cancelling.cancel() }
+        return await working.value
+    }
+
+    func warn(_ message: String) {
+        logger.warning("\(message)")
     }
 
     private func isOpen(_ id: Int64) -> Bool { requests.withLock { $0[id] != nil } }
@@ -69,27 +111,59 @@ final class ServeSession: Sendable {
         send(.ended(id: id, failure))
     }
 
-    private func release(_ id: Int64) {
+    private func release(_ id: Int64, _ outcome: RunOutcome?) {
         // Under the mutex, so that a request that is ending cannot stay in its line.
-        let task = requests.withLock { requests in
-            let request = requests[id]
-            if let turn = request?.turn { turns.release(turn) }
-            return request?.task
+        let task = requests.withLock { requests -> Task<Void, any Error>? in
+            guard var request = requests[id], !request.isReleased else { return nil }
+            request.isReleased = true
+            request.outcome = outcome
+            requests[id] = request
+            if let turn = request.turn { turns.release(turn) }
+            return request.task
         }
         task?.cancel()
     }
 
     private func open(_ id: Int64, _ acquire: AcquireRequest) {
-        guard !isOpen(id) else { return refuse(nil, "the id \(id) is in use until its event \"ended\"") }
-        guard requests.withLock({ $0.count }) < limit else {
-            return send(.ended(id: id, .tooManyRequests(limit: limit)))
-        }
+        guard admit(id) else { return }
         let turn = turns.add(id, acquire.request)
         let request = ServedRequest(id: id, acquire: acquire, turn: turn, start: service.clock.now, session: self)
+        start(id, turn: turn) { try await request.run() }
+    }
+
+    private func open(_ id: Int64, _ work: @escaping @Sendable () async throws -> ServeEvent) {
+        guard admit(id) else { return }
+        start(id, turn: nil, work)
+    }
+
+    /// Returns whether a request with this id may be opened, and refuses it if not.
+    private func admit(_ id: Int64) -> Bool {
+        guard !isOpen(id) else {
+            refuse(nil, "the id \(id) is in use until its event \"ended\"")
+            return false
+        }
+        guard requests.withLock({ $0.count }) < limit else {
+            send(.ended(id: id, .tooManyRequests(limit: limit)))
+            return false
+        }
+        return true
+    }
+
+    /// `work` returns the event `ended`.
+    private func start(
+        _ id: Int64,
+        turn: RequestTurns.Turn?,
+        _ work: @escaping @Sendable () async throws -> ServeEvent
+    ) {
         requests.withLock { $0[id] = OpenRequest(turn: turn) }
         running.begin()
         let task = Task.begun(on: executor) { [self] in
-            let end = await request.run()
+            let end: ServeEvent
+            do {
+                end = try await work()
+            } catch {
+                end = .ended(id: id, error is CancellationError ? nil : ServeFailure(error))
+            }
             // In this order, since the owner may reuse the id at once.
             requests.withLock { $0[id] = nil }
             if let turn { turns.ended(turn) }

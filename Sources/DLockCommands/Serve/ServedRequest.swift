@@ -1,7 +1,6 @@
 import DistributedLocks
-import Synchronization
 
-/// One `acquire`, from its wait to its release: the shell around ``HoldMachine``.
+/// One `acquire`, from its wait to its release.
 struct ServedRequest {
     let id: Int64
     let acquire: AcquireRequest
@@ -12,19 +11,12 @@ struct ServedRequest {
     let session: ServeSession
 
     /// Waits and holds until the task is cancelled. Returns the event `ended`.
-    func run() async -> ServeEvent {
-        let leases: LeaseGroup
-        do {
-            leases = try await acquireInTurn()
-        } catch {
-            return .ended(id: id, error is CancellationError ? nil : ServeFailure(error))
-        }
-        var loss = await hold(leases)
-        let results = await leases.release()
-        for case (let lease, .alreadyLost(let reason)) in zip(leases.leases, results) where loss == nil {
-            loss = ServeFailure(loss: reason, message: lease.lossMessage(reason))
-        }
-        return .ended(id: id, loss, isPending: results.contains(.pending))
+    func run() async throws -> ServeEvent {
+        let leases = try await acquireInTurn()
+        let name = acquire.request.name
+        var hold = ServedHold(id: id, name: name, leases: leases, holdAtMost: acquire.holdAtMost, session: session)
+        await hold.keep(reporting: grant(of: leases))
+        return await hold.release()
     }
 
     private func acquireInTurn() async throws -> LeaseGroup {
@@ -46,68 +38,9 @@ struct ServedRequest {
         }
     }
 
-    /// Returns the loss, if there was one.
-    private func hold(_ leases: LeaseGroup) async -> ServeFailure? {
-        if let error = leases.handOut() { return ServeFailure(error) }
-        let (wakes, waker) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        var nextWake = wakes.makeAsyncIterator()
-        leases.onLoss { _, _ in waker.yield() }
-        var machine = HoldMachine(holdAtMost: acquire.holdAtMost, at: session.service.clock.now)
-        var loss: ServeFailure?
-        var hasReportedRelease = false
-        while !Task.isCancelled {
-            switch update(&machine, leases) {
-            case .reportHeld(let deadline):
-                session.send(.held(id: id, grant(of: leases), deadline))
-            case .reportRenewed(let deadline):
-                session.send(.renewed(id: id, deadline))
-            case .reportLost(let reason):
-                let failure = failure(reason, of: leases)
-                loss = failure
-                session.send(.lost(id: id, failure))
-            case .refuse(let reason):
-                return failure(reason, of: leases)
-            case .release:
-                await leases.release()
-            case nil:
-                break
-            }
-            if loss != nil, !hasReportedRelease, leases.leases.allSatisfy({ !$0.state.isValid }) {
-                hasReportedRelease = true
-                session.send(.released(id: id))
-            }
-            let timer = machine.nextUpdate.map { session.timers.schedule(at: $0) { waker.yield() } }
-            await nextWake.next(isolation: #isolation)
-            session.timers.cancel(timer)
-        }
-        return loss
-    }
-
-    private func update(_ machine: inout HoldMachine, _ leases: LeaseGroup) -> HoldMachine.Effect? {
-        let now = session.service.clock.now
-        // Before the state: a lease that has just ended may have no end any more.
-        let validUntil = leases.validUntil
-        let owner = session.ownerClock.withLock { $0 }
-        return machine.update(state: leases.state, validUntil: validUntil, owner: owner, at: now)
-    }
-
     private func grant(of leases: LeaseGroup) -> ServeEvent.Grant {
         let resources = acquire.request.pool.isGiven ? HeldResource.all(in: leases) : nil
         let fenced = resources?.map(\.lease) ?? acquire.request.names.compactMap { leases[$0] }
-        return ServeEvent.Grant(
-            tokens: fenced.map(\.fencingToken),
-            guardTokens: fenced.map(\.storeToken),
-            resources: resources?.map(\.name)
-        )
-    }
-
-    private func failure(_ reason: LossReason, of leases: LeaseGroup) -> ServeFailure {
-        if reason == .heldTooLong, let limit = acquire.holdAtMost {
-            let rule = "it may be held for at most \(limit.shortText)"
-            let advice = "so the work has to end within \(HoldMachine.workTime(holdAtMost: limit).shortText)"
-            return ServeFailure(loss: reason, message: "lost the lock \"\(acquire.request.name)\": \(rule), \(advice)")
-        }
-        let lease = leases.leases.first { !$0.state.isValid } ?? leases.leases.first { $0.state != .held }
-        return ServeFailure(loss: reason, message: (lease ?? leases.leases[0]).lossMessage(reason))
+        return ServeEvent.Grant(of: fenced, resources: resources?.map(\.name))
     }
 }

@@ -11,14 +11,13 @@ struct AcquireRequest: Sendable {
         for bytes in try fields.names() { names.append(try LockName(bytes: bytes)) }
         request = Request(name: names[0], also: Array(names.dropFirst()))
         request.wait = try fields.duration("timeout_seconds")
-        request.ttl = try fields.duration("ttl_seconds")
+        request.ttl = try fields.positiveDuration("ttl_seconds")
         request.shared = try fields.flag("shared") ?? false
         request.permits = try fields.count("permits")
         request.label = try fields.string("label")
         request.pool = try Self.readPool(&fields)
-        holdAtMost = try fields.duration("hold_at_most_seconds")
+        holdAtMost = try fields.positiveDuration("hold_at_most_seconds")
         clock = try fields.clock()
-        try fields.refuseOthers()
         try validate()
     }
 
@@ -40,7 +39,5 @@ struct AcquireRequest: Sendable {
         let kinds = [request.shared, request.permits != nil, request.pool.isGiven]
         if kinds.count(where: { $0 }) > 1 { throw .invalid(#""shared", "permits" and "one_of" exclude each other"#) }
         if request.pool.isGiven, !request.also.isEmpty { throw .invalid("a pool has exactly one name") }
-        if request.ttl == .zero { throw .invalid(#""ttl_seconds" must be more than 0"#) }
-        if holdAtMost == .zero { throw .invalid(#""hold_at_most_seconds" must be more than 0"#) }
     }
 }

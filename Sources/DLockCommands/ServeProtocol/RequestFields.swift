@@ -36,6 +36,21 @@ struct RequestFields {
         return seconds.map { .microseconds(Int64(($0 * 1e6).rounded())) }
     }
 
+    mutating func positiveDuration(_ name: String) throws(LockError) -> Duration? {
+        let duration = try duration(name)
+        guard duration != .zero else { throw .invalid("\"\(name)\" must be more than 0") }
+        return duration
+    }
+
+    mutating func time(_ name: String) throws(LockError) -> UnixTime? {
+        let seconds = try read(name, as: "a number of seconds within 10^12") { $0.asNumber(in: ServeLimits.clock) }
+        return seconds.map { UnixTime(microseconds: Int64(($0 * 1e6).rounded())) }
+    }
+
+    mutating func outcome() throws(LockError) -> RunOutcome? {
+        try read("outcome", as: "succeeded, failed or not_started") { $0.asString.flatMap(RunOutcome.init(rawValue:)) }
+    }
+
     mutating func id() throws(LockError) -> Int64 {
         try require("id", as: "an integer from 0 to 2^53") { $0.asInteger(in: ServeLimits.ids) }
     }
@@ -50,6 +65,12 @@ struct RequestFields {
             let names = value.asArray { $0.asBytes } ?? []
             return (1...ServeLimits.names).contains(names.count) ? names : nil
         }
+    }
+
+    mutating func singleName() throws(LockError) -> LockName {
+        let names = try names()
+        guard names.count == 1 else { throw .invalid(#""names" must have exactly one name in this request"#) }
+        return try LockName(bytes: names[0])
     }
 
     /// `convert` returns `nil` for a bad value.

@@ -7,6 +7,15 @@ enum ServeEvent: Equatable, Sendable {
         let guardTokens: [FencingToken]
         /// `nil` outside a pool.
         let resources: [String]?
+        /// In ISO 8601; `nil` except for a job that has a period.
+        var periodStart: String?
+        var periodEnd: String?
+
+        init(of leases: [Lease], resources: [String]? = nil) {
+            tokens = leases.map(\.fencingToken)
+            guardTokens = leases.map(\.storeToken)
+            self.resources = resources
+        }
     }
 
     struct Deadline: Equatable, Sendable {
@@ -21,22 +30,24 @@ enum ServeEvent: Equatable, Sendable {
     case lost(id: Int64, ServeFailure)
     case released(id: Int64)
     case ended(id: Int64, ServeFailure?, isPending: Bool = false)
+    /// An `ended` without an error, with the answer as its further field.
+    case answered(id: Int64, JSONValue.Member)
     case error(ServeFailure)
+    case warning(String)
 
     var id: Int64? {
         switch self {
         case .held(let id, _, _), .renewed(let id, _), .lost(let id, _), .released(let id), .ended(let id, _, _): id
-        case .hello, .error: nil
+        case .answered(let id, _): id
+        case .hello, .error, .warning: nil
         }
     }
 
     /// Only what may need escapes goes through ``JSONValue``, which is slow for two events of each lock.
     var line: String {
         switch self {
-        case .hello(isDefaultStore: false):
-            #"{"event":"hello","protocol":1,"version":"\#(VersionText.version)"}\#n"#
-        case .hello(isDefaultStore: true):
-            #"{"event":"hello","protocol":1,"version":"\#(VersionText.version)","default_store":true}\#n"#
+        case .hello(let isDefaultStore):
+            Self.helloLine(isDefaultStore: isDefaultStore)
         case .held(let id, let grant, let deadline):
             #"{"event":"held","id":\#(id)\#(grant.fields)\#(deadline?.fields ?? "")}\#n"#
         case .renewed(let id, let deadline):
@@ -49,19 +60,41 @@ enum ServeEvent: Equatable, Sendable {
             #"{"event":"ended","id":\#(id)\#(failure?.fields ?? "")}\#n"#
         case .ended(let id, let failure, isPending: true):
             #"{"event":"ended","id":\#(id)\#(failure?.fields ?? ""),"pending":true}\#n"#
+        case .answered(let id, let answer):
+            #"{"event":"ended","id":\#(id),"\#(answer.name)":\#(answer.value.line)}\#n"#
         case .error(let failure):
             #"{"event":"error"\#(failure.fields)}\#n"#
+        case .warning(let message):
+            #"{"event":"warning"\#(field("message", printable(message)))}\#n"#
         }
+    }
+
+    private static func helloLine(isDefaultStore: Bool) -> String {
+        let hello = JSONValue.object([
+            "event": .string("hello"),
+            "protocol": .integer(1),
+            "version": .string(VersionText.version),
+            "default_store": isDefaultStore ? .boolean(true) : nil,
+            "ops": .array(ServeRequest.Operation.allCases.map { .string($0.rawValue) }),
+        ])
+        return hello.line + "\n"
     }
 }
 
 // Each field begins with its comma.
 
+private func field(_ name: String, _ text: String?) -> String {
+    guard let text else { return "" }
+    return #","\#(name)":\#(JSONValue.string(text).line)"#
+}
+
 extension ServeEvent.Grant {
     fileprivate var fields: String {
-        let fields = #","tokens":[\#(list(tokens))],"guard_tokens":[\#(list(guardTokens))]"#
-        guard let resources else { return fields }
-        return fields + #","resources":"# + JSONValue.array(resources.map(JSONValue.string)).line
+        var fields = #","tokens":[\#(list(tokens))],"guard_tokens":[\#(list(guardTokens))]"#
+        if let resources { fields += #","resources":"# + JSONValue.array(resources.map(JSONValue.string)).line }
+        fields += field("period_start", periodStart)
+        fields += field("period_end", periodEnd)
+        return fields
     }
 
     private func list(_ tokens: [FencingToken]) -> String {
@@ -76,9 +109,4 @@ extension ServeEvent.Deadline {
 extension ServeFailure {
     fileprivate var fields: String { field("error", kind) + explanation + field("url_problem", urlProblem) }
     fileprivate var explanation: String { field("reason", reason) + field("message", message) }
-
-    private func field(_ name: String, _ text: String?) -> String {
-        guard let text else { return "" }
-        return #","\#(name)":\#(JSONValue.string(text).line)"#
-    }
 }

@@ -27,6 +27,11 @@ struct ServeFailure: Equatable, Sendable {
         self.message = message
     }
 
+    init(notRecorded error: OnceMarkError) {
+        kind = "not_recorded"
+        message = error.description
+    }
+
     static func tooManyRequests(limit: Int) -> Self {
         var failure = Self(LockError.invalid("at most \(limit) requests can be open; release some locks first"))
         failure.reason = "too_many_requests"

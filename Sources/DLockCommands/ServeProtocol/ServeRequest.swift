@@ -3,10 +3,19 @@ import DistributedLocks
 /// One line from the owner of `dlock serve`.
 enum ServeRequest: Sendable {
     case acquire(id: Int64, AcquireRequest)
-    case release(id: Int64)
+    case once(id: Int64, OnceRequest)
+    case lead(id: Int64, ExclusiveRequest)
+    case status(id: Int64, LockName)
+    case connect(id: Int64, timeout: Duration?)
+    case release(id: Int64, RunOutcome?)
     case clock(Double)
-    /// `id` is that of a bad `acquire`, if it has a readable one.
+    /// `id` is that of a bad request that would have been opened, if it has a readable one.
     case bad(id: Int64?, message: String)
+
+    /// The values of the field `op`.
+    enum Operation: String, CaseIterable {
+        case acquire, release, clock, once, lead, status, connect
+    }
 
     /// `nil` for an empty line.
     init?(_ line: LineSplitter.Line) {
@@ -15,31 +24,43 @@ enum ServeRequest: Sendable {
             return
         }
         if bytes.allSatisfy(" \t\r".utf8.contains) { return nil }
+        var id: Int64?
         do {
-            self = try Self(object: bytes)
+            var fields = try RequestFields(bytes)
+            let operation = try Self.readOperation(&fields)
+            let request = try Self.read(operation, &fields, opening: &id)
+            try fields.refuseOthers()
+            self = request
         } catch {
-            self = .bad(id: nil, message: error.description)
+            self = .bad(id: id, message: error.description)
         }
     }
 
-    private init(object: [UInt8]) throws(LockError) {
-        var fields = try RequestFields(object)
-        switch try fields.string("op") {
-        case "acquire":
+    private static func readOperation(_ fields: inout RequestFields) throws(LockError) -> Operation {
+        if let word = try fields.string("op"), let operation = Operation(rawValue: word) { return operation }
+        let words = Operation.allCases.map(\.rawValue).joined(separator: ", ")
+        throw .invalid("\"op\" must be one of \(words)")
+    }
+
+    /// Sets `openedID` before it reads other fields, so that a bad request still gets its `ended`.
+    private static func read(
+        _ operation: Operation,
+        _ fields: inout RequestFields,
+        opening openedID: inout Int64?
+    ) throws(LockError) -> Self {
+        func open() throws(LockError) -> Int64 {
             let id = try fields.id()
-            do {
-                self = .acquire(id: id, try AcquireRequest(&fields))
-            } catch {
-                self = .bad(id: id, message: error.description)
-            }
-        case "release":
-            self = .release(id: try fields.id())
-            try fields.refuseOthers()
-        case "clock":
-            self = .clock(try fields.clock())
-            try fields.refuseOthers()
-        default:
-            throw LockError.invalid("\"op\" must be acquire, release or clock")
+            openedID = id
+            return id
+        }
+        switch operation {
+        case .acquire: return try .acquire(id: open(), AcquireRequest(&fields))
+        case .once: return try .once(id: open(), OnceRequest(&fields))
+        case .lead: return try .lead(id: open(), ExclusiveRequest(&fields))
+        case .status: return try .status(id: open(), fields.singleName())
+        case .connect: return try .connect(id: open(), timeout: fields.duration("timeout_seconds"))
+        case .release: return try .release(id: fields.id(), fields.outcome())
+        case .clock: return try .clock(fields.clock())
         }
     }
 }

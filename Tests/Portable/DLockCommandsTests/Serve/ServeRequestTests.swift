@@ -48,6 +48,39 @@ struct ServeRequestTests {
         #expect(refusal.message.contains(words))
     }
 
+    @Test func `A once has all its fields`() throws {
+        let line = """
+            {"op":"once","id":7,"names":["a"],"per_seconds":1.5,"from_seconds":-2,"guarantee":"at_least_once",\
+            "timeout_seconds":0,"ttl_seconds":4,"hold_at_most_seconds":9,"label":"x","clock":12.5}
+            """
+        guard case .once(7, let once) = read(line) else { throw LockError.invalid("not read") }
+        #expect(once.slots == .periods(.milliseconds(1_500), from: UnixTime(microseconds: -2_000_000)))
+        #expect(once.guarantee == .atLeastOnce)
+        #expect(once.timeout == .zero)
+        #expect(once.holdAtMost == .seconds(9))
+        #expect(once.lock.ttl == .seconds(4))
+        #expect(once.lock.label == "x")
+    }
+
+    @Test(arguments: [
+        (#""op":"once","names":["a"],"clock":0"#, "exactly one of"),
+        (#""op":"once","names":["a"],"clock":0,"each":"day","slot":"v1""#, "exactly one of"),
+        (#""op":"once","names":["a"],"clock":0,"each":"year""#, "hour, day, week or month"),
+        (#""op":"once","names":["a"],"clock":0,"per_seconds":5,"zone":"UTC""#, #""zone" needs"#),
+        (#""op":"once","names":["a"],"clock":0,"each":"day","from_seconds":5"#, #""from_seconds" needs"#),
+        (#""op":"once","names":["a"],"clock":0,"each":"day","guarantee":"exactly_once""#, "guarantee"),
+        (#""op":"once","names":["a"],"clock":0,"each":"day","shared":true"#, #""shared" is unknown"#),
+        (#""op":"lead","names":["a","b"],"clock":0"#, "exactly one name"),
+        (#""op":"lead","names":["a"],"clock":0,"timeout_seconds":1"#, "unknown"),
+        (#""op":"status""#, "names"),
+        (#""op":"connect","timeout_seconds":-1"#, "timeout_seconds"),
+    ])
+    func `A bad once, lead, status or connect is refused under its id`(fields: String, words: String) throws {
+        let refusal = try #require(badParts(of: read(#"{"id":1,\#(fields)}"#)))
+        #expect(refusal.id == 1)
+        #expect(refusal.message.contains(words))
+    }
+
     @Test(arguments: [
         ("release 1", "JSON object"),
         ("[]", "JSON object"),
@@ -55,6 +88,7 @@ struct ServeRequestTests {
         (#"{"op":"renew","id":1}"#, "op"),
         (#"{"op":"acquire","id":-1}"#, "id"),
         (#"{"op":"release","id":1,"force":true}"#, "force"),
+        (#"{"op":"release","id":1,"outcome":"done"}"#, "outcome"),
         (#"{"op":"clock"}"#, "missing"),
         (#"{"op":[[[[[[[[1]]]]]]]]}"#, "8 levels"),
     ])

@@ -1,6 +1,8 @@
 import DistributedLocks
 import DistributedLocksTesting
+import Logging
 import Synchronization
+import Testing
 
 @testable import DLockCommands
 
@@ -8,6 +10,7 @@ import Synchronization
 final class ServeScene: Sendable {
     private final class Log: Sendable {
         let events = Mutex<[ServeEvent]>([])
+        let warnings = Mutex<[String]>([])
     }
 
     static let expiring = StoreCapabilities.Lifetime.expiring(.seconds(1) ... .seconds(60))
@@ -27,12 +30,16 @@ final class ServeScene: Sendable {
         configuration.tokenOffset = tokenOffset
         rival = LockService(memory, configuration: configuration)
         let service = LockService(store, configuration: configuration)
-        session = ServeSession(service, store: store, limit: limit) { [log] event in
+        let logger = Logger(label: "test") { [log] _ in
+            ConsoleLogHandler(write: { text in log.warnings.withLock { $0.append(text) } })
+        }
+        session = ServeSession(service, store: store, limit: limit, logger: logger) { [log] event in
             log.events.withLock { $0.append(event) }
         }
     }
 
     var events: [ServeEvent] { log.events.withLock { $0 } }
+    var warnings: [String] { log.warnings.withLock { $0 } }
     var ownerTime: Double { 1_000 + clock.now.offset.seconds }
 
     func send(_ line: String) {
@@ -45,6 +52,34 @@ final class ServeScene: Sendable {
 
     func release(_ id: Int64) { send(#"{"op":"release","id":\#(id)}"#) }
 
+    func release(_ id: Int64, _ outcome: RunOutcome?) {
+        guard let outcome else { return release(id) }
+        send(#"{"op":"release","id":\#(id),"outcome":"\#(outcome.rawValue)"}"#)
+    }
+
+    func once(_ id: Int64, _ fields: String, name: String = "job") {
+        send(#"{"op":"once","id":\#(id),"names":["\#(name)"],"clock":\#(ownerTime),\#(fields)}"#)
+    }
+
+    func lead(_ id: Int64, name: String) {
+        send(#"{"op":"lead","id":\#(id),"names":["\#(name)"],"clock":\#(ownerTime),"ttl_seconds":3}"#)
+    }
+
+    func lastLine(of id: Int64) -> String { events.last { $0.id == id }?.line ?? "" }
+
+    func isWithinDeadline(_ id: Int64) -> Bool { (deadline(of: id)?.seconds ?? 0) > ownerTime }
+
+    /// Also checks that no event follows the `ended` of its id.
+    func expectOneEnd(ofEach ids: Range<Int64>) throws {
+        var ended: [Int64] = []
+        for event in events {
+            let id = try #require(event.id)
+            #expect(!ended.contains(id))
+            if event.line.hasPrefix(#"{"event":"ended""#) { ended.append(id) }
+        }
+        #expect(ended.sorted() == Array(ids))
+    }
+
     /// The events of an id in words, without renewals.
     func story(of id: Int64?) -> [String] {
         events.filter { $0.id == id }.compactMap { event in
@@ -54,7 +89,8 @@ final class ServeScene: Sendable {
             case .released: "released"
             case .ended(_, let failure, let isPending): failure?.kind ?? (isPending ? "pending" : "ended")
             case .error(let failure): failure.kind
-            case .hello, .renewed: nil
+            case .answered(_, let answer): answer.name
+            case .hello, .renewed, .warning: nil
             }
         }
     }

@@ -172,19 +172,14 @@ struct ServeSessionTests {
             open.append((id, kind.name))
             if open.count > 5 { scene.release(open.remove(at: .random(in: open.indices, using: &random)).id) }
             await scene.clock.advance(by: .milliseconds(Int.random(in: 0...800, using: &random)))
-            for (id, name) in open where (scene.deadline(of: id)?.seconds ?? 0) > scene.ownerTime {
+            for (id, name) in open where scene.isWithinDeadline(id) {
                 #expect(try await scene.holders(of: name).map(\.token).contains(scene.grant(of: id)?.tokens.first))
             }
         }
         async let closed: Void = scene.session.close()
         await scene.clock.advance(by: .seconds(30))
         await closed
-        var ended: [Int64] = []
-        for event in scene.events {
-            #expect(!ended.contains(try #require(event.id)))
-            if case .ended(let id, _, _) = event { ended.append(id) }
-        }
-        #expect(ended.sorted() == Array(ids))
+        try scene.expectOneEnd(ofEach: ids)
         #expect(ids.contains { scene.grant(of: $0) != nil })
         #expect(scene.session.turns.isEmpty)
     }

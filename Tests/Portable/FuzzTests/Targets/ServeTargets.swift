@@ -1,6 +1,5 @@
-import DistributedLocks
-
 @testable import DLockCommands
+@testable import DistributedLocks
 
 extension FuzzTarget {
     /// The input of `dlock serve`.
@@ -20,6 +19,11 @@ extension FuzzTarget {
                 request.label = nil
                 request.pool = PoolArguments()
                 try require((try? request.validate()) != nil, "the command line would take the same request")
+            case .once(let id, let once):
+                try require(ServeLimits.ids.contains(id), "an id is within its limits")
+                try checkPeriods(of: once)
+            case .lead(let id, _), .status(let id, _), .connect(let id, _):
+                try require(ServeLimits.ids.contains(id), "an id is within its limits")
             case .bad(_, let message):
                 let answer = ServeEvent.error(ServeFailure(LockError.invalid(message))).line
                 try require(answer.utf8.count { $0 < 0x20 } == 1, "an error is one line without control characters")
@@ -28,5 +32,13 @@ extension FuzzTarget {
                 break
             }
         }
+    }
+
+    private static func checkPeriods(of once: OnceRequest) throws {
+        // A zone would be read from the disk.
+        guard case .periods = once.slots, let schedule = try? once.makeSchedule() else { return }
+        let now = UnixTime(microseconds: 1_800_000_000_000_000)
+        let period = schedule.period(at: now)
+        try require(period.map { $0.start < $0.end && now < $0.end } == true, "a period has not ended")
     }
 }

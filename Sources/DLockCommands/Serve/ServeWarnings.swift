@@ -1,0 +1,54 @@
+import DistributedLocks
+import Synchronization
+
+/// Sends the warnings of `dlock serve` to an owner that has asked for them, and else to standard error.
+final class ServeWarnings: Sendable {
+    private enum Route {
+        /// `hello` has to be the first event, so these wait for it.
+        case beforeHello([String])
+        case events
+        case standardError
+    }
+
+    private let output: EventOutput
+    private let route: Mutex<Route>
+
+    init(to output: EventOutput, asEvents: Bool) {
+        self.output = output
+        route = Mutex(asEvents ? .beforeHello([]) : .standardError)
+    }
+
+    /// Blocks while standard error does.
+    func send(_ message: String) {
+        let isTaken = route.withLock { route in
+            switch route {
+            case .beforeHello(let waiting):
+                route = .beforeHello(waiting + [message])
+                return true
+            // Warnings must not grow the backlog of an owner that does not read.
+            case .events where !output.isFull:
+                output.send(.warning(message))
+                return true
+            case .events, .standardError:
+                return false
+            }
+        }
+        if !isTaken { Console.errorWithoutFlush(message) }
+    }
+
+    /// Call it after `hello`.
+    func beginEvents() {
+        route.withLock { route in
+            guard case .beforeHello(let waiting) = route else { return }
+            output.send(waiting.map(ServeEvent.warning))
+            route = .events
+        }
+    }
+
+    /// Call it when the owner reads no more events.
+    func endEvents() {
+        let former = route.withLock { exchange(&$0, with: .standardError) }
+        guard case .beforeHello(let waiting) = former else { return }
+        waiting.forEach(Console.error)
+    }
+}

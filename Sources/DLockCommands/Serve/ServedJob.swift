@@ -1,0 +1,107 @@
+import DistributedLocks
+
+/// One `once`: the steps of the library's `once`, with the body in the owner's process.
+struct ServedJob {
+    let id: Int64
+    let request: OnceRequest
+    let schedule: OnceSchedule
+    let session: ServeSession
+
+    /// Holds the lock until the task is cancelled, if the job is due. Returns the event `ended`.
+    func run() async throws -> ServeEvent {
+        let options = LockOptions(ttl: request.lock.ttl, label: request.lock.label)
+        let lock = session.service.lock(request.lock.name, options: options)
+        let marker = try OnceMarker(lock, schedule, request.guarantee)
+        switch try await lock.awaitTurn(marker, timeout: request.timeout) {
+        case .obsolete(let run):
+            return alreadyDone(run)
+        case .granted(let leases):
+            do {
+                return try await runIfDue(under: leases, marker)
+            } catch {
+                await leases.release()
+                throw error
+            }
+        }
+    }
+
+    private func runIfDue(under leases: LeaseGroup, _ marker: OnceMarker) async throws -> ServeEvent {
+        let lease = leases.leases[0]
+        let due: OnceMarker.DueRun
+        switch try await marker.look(under: lease) {
+        case .done(let run):
+            await leases.release()
+            return alreadyDone(run)
+        case .due(let run):
+            due = run
+        }
+        do {
+            try await marker.begin(due, lease)
+        } catch {
+            await takeBack(due, marker, lease)
+            throw error
+        }
+        var grant = ServeEvent.Grant(of: [lease])
+        grant.periodStart = due.period.map { schedule.localText(of: $0.start) }
+        grant.periodEnd = due.period.map { schedule.localText(of: $0.end) }
+        var hold = ServedHold(
+            id: id,
+            name: lease.name,
+            leases: leases,
+            holdAtMost: request.holdAtMost,
+            session: session
+        )
+        await hold.keep(reporting: grant)
+        let outcome = hold.isReported ? session.outcome(of: id) : .notStarted
+        let failure = await record(outcome, of: due, marker, lease)
+        return await hold.release(with: failure)
+    }
+
+    /// Returns the error if work that has succeeded may be repeated.
+    private func record(
+        _ outcome: RunOutcome?,
+        of due: OnceMarker.DueRun,
+        _ marker: OnceMarker,
+        _ lease: Lease
+    ) async -> ServeFailure? {
+        switch outcome {
+        case .succeeded:
+            // In this cancelled task, the mark would not be retried for as long as the lease lasts.
+            return await session.untilClosing { await end(due, code: 0, marker, lease) }
+        case .failed:
+            return await end(due, code: 1, marker, lease)
+        case .notStarted:
+            await takeBack(due, marker, lease)
+            return nil
+        case nil:
+            // The owner has died. A mark without an end counts as interrupted once its lock is released.
+            return nil
+        }
+    }
+
+    private func end(_ due: OnceMarker.DueRun, code: Int32, _ marker: OnceMarker, _ lease: Lease) async -> ServeFailure?
+    {
+        do {
+            let failure = try await marker.end(due, code: code, lease)
+            // The owner hears of a loss anyway.
+            if let failure, lease.state.isValid {
+                session.warn("the end of the run of \"\(lease.name)\" may not be recorded: \(failure)")
+            }
+            return nil
+        } catch {
+            return ServeFailure(notRecorded: error)
+        }
+    }
+
+    private func takeBack(_ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async {
+        do {
+            try await marker.takeBack(due, lease)
+        } catch {
+            session.warn("\"\(lease.name)\" may be marked as done, though its job has not run: \(error)")
+        }
+    }
+
+    private func alreadyDone(_ run: OnceRun) -> ServeEvent {
+        .answered(id: id, JSONValue.Member(name: "already_done", value: JSONValue(run)))
+    }
+}

@@ -1,0 +1,51 @@
+import DistributedLocks
+
+/// One `status` or `connect`. Neither holds a lock, so its only event is `ended`.
+struct ServedQuery {
+    /// Picks the node of a Redis Cluster. No request is sent for it.
+    private static let connectionName = "dlock"
+
+    let id: Int64
+    let session: ServeSession
+
+    private var service: LockService { session.service }
+
+    func status(of name: LockName) async throws -> ServeEvent {
+        async let runRead = readLastRun(of: name)
+        let status = try await service.status(of: name)
+        let lastRun = await runRead
+        try Task.checkCancellation()
+        if case .failure(let error) = lastRun { session.warn("the last run of \"\(name)\" cannot be read: \(error)") }
+        let json = JSONValue(status, now: WallClock.system.now, lastRun: try? lastRun.get())
+        return .answered(id: id, JSONValue.Member(name: "status", value: json.withTokensAsStrings))
+    }
+
+    func connect(timeout: Duration?) async throws -> ServeEvent {
+        let limit = timeout.map { service.waitLimit(timeout: $0) } ?? service.outages.requestLimit
+        try await session.servers?.awaitConnection(for: LockName(Self.connectionName), waitLimit: limit)
+        return .ended(id: id, nil)
+    }
+
+    /// A mark that cannot be read must not hide the holders, so its error is kept for a warning.
+    private func readLastRun(of name: LockName) async -> Result<OnceRun?, any Error> {
+        do {
+            return .success(try await service.lock(name).lastRun())
+        } catch LockError.unsupported {
+            return .success(nil)
+        } catch {
+            return .failure(error)
+        }
+    }
+}
+
+extension JSONValue {
+    /// Tokens and sequence numbers have 64 bits, and a number in JavaScript has 53.
+    fileprivate var withTokensAsStrings: JSONValue {
+        switch self {
+        case .unsigned(let number): .string("\(number)")
+        case .array(let values): .array(values.map(\.withTokensAsStrings))
+        case .object(let members): .object(members.map { Member(name: $0.name, value: $0.value.withTokensAsStrings) })
+        default: self
+        }
+    }
+}

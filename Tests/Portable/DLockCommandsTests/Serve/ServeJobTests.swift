@@ -1,0 +1,203 @@
+import DistributedLocks
+import DistributedLocksTesting
+import Testing
+
+@testable import DLockCommands
+
+/// The requests `once`, `lead`, `status` and `connect`.
+struct ServeJobTests {
+    private static let atLeastOnce = #""slot":"v1","guarantee":"at_least_once""#
+
+    @Test func `A job runs once in each period, and is told which one`() async throws {
+        let scene = ServeScene()
+        scene.once(1, #""per_seconds":60"#)
+        #expect(await scene.reaches("held", for: 1))
+        scene.once(2, #""per_seconds":60"#)
+        #expect(await scene.reaches("already_done", for: 2))
+        #expect(scene.lastLine(of: 2).contains(#""state":"running""#))
+        scene.release(1, .succeeded)
+        #expect(await scene.reaches("held", "ended", for: 1))
+        await scene.clock.advance(by: .seconds(60))
+        scene.once(3, #""per_seconds":60"#)
+        #expect(await scene.reaches("held", for: 3))
+        let end = try #require(scene.grant(of: 1)?.periodEnd)
+        #expect(scene.grant(of: 3)?.periodStart == end)
+        #expect(scene.lastLine(of: 3).contains(#""period_start":"\#(end)""#))
+        await scene.session.close()
+    }
+
+    @Test(
+        arguments: [
+            (.succeeded, #""exit_code":0"#, false), (.failed, #""exit_code":1"#, true),
+            (.notStarted, nil, true), (nil, #""state":"interrupted""#, true),
+        ] as [(RunOutcome?, String?, Bool)]
+    )
+    func `Each outcome counts as in the library, with both guarantees`(
+        _ outcome: RunOutcome?,
+        _ atMostOnceRecord: String?,
+        _ repeatsAtLeastOnce: Bool
+    ) async throws {
+        let scene = ServeScene()
+        scene.once(1, #""slot":"v1""#)
+        scene.once(2, Self.atLeastOnce, name: "other")
+        for id: Int64 in [1, 2] {
+            #expect(await scene.reaches("held", for: id))
+            scene.release(id, outcome)
+            // Only the first release counts.
+            scene.release(id, .succeeded)
+            #expect(await scene.reaches("held", "ended", for: id))
+        }
+        scene.once(3, #""slot":"v1""#)
+        scene.once(4, Self.atLeastOnce, name: "other")
+        #expect(await scene.reaches(atMostOnceRecord == nil ? "held" : "already_done", for: 3))
+        #expect(scene.lastLine(of: 3).contains(atMostOnceRecord ?? "tokens"))
+        #expect(await scene.reaches(repeatsAtLeastOnce ? "held" : "already_done", for: 4))
+        await scene.session.close()
+    }
+
+    @Test func `A release while the mark is written takes the mark back`() async throws {
+        let scene = ServeScene()
+        try scene.store.inject(.stalledReply, into: .writeNote)
+        scene.once(1, #""slot":"v1""#)
+        #expect(try await scene.clock.settle { try await scene.rival.lock("job").lastRun() != nil })
+        scene.release(1)
+        scene.store.resume()
+        #expect(await scene.reaches("ended", for: 1))
+        #expect(try await scene.rival.lock("job").lastRun() == nil)
+        #expect(try await scene.holders(of: "job").isEmpty)
+        await scene.session.close()
+    }
+
+    @Test func `Work that has succeeded without its lock is reported as not recorded`() async throws {
+        let scene = ServeScene(lifetime: .process)
+        scene.once(1, Self.atLeastOnce)
+        #expect(await scene.reaches("held", for: 1))
+        _ = try await scene.rival.forceRelease("job")
+        #expect(await scene.reaches("held", "lost revoked", "released", for: 1))
+        scene.release(1, .succeeded)
+        #expect(await scene.reaches("held", "lost revoked", "released", "not_recorded", for: 1))
+        await scene.session.close()
+    }
+
+    @Test(arguments: [false, true])
+    func `The mark of a success is retried through an outage, unless the session closes`(_ closes: Bool) async throws {
+        let scene = ServeScene()
+        scene.once(1, Self.atLeastOnce)
+        #expect(await scene.reaches("held", for: 1))
+        try scene.store.keepInjecting(.lostRequest, into: [.writeNote])
+        scene.release(1, .succeeded)
+        let closing = closes ? Task { await scene.session.close() } : nil
+        await scene.clock.advance(by: .seconds(15))
+        scene.store.heal()
+        await scene.clock.advance(by: .seconds(15))
+        #expect(scene.story(of: 1) == ["held", closes ? "not_recorded" : "ended"])
+        if let closing { return await closing.value }
+        #expect(try await scene.rival.lock("job").lastRun()?.end?.code == 0)
+        await scene.session.close()
+    }
+
+    @Test(arguments: [#""each":"day","zone":"Berlin""#, #""per_seconds":0"#, #""slot":"a\nb""#])
+    func `A bad zone, period or slot is refused before the store is asked`(_ fields: String) async throws {
+        let scene = ServeScene()
+        scene.once(1, fields)
+        #expect(await scene.reaches("invalid", for: 1))
+        #expect(FaultyStore.Operation.allCases.allSatisfy { scene.store.callCount(of: $0) == 0 })
+        await scene.session.close()
+    }
+
+    @Test func `A campaign outlasts a failing store, and follows the leader`() async throws {
+        let scene = ServeScene()
+        let leader = try await scene.rival.lock("scheduler").acquire()
+        try scene.store.keepInjecting(.refusal(.storeFailed(store: "memory", reason: "full")), into: [.acquire])
+        scene.lead(1, name: "scheduler")
+        await scene.clock.advance(by: .seconds(5))
+        #expect(scene.warnings.map { $0.contains("full") } == [true])
+        scene.store.heal()
+        await scene.clock.advance(by: .seconds(2))
+        #expect(scene.story(of: 1) == [])
+        await leader.release()
+        #expect(await scene.reaches("held", for: 1))
+        #expect(try #require(scene.grant(of: 1)?.tokens.first) > leader.fencingToken)
+        await scene.session.close()
+    }
+
+    @Test func `A status has its tokens as strings, and the last run`() async throws {
+        let scene = ServeScene()
+        scene.once(1, #""slot":"v1""#)
+        #expect(await scene.reaches("held", for: 1))
+        scene.send(#"{"op":"status","id":2,"names":["job"]}"#)
+        scene.send(#"{"op":"connect","id":3}"#)
+        #expect(await scene.reaches("status", for: 2))
+        #expect(await scene.reaches("ended", for: 3))
+        let token = try #require(scene.grant(of: 1)?.tokens.first)
+        #expect(scene.lastLine(of: 2).contains(#""token":"\#(token)""#))
+        #expect(scene.lastLine(of: 2).contains(#""last_run":{"slot":"v1""#))
+        await scene.session.close()
+    }
+
+    @Test func `A status whose last run cannot be read has its holders, and a warning`() async throws {
+        let scene = ServeScene()
+        let holder = try await scene.rival.lock("job").acquire()
+        try scene.store.keepInjecting(.refusal(.denied(store: "memory", reason: "no")), into: [.note])
+        scene.send(#"{"op":"status","id":1,"names":["job"]}"#)
+        #expect(await scene.reaches("status", for: 1))
+        #expect(scene.lastLine(of: 1).contains(#""token":"\#(holder.fencingToken)""#))
+        #expect(scene.warnings.count == 1)
+        await holder.release()
+        await scene.session.close()
+    }
+
+    @Test(arguments: 0..<UInt64(12))
+    func `Under random requests and faults, no period starts twice, one leads, and each id ends once`(seed: UInt64)
+        async throws
+    {
+        var random = SeededGenerator(seed: seed)
+        let scene = ServeScene()
+        var rates = FaultRates()
+        rates.lostRequests = 50
+        rates.lostReplies = 50
+        rates.delayedReplies = 100
+        scene.store.injectAtRandom(rates, seed: seed)
+        var open: [Int64] = []
+        var jobs: [Int64] = []
+        var candidates: [Int64] = []
+        var notStarted: Set<Int64> = []
+        let ids: Range<Int64> = 0..<60
+        for id in ids {
+            switch Int.random(in: 0..<7, using: &random) {
+            case 0, 1, 2:
+                let timeout = Int.random(in: 0...2, using: &random)
+                scene.once(id, #""per_seconds":3,"ttl_seconds":3,"timeout_seconds":\#(timeout)"#)
+                jobs.append(id)
+            case 3:
+                scene.once(id, #""per_seconds":3,"ttl_seconds":3,"guarantee":"at_least_once""#, name: "other")
+            case 4:
+                scene.lead(id, name: "scheduler")
+                candidates.append(id)
+            case 5:
+                scene.send(#"{"op":"status","id":\#(id),"names":["job"]}"#)
+            default:
+                scene.send(#"{"op":"connect","id":\#(id)}"#)
+            }
+            open.append(id)
+            if open.count > 3 {
+                let released = open.remove(at: .random(in: open.indices, using: &random))
+                let outcomes: [RunOutcome?] = RunOutcome.allCases + [nil]
+                let outcome = outcomes[.random(in: outcomes.indices, using: &random)]
+                if outcome == .notStarted { notStarted.insert(released) }
+                scene.release(released, outcome)
+            }
+            await scene.clock.advance(by: .milliseconds(Int.random(in: 0...800, using: &random)))
+            let leaders = candidates.filter { open.contains($0) && scene.isWithinDeadline($0) }
+            #expect(leaders.count <= 1)
+        }
+        async let closed: Void = scene.session.close()
+        await scene.clock.advance(by: .seconds(30))
+        await closed
+        let periods = jobs.filter { !notStarted.contains($0) }.compactMap { scene.grant(of: $0)?.periodStart }
+        #expect(periods.count > 1)
+        #expect(Set(periods).count == periods.count)
+        #expect(candidates.contains { scene.grant(of: $0) != nil })
+        try scene.expectOneEnd(ofEach: ids)
+    }
+}
