@@ -9,6 +9,8 @@ import LockStores
 /// StoreProbe URL chaos NAMES TTL USERS SEED
 ///                                     asks for locks at random, until it reads a line: see ChaosProbe; TTL is milliseconds
 /// StoreProbe URL starved TTL          holds a lock while its threads are busy: see StarvedProbe
+/// StoreProbe URL contestant ROLE NAME FOLDER LABEL PERIOD TTL
+///                                     contends for a job or an election: see ContestantProbe
 /// StoreProbe FOLDER claims            makes claims on a file store itself: see ClaimProbe
 /// StoreProbe FOLDER stress NAME COUNT takes a lock time and again: see FileStoreLoad
 /// StoreProbe FOLDER leaks NAME COUNT  opens and closes stores time and again: see FileStoreLoad
@@ -49,6 +51,8 @@ enum StoreProbe {
             let probe = try StarvedProbe(url: words[0], ttl: .milliseconds(Int64(words[2]) ?? 0))
             Output.say("ready")
             Input.read(probe.obey)
+        case "contestant" where words.count == 8:
+            try await ContestantProbe(url: words[0], Array(words.dropFirst(2))).run()
         case "claims" where words.count == 2:
             let probe = ClaimProbe(try FileStoreLoad.makeStore(words[0]))
             for await line in Input.lines() { try await probe.obey(line) }
