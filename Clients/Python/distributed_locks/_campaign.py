@@ -6,8 +6,9 @@ The iterators are classes, not generators: an async generator would release only
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Coroutine
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NoReturn
 
 from ._child import Child
 from ._errors import DlockError, InvalidRequestError, LockError, LockLostError
@@ -58,27 +59,29 @@ class Campaign:
 
     if not TYPE_CHECKING:  # A type checker reports these mistakes only if it does not see the methods.
 
-        def _refuse(self, *arguments, **options):
+        def _refuse(self, *arguments: object, **options: object) -> NoReturn:
             raise InvalidRequestError("The result of lead() is for a loop. Write 'for term in locks.lead(...):'.")
 
         __call__ = __enter__ = __exit__ = __aenter__ = __aexit__ = _refuse
 
 
 class Terms:
-    """The iterator of one loop. Only that loop refers to it, so `break`, `return` and exceptions finalize it at once."""
+    """The iterator of one loop. Only that loop refers to it, so `break`, `return` and exceptions finalize it at once.
 
-    _current: tuple[Child, TermRequest] | None = None
-    _closed = False
+    A traceback keeps the variables of its frames, often until a garbage collection. So no frame that waits or raises may
+    refer to the iterator, and a `_Candidate` does the work.
+    """
 
     def __init__(self, campaign: Campaign) -> None:
-        self._campaign = campaign
+        self._candidate = _Candidate(campaign)
 
     def close(self) -> None:
         """Releases the term without waiting, and ends the iteration. Only for an iterator that is kept in a variable."""
-        self._closed = True
-        self._drop_request()
+        self._candidate.close()
 
-    __del__ = close
+    def __del__(self) -> None:
+        if hasattr(self, "_candidate"):  # An interrupt can end __init__.
+            self._candidate.close()
 
     def __iter__(self) -> Self:
         return self
@@ -87,6 +90,27 @@ class Terms:
         return self
 
     def __next__(self) -> Lease:
+        candidate = self._candidate
+        del self  # This frame can become part of a traceback.
+        return candidate.next_term()
+
+    def __anext__(self) -> Coroutine[None, None, Lease]:
+        return self._candidate.next_term_async()
+
+
+class _Candidate:
+    """The requests of one loop, of which at most one is open."""
+
+    def __init__(self, campaign: Campaign) -> None:
+        self._campaign = campaign
+        self._current: tuple[Child, TermRequest] | None = None
+        self._closed = False
+
+    def close(self) -> None:
+        self._closed = True
+        self._drop_request()
+
+    def next_term(self) -> Lease:
         try:
             if self._current is not None:
                 child, request = self._current
@@ -104,10 +128,10 @@ class Terms:
                     return self._term(child, request)
             raise StopIteration
         except BaseException:
-            self.close()  # The traceback keeps this object alive.
+            self.close()
             raise
 
-    async def __anext__(self) -> Lease:
+    async def next_term_async(self) -> Lease:
         try:
             if self._current is not None:
                 child, request = self._current
@@ -128,7 +152,7 @@ class Terms:
                     return self._term(child, request)
             raise StopAsyncIteration
         except BaseException:
-            self.close()  # The traceback keeps this object alive.
+            self.close()
             raise
 
     @property
@@ -151,19 +175,24 @@ class Terms:
     def _end_term(self, request: TermRequest) -> None:
         self._drop_request()
         if isinstance(request.error, LockLostError):
-            sequel = "" if self._is_over else "; campaigning again"
-            warn(f"The leadership of {request.title} was lost ({request.error.reason}){sequel}.")
+            self._warn_of_loss(request, request.error)
 
     def _pause_after(self, error: LockError, child: Child, request: TermRequest) -> float:
         """Returns the seconds until the next request, or raises `error`. dlock itself retries what the store causes."""
         self._drop_request()
         if self._is_over:
             return 0
-        is_loss = isinstance(error, LockLostError)
-        if not is_loss and not (isinstance(error, DlockError) and child.has_died):
-            raise request.named(error)
-        warn(f"The request for the leadership of {request.title} has failed; campaigning again. {error}")
-        return 0 if is_loss else _RESTART_SECONDS
+        if isinstance(error, LockLostError):
+            self._warn_of_loss(request, error)
+            return 0
+        if isinstance(error, DlockError) and child.has_died:
+            warn(f"dlock has ended during the campaign for {request.title}; campaigning again.")
+            return _RESTART_SECONDS
+        raise request.named(error)
+
+    def _warn_of_loss(self, request: TermRequest, loss: LockLostError) -> None:
+        sequel = "" if self._is_over else "; campaigning again"
+        warn(f"The leadership of {request.title} was lost ({loss.reason}){sequel}.")
 
     def _drop_request(self) -> None:
         if self._current is not None:
