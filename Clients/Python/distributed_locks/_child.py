@@ -140,6 +140,7 @@ class Child:
         return True
 
     def _begin_watch(self, watch: Watch) -> None:
+        """The child of a uWSGI master also resumes its keeper here."""
         watch.begin()
 
     def _end_watch(self, watch: Watch) -> None:
@@ -167,7 +168,8 @@ class Child:
         """Acts as if dlock had reported the loss of the leases of `name`. Returns whether there were any."""
         if self._connection.is_inherited():
             return False
-        held = [request for request in self._connection.requests.copy().values() if request.held and name in request.name_bytes]
+        requests = self._connection.requests.copy().values()
+        held = [request for request in requests if request.held and name in request.name_bytes]
         for request in held:
             self.change(partial(request.apply, {"event": "lost", "reason": "revoked", "message": message}))
         return bool(held)

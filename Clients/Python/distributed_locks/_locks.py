@@ -138,7 +138,7 @@ class Locks:
     def connect(self, *, timeout: float | None = None) -> None:
         """Starts dlock and logs in to the store now, and not at the first request. Raises if that fails.
 
-        `timeout` is in seconds. The default is the store's connect timeout.
+        `timeout` is in seconds. The default is the store's `connect-wait`.
         """
         self._send(ConnectRequest((), {"timeout": timeout}), _no_result)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, NoReturn, TypeVar
 
 from ._decorator import locked
 from ._errors import InvalidRequestError
@@ -114,8 +114,8 @@ class OnceScope(_Scope[JobRequest]):
 
     if not TYPE_CHECKING:  # A type checker reports these mistakes only if it does not see the methods.
 
-        def __call__(self, *arguments, **options):
+        def __call__(self, *arguments: object, **options: object) -> NoReturn:
             raise self._request.named(InvalidRequestError(f"once() is no decorator. {_USE_A_BLOCK}"))
 
-        def __bool__(self):
+        def __bool__(self) -> NoReturn:
             raise self._request.named(InvalidRequestError(f"once() alone does not ask whether the job is due. {_USE_A_BLOCK}"))

@@ -61,13 +61,14 @@ class LockStatus:
 
 
 def status_from(name: str | bytes, members: dict[str, Any]) -> LockStatus:
+    last_run = members.get("last_run")
     return LockStatus(
         name=name,
         held=members["held"],
         holders=tuple(map(_participant, members["holders"])),
         waiters=tuple(map(_participant, members["waiters"])),
         server=members.get("server"),
-        last_run=LastRun(**_known(LastRun, members["last_run"])) if "last_run" in members else None,
+        last_run=None if last_run is None else LastRun(**_known(LastRun, last_run)),
     )
 
 
@@ -97,4 +98,7 @@ def _participant(members: dict[str, Any]) -> Participant:
 def _known(kind: type[Participant | LastRun], members: dict[str, Any]) -> dict[str, Any]:
     """Converts the members that `kind` has. A later dlock may send more."""
     known = {key: value for key, value in members.items() if key in kind.__dataclass_fields__}
-    return {key: _CONVERSIONS[key](value) if key in _CONVERSIONS else value for key, value in known.items()}
+    for key, convert in _CONVERSIONS.items():
+        if key in known:
+            known[key] = convert(known[key])
+    return known
