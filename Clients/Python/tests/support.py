@@ -2,6 +2,7 @@
 
 import faulthandler
 import json
+import logging
 import os
 import shlex
 import shutil
@@ -19,6 +20,7 @@ from unittest import mock
 
 from distributed_locks import Locks
 from distributed_locks._keeper import running_keepers
+from distributed_locks._log import current_log
 
 DLOCK = os.environ.get("DLOCK", "dlock")
 WAIT = 120
@@ -52,6 +54,33 @@ def wait_until(condition):
         if time.monotonic() > deadline:
             raise AssertionError("The condition did not come true.")
         time.sleep(0.01)
+
+
+@contextmanager
+def log_handler(emit):
+    """Passes the client's records to `emit`. The end of the block waits for all that are on their way."""
+    handler = logging.Handler()
+    handler.emit = emit
+    logger = logging.getLogger("distributed_locks")
+    wait_for_warnings()
+    logger.addHandler(handler)
+    try:
+        yield
+        wait_for_warnings()
+    finally:
+        logger.removeHandler(handler)
+
+
+@contextmanager
+def recorded_warnings():
+    messages = []
+    with log_handler(lambda record: messages.append(record.getMessage())):
+        yield messages
+
+
+def wait_for_warnings():
+    log = current_log()
+    wait_until(lambda: not log._messages and log._turn)
 
 
 def exists(pid):

@@ -5,7 +5,7 @@ from unittest import mock
 
 from distributed_locks import InvalidRequestError, LockBusyError, LockLostError, LockReleasedError, Locks, LockTimeoutError
 
-from .support import DLOCK, LocksTest
+from .support import DLOCK, LocksTest, recorded_warnings
 
 
 class APITests(LocksTest):
@@ -25,8 +25,9 @@ class APITests(LocksTest):
         with self.locks.try_acquire("a"):
             self.assertIsNone(self.locks.try_acquire("a"))
             self.assertRaises(LockBusyError, self.locks.acquire, "a", timeout=0)
-            with self.assertWarns(RuntimeWarning):
+            with recorded_warnings() as caught:
                 self.assertRaises(LockTimeoutError, self.locks.acquire, "a", timeout=0.05)
+        self.assertIn("not re-entrant", caught[0])
 
     def test_readers_and_permits(self):
         with self.locks.lock("a", shared=True), self.locks.lock("a", shared=True):

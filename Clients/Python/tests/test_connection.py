@@ -4,9 +4,10 @@ import json
 import unittest
 from unittest import mock
 
-from distributed_locks import AccessDeniedError, InvalidRequestError, LockError, StoreError
+from distributed_locks import AccessDeniedError, InvalidRequestError, LockError, RunNotRecordedError, StoreError
 from distributed_locks._connection import Connection
 from distributed_locks._keeper import Keeper
+from distributed_locks._operations import JobRequest
 from distributed_locks._program import Program
 from distributed_locks._request import Request, nothing
 
@@ -22,7 +23,7 @@ class ConnectionTests(unittest.TestCase):
         self.addCleanup(self.connection.channel.close)
         self.keeper = Keeper(self.connection, on_close=nothing)
         self.submit()
-        self.emit("hello", protocol=1)
+        self.emit("hello", protocol=1, ops=["acquire", "once"])
         self.tick()
         self.emit("held", tokens=["1"], deadline=10)
         self.connection.read()
@@ -91,6 +92,41 @@ class ConnectionTests(unittest.TestCase):
         self.assertFalse(self.connection.requests)
         self.assertTrue(self.request.in_use)
         self.assertEqual(self.state_at(0), "held_too_long")
+
+    def start_job(self, deadline):
+        self.connection.withdraw(self.request)
+        self.request = JobRequest("a", {"slot": "1"})
+        self.connection.submit(self.request)
+        self.emit("held", tokens=["1"], deadline=deadline)
+        self.tick()
+        self.sent()
+
+    def test_a_job_reports_its_outcome_also_after_dlock_has_released_its_lock(self):
+        self.start_job(deadline=10)
+        self.emit("lost", reason="held_too_long")
+        self.emit("released")
+        self.tick()
+        self.request.outcome = "failed"
+        self.connection.release(self.request)
+        sent = self.connection.channel.child_input.socket().recv(4096)
+        self.assertEqual(json.loads(sent), {"op": "release", "id": self.request.id, "outcome": "failed"})
+
+    def test_the_release_of_a_job_may_take_as_long_as_its_lease(self):
+        self.start_job(deadline=100)
+        self.connection.release(self.request)
+        for self.now in range(1, 114):
+            self.tick()
+        self.assertFalse(self.request.answered)
+        self.now = 114
+        self.tick()
+        self.assertEqual(self.request.error.kind, "dlock")
+
+    def test_a_job_whose_mark_may_be_missing_has_its_own_error(self):
+        self.start_job(deadline=10)
+        self.connection.release(self.request)
+        self.emit("ended", error="not_recorded", message="text")
+        self.connection.read()
+        self.assertRaises(RunNotRecordedError, self.request.raise_error)
 
     def test_errors_keep_their_kinds(self):
         classes = {"unreachable": StoreError, "denied": AccessDeniedError, "unsupported": InvalidRequestError, "new": LockError}

@@ -114,6 +114,46 @@ class Green:
             print_outcome()
         """)
 
+    def test_greenlets_wait_for_a_loss_and_for_the_end_of_a_campaign(self):
+        self.assert_prints(["False", "True", "True", "False"], """
+            from distributed_locks.testing import simulate_loss
+            campaign = locks.lead("a")
+            terms = []
+            def lead():
+                for term in campaign:
+                    terms.append(term)
+                    print(term.wait_lost())
+            def wait_for_terms(count):
+                while len(terms) < count:
+                    time.sleep(0.01)
+            leader = threading.Thread(target=lead)
+            leader.start()
+            wait_for_terms(1)
+            print(terms[0].wait_lost(0.01))
+            green.spawn(simulate_loss, locks, "a")
+            print(terms[0].wait_lost())
+            wait_for_terms(2)
+            campaign.stop()
+            leader.join()
+        """)
+
+    def test_a_log_handler_runs_in_a_greenlet_and_can_take_a_lock(self):
+        self.assert_prints(["True"], """
+            import logging
+            threads = []
+            def emit(record):
+                with locks.lock("log"):
+                    threads.append(threading.get_native_id())
+            handler = logging.Handler()
+            handler.emit = emit
+            logging.getLogger("distributed_locks").addHandler(handler)
+            with locks.lock("a"):
+                outcome(locks.acquire, "a", timeout=0.01)
+            while not threads:
+                time.sleep(0.01)
+            print(threads == [threading.get_native_id()])
+        """)
+
 
 class GeventTests(Green, LocksTest):
     library = "gevent"

@@ -5,25 +5,20 @@ import errno
 import os
 import pickle
 import subprocess
-import warnings
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, suppress
 from datetime import timedelta
 from unittest import mock
 
 from distributed_locks import DlockError, InvalidRequestError, LockError, Locks, LockTimeoutError
 from distributed_locks._channel import Channel
 
-from .support import DLOCK, LocksTest
+from .support import DLOCK, LocksTest, recorded_warnings, wait_for_warnings
 
 BRIEF = 0.01
 
 
-@contextmanager
-def recorded_warnings():
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("ignore")
-        warnings.simplefilter("always", RuntimeWarning)
-        yield caught
+def files_of(warnings):
+    return [warning.partition(":")[0] for warning in warnings]
 
 
 class ErrorTests(LocksTest):
@@ -113,8 +108,8 @@ class NestingTests(LocksTest):
             for _ in range(2):
                 with suppress(LockTimeoutError):
                     self.locks.acquire("a", timeout=BRIEF)
-        self.assertEqual([warning.filename for warning in caught], [__file__])
-        self.assertIn("'a'", str(caught[0].message))
+        self.assertEqual(files_of(caught), [__file__])
+        self.assertIn("'a'", caught[0])
 
     def test_a_try_another_thread_another_store_and_a_plain_lease_do_not_warn(self):
         with recorded_warnings() as caught:
@@ -135,12 +130,13 @@ class NestingTests(LocksTest):
         async def work():
             async with self.locks.lock("a"):
                 await asyncio.create_task(wait())
+                wait_for_warnings()
                 self.assertEqual(caught, [])
                 await wait()
 
         with recorded_warnings() as caught:
             asyncio.run(work())
-        self.assertEqual([warning.filename for warning in caught], [__file__])
+        self.assertEqual(files_of(caught), [__file__])
 
 
 class DefaultStoreTests(LocksTest):
@@ -154,7 +150,7 @@ class DefaultStoreTests(LocksTest):
             for _ in range(2):
                 with Locks(*arguments, dlock=dlock) as locks, locks.lock("a"):
                     pass
-        return [warning.filename for warning in caught]
+        return files_of(caught)
 
     def test_only_an_explicit_none_that_falls_back_to_local_files_warns_once(self):
         self.assertEqual(self.warnings_of([None]), [__file__])

@@ -7,6 +7,13 @@ from contextlib import contextmanager, suppress
 from .support import WAIT, LocksTest
 
 
+def is_in_finalizer(frame):
+    """Python discards the exceptions of a finalizer."""
+    while frame is not None and frame.f_code.co_name != "__del__":
+        frame = frame.f_back
+    return frame is not None
+
+
 @contextmanager
 def at_step(step, action):
     """Runs `action` where a signal handler could: at the start of a function, or after a call into C."""
@@ -14,9 +21,10 @@ def at_step(step, action):
     reached = []
 
     def profile(frame, event, argument):
-        in_finalizer = "__del__" in (frame.f_code.co_name, frame.f_back.f_code.co_name)
-        is_ours = frame.f_globals.get("__package__") == "distributed_locks" and not in_finalizer
-        if is_ours and event in ("call", "c_return") and next(steps) == step:
+        if reached or event not in ("call", "c_return"):
+            return
+        is_ours = frame.f_globals.get("__package__") == "distributed_locks" and not is_in_finalizer(frame)
+        if is_ours and next(steps) == step:
             reached.append(step)
             action()
 

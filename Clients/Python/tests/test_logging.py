@@ -1,0 +1,77 @@
+"""Warnings reach `logging`, and no handler can harm a lock."""
+
+import socket
+import threading
+
+from distributed_locks import LockLostError, LocksClosedError
+from distributed_locks._log import _MAX_WARNINGS, warn
+
+from .support import DLOCK, WAIT, LocksTest, log_handler, recorded_warnings, wait_until
+
+
+class LoggingTests(LocksTest):
+    def cause_warning(self, message):
+        """Passes an event to the connection, as a read under the mutex would."""
+        connection = self.locks._child._connection
+        connection.locked(connection._handle, b'{"event":"warning","message":"%b"}' % message.encode())
+
+    def test_a_warning_of_dlock_is_logged(self):
+        records = []
+        with socket.socket() as refusing, log_handler(records.append):
+            refusing.bind(("127.0.0.1", 0))
+            locks = self.open(DLOCK, f"redis://127.0.0.1:{refusing.getsockname()[1]}")
+            waiter = self.threads.submit(locks.acquire, "a")
+            wait_until(lambda: records)
+            locks.close()
+            self.assertRaises(LocksClosedError, waiter.result)
+        self.assertEqual((records[0].name, records[0].levelname), ("distributed_locks", "WARNING"))
+        self.assertIn("store", records[0].getMessage())
+
+    def test_a_handler_that_waits_for_a_lock_delays_no_call_and_no_deadline(self):
+        messages = []
+
+        def emit(record):
+            with self.locks.lock("a", timeout=WAIT):
+                messages.append(record.getMessage())
+
+        with log_handler(emit):
+            lease = self.locks.acquire("a")
+            self.cause_warning("100 %s")
+            self.wait_for_waiters("a", 1)
+            self.cause_warning("second")
+            lease._request.deadline = 0
+            self.assertTrue(lease.wait_lost())
+            self.assertRaises(LockLostError, lease.release)
+        self.assertEqual(messages, ["100 %s", "second"])
+
+    def test_a_handler_that_fails_gets_the_next_warning(self):
+        messages = []
+
+        def emit(record):
+            messages.append(record.getMessage())
+            raise KeyError
+
+        with log_handler(emit), self.locks.lock("a"):
+            self.cause_warning("first")
+            self.cause_warning("second")
+        self.assertEqual(messages, ["first", "second"])
+
+    def test_only_the_latest_warnings_wait_for_a_handler_that_hangs(self):
+        gate = threading.Event()
+        with recorded_warnings() as caught, log_handler(lambda record: gate.wait(WAIT)):
+            warn("first")
+            wait_until(lambda: caught)
+            for number in range(2 * _MAX_WARNINGS):
+                warn(str(number))
+            gate.set()
+        self.assertEqual(caught[1:], [str(number) for number in range(_MAX_WARNINGS, 2 * _MAX_WARNINGS)])
+
+    def test_the_exit_delivers_waiting_warnings_but_a_fork_does_not(self):
+        words = self.run_program("""
+            import logging
+            logging.basicConfig(stream=sys.stdout, format="%(message)s")
+            sys.modules["distributed_locks._log"].current_log().add("late")
+            if os.fork() != 0:
+                os.wait()
+        """)
+        self.assertEqual(words, ["late"])

@@ -1,0 +1,146 @@
+import asyncio
+import itertools
+from contextlib import suppress
+from datetime import datetime, timedelta, timezone
+
+from distributed_locks import InvalidRequestError, LockLostError
+from distributed_locks.testing import simulate_loss
+
+from .support import WAIT, LocksTest, wait_until
+from .test_asyncio import for_ever, in_loop
+from .test_threads import at_step, interrupt
+
+YEAR = 365 * 86400
+
+
+class OnceTests(LocksTest):
+    def is_due(self, name="a", **options):
+        with self.rival.once(name, slot="1", timeout=WAIT, **options) as run:
+            return bool(run)
+
+    def last_run(self):
+        self.assert_becomes_free("a")
+        run = self.rival.status("a").last_run
+        return run.state, run.exit_code
+
+    def test_a_period_runs_once_and_is_told_its_start_and_end(self):
+        start = datetime.now(timezone.utc).replace(microsecond=0) - timedelta(days=1)
+        with self.locks.once("a", per=YEAR, start=start) as run:
+            self.assertTrue(run)
+            self.assertEqual((run.period_start, run.period_end), (start, start + timedelta(seconds=YEAR)))
+            self.assert_held("a")
+            with self.rival.once("a", per=YEAR, start=start) as other:
+                self.assertIsNone(other)
+        with self.locks.once("a", per=YEAR, start=start) as run:
+            self.assertIsNone(run)
+        self.assertEqual(self.last_run(), ("ended", 0))
+
+    def test_a_calendar_period_shows_the_local_date(self):
+        with self.locks.once("a", each="month", zone="Asia/Kolkata") as run:
+            self.assertRegex(run.period_start.isoformat(), r"-01T00:00:00\+05:30$")
+        with self.locks.once("b", slot="1") as run:
+            self.assertEqual((run.period_start, run.period_end), (None, None))
+
+    def test_a_busy_lock_is_no_error_and_uses_up_nothing(self):
+        lease = self.rival.acquire("a")
+        for timeout in (None, 0.01):
+            with self.locks.once("a", slot="1", timeout=timeout) as run:
+                self.assertIsNone(run)
+        lease.release()
+        self.assertTrue(self.is_due())
+
+    def test_only_an_at_least_once_job_is_retried_after_an_exception(self):
+        for guarantee, is_retried in [("at_most_once", False), ("at_least_once", True)]:
+            with self.assertRaises(KeyError), self.locks.once(guarantee, slot="1", guarantee=guarantee):
+                raise KeyError
+            self.assertEqual(self.is_due(guarantee, guarantee=guarantee), is_retried)
+            self.assertFalse(self.is_due(guarantee, guarantee=guarantee))
+        self.assertEqual(self.rival.status("at_most_once").last_run.exit_code, 1)
+
+    def test_a_program_that_exits_in_the_block_has_an_interrupted_run(self):
+        self.run_program("""
+            with locks.once("a", slot="1"):
+                os._exit(0)
+        """)
+        self.assertEqual(self.last_run(), ("interrupted", None))
+
+    def test_only_the_end_of_the_block_releases_a_run(self):
+        with self.locks.once("a", slot="1", guarantee="at_least_once") as run:
+            self.assertRaisesRegex(InvalidRequestError, "Leave the block", run.release)
+            self.assertRaises(InvalidRequestError, asyncio.run, run.release_async())
+            self.assertRaises(InvalidRequestError, run.__enter__)
+            self.assertRaises(InvalidRequestError, asyncio.run, run.__aenter__())
+            self.assert_held("a")
+        run.release()
+        self.assertEqual(self.last_run(), ("ended", 0))
+
+    def test_a_bad_schedule_is_refused_before_anything_is_marked(self):
+        mistakes = [
+            ({}, '"each", "per" and "slot"'),
+            ({"each": "year"}, '"each"'),
+            ({"each": "day", "zone": "Mars/Olympus"}, "Mars/Olympus"),
+            ({"per": 0}, "a period lasts from 1 ms"),
+            ({"per": 60, "start": datetime.fromisoformat("2026-01-01")}, "start must be a datetime with a time zone"),
+            ({"slot": "1", "guarantee": "twice"}, '"guarantee"'),
+            ({"slot": "1", "shared": True}, "no option 'shared'"),
+        ]
+        for options, message in mistakes:
+            with self.assertRaisesRegex(InvalidRequestError, message), self.locks.once("a", **options):
+                pass
+        self.assertRaisesRegex(InvalidRequestError, "one name", self.locks.once, ["a", "b"], slot="1")
+        self.assertIsNone(self.locks.status("a").last_run)
+
+    def test_a_use_without_a_block_is_refused(self):
+        scope = self.locks.once("a", slot="1")
+        self.assertRaisesRegex(InvalidRequestError, "no decorator", scope, print)
+        self.assertRaisesRegex(InvalidRequestError, "if run:", bool, scope)
+
+    def test_an_interrupt_at_any_step_leaks_no_lock_and_records_no_false_success(self):
+        self.patch("_keeper.TICK_SECONDS", 0.01)
+        self.locks.connect()
+        for step in itertools.count():
+            name = f"job-{step}"
+            has_run = False
+            with at_step(step, interrupt) as reached, suppress(KeyboardInterrupt), self.locks.once(name, slot="1"):
+                has_run = True
+            self.locks.acquire(name, timeout=WAIT).release()
+            wait_until(lambda name=name: not self.locks._child._connection.requests and not self.rival.status(name).held)
+            last_run = self.locks.status(name).last_run
+            if has_run:
+                self.assertIsNotNone(last_run, step)
+            elif last_run is not None:
+                self.assertEqual(last_run.state, "interrupted", step)
+            if not reached:
+                break
+        self.assertGreater(step, 50)
+
+    @in_loop
+    async def test_a_task_runs_a_job_once(self):
+        for is_due in (True, False):
+            async with self.locks.once("a", slot="1") as run:
+                self.assertEqual(bool(run), is_due)
+        self.assertEqual(self.last_run(), ("ended", 0))
+
+    @in_loop
+    async def test_a_loss_cancels_the_block_and_fails_the_run(self):
+        with self.assertRaises(LockLostError):
+            async with self.locks.once("a", slot="1"):
+                simulate_loss(self.locks, "a")
+                await for_ever()
+        self.assertEqual(self.last_run(), ("ended", 1))
+
+    @in_loop
+    async def test_a_wait_that_is_cancelled_after_its_grant_gives_the_period_back(self):
+        async def job():
+            async with self.locks.once("a", slot="1"):
+                self.fail("The body has started.")
+
+        await self.locks.connect_async()
+        task = asyncio.create_task(job())
+        await asyncio.sleep(0)
+        wait_until(lambda: self.rival.status("a").last_run)  # Blocks the loop, so the task cannot see its grant.
+        task.cancel()
+        with self.assertRaises(asyncio.CancelledError):
+            await task
+        self.assert_becomes_free("a")
+        self.assertTrue(self.is_due())

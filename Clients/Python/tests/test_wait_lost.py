@@ -1,0 +1,110 @@
+import asyncio
+import subprocess
+
+from distributed_locks import InvalidRequestError, LockLostError
+from distributed_locks.testing import simulate_loss
+
+from .support import DLOCK, LocksTest, wait_until
+from .test_asyncio import in_loop
+
+
+class WaitLostTests(LocksTest):
+    def start_waiters(self, lease):
+        """Two threads, and a task in a third."""
+        waiters = [self.threads.submit(lease.wait_lost) for _ in range(2)]
+        waiters.append(self.threads.submit(asyncio.run, lease.wait_lost_async()))
+        wait_until(lambda: len(lease._request.observers) == len(waiters))
+        return waiters
+
+    def assert_results(self, waiters, expected):
+        self.assertEqual([waiter.result() for waiter in waiters], [expected] * len(waiters))
+
+    def test_all_waiters_see_a_forced_release(self):
+        self.stop_ticks()
+        lease = self.locks.acquire("a")
+        waiters = self.start_waiters(lease)
+        subprocess.run([DLOCK, "release", "--force", "--store", self.store, "a"], check=True, capture_output=True)
+        self.assert_results(waiters, True)
+        self.assertRaises(LockLostError, lease.release)
+        self.assertTrue(lease.wait_lost())
+
+    def test_a_release_from_another_thread_ends_all_waits(self):
+        self.stop_ticks()
+        lease = self.locks.acquire("a")
+        waiters = self.start_waiters(lease)
+        with self.stopped_child():
+            release = self.threads.submit(lease.release)
+            self.assert_results(waiters, False)
+        release.result()
+        self.assertFalse(lease.wait_lost())
+
+    def test_the_deadline_ends_the_wait_although_dlock_is_stopped(self):
+        self.stop_ticks()
+        lease = self.locks.acquire("a")
+        waiters = self.start_waiters(lease)
+        connection = self.locks._child._connection
+        with self.stopped_child():
+            lease._request.deadline = 0
+            connection.call_keeper()
+            self.assert_results(waiters, True)
+        with self.assertRaises(LockLostError) as caught:
+            lease.release()
+        self.assertEqual(caught.exception.reason, "expired")
+
+    @in_loop
+    async def test_a_timeout_leaves_the_lock_held_and_no_waiter_behind(self):
+        lease = self.locks.acquire("a")
+        for timeout in (0, 0.01):
+            self.assertFalse(lease.wait_lost(timeout))
+            self.assertFalse(await lease.wait_lost_async(timeout))
+        self.assertRaisesRegex(InvalidRequestError, "timeout must", lease.wait_lost, -1)
+        self.assert_held("a")
+        self.assertFalse(lease._request.observers)
+        with self.rival.lock("b"):
+            waiter = self.threads.submit(self.locks.acquire, "b")  # It would hang behind a waiter that has stayed in line.
+            self.wait_for_waiters("b", 1)
+        waiter.result().release()
+        lease.release()
+
+    def test_signals_end_the_wait_and_a_fork_counts_as_a_loss(self):
+        words = self.run_program("""
+            def signal_the_waiter():
+                while not lease._request.observers:
+                    time.sleep(0.01)
+                os.kill(os.getpid(), signal.SIGINT)
+            lease = locks.acquire("a")
+            if os.fork() == 0:
+                print(lease.wait_lost(), flush=True)
+                os._exit(0)
+            os.wait()
+            signal.signal(signal.SIGINT, signal.default_int_handler)
+            try:
+                threading.Thread(target=signal_the_waiter).start()
+                lease.wait_lost()
+            except KeyboardInterrupt:
+                print(is_free("a"))
+            signal.signal(signal.SIGINT, lambda *_: lease.release())
+            threading.Thread(target=signal_the_waiter).start()
+            print(lease.wait_lost(), is_free("a", wait=WAIT))
+        """)
+        self.assertEqual(words, ["True", "False", "False", "True"])
+
+
+class SimulateLossTests(LocksTest):
+    def test_only_the_leases_of_that_object_and_name_are_lost(self):
+        lost = [self.locks.acquire("a", shared=True), self.locks.acquire([b"a", "b"], shared=True)]
+        kept = [self.locks.acquire("c"), self.rival.acquire("a", shared=True)]
+        simulate_loss(self.locks, "a")
+        self.assert_held("b")
+        for lease in lost:
+            with self.assertRaises(LockLostError) as caught:
+                lease.release()
+            self.assertEqual(caught.exception.reason, "revoked")
+        for lease in kept:
+            lease.release()
+        self.assert_becomes_free(["a", "b"])
+
+    def test_a_name_that_is_not_held_is_an_error(self):
+        self.assertRaisesRegex(InvalidRequestError, "holds no lease of 'a'", simulate_loss, self.locks, "a")
+        with self.locks.lock("b"):
+            self.assertRaisesRegex(InvalidRequestError, "holds no lease of 'a'", simulate_loss, self.locks, "a")
