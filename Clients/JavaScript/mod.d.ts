@@ -138,7 +138,7 @@ export interface LeadOptions extends Pick<LockOptions, "ttlMs"> {
 export type StatusOptions = Pick<LockOptions, "signal">;
 
 export interface ConnectOptions extends Pick<LockOptions, "signal"> {
-    /** How long to wait for the store. The default is its connect timeout. */
+    /** How long to wait for the store; not `Infinity`. The default is its `connect-wait`. */
     timeoutMs?: number | undefined;
 }
 
@@ -226,7 +226,7 @@ export class Locks implements AsyncDisposable {
      * Campaigns until this process leads, and then runs `body`. Settles as a body does that ends while it leads.
      *
      * A loss aborts the term's signal. `lead` then waits for the body, discards its result, warns, and campaigns again.
-     * A campaign outlasts an outage of the store. `close()` ends it with `LocksClosedError`.
+     * A campaign outlasts an outage of the store, and a killed dlock. `close()` ends it with `LocksClosedError`.
      */
     lead<T>(name: Name, body: (term: Lease) => T | PromiseLike<T>): Promise<T>;
     lead<T>(name: Name, options: LeadOptions | undefined, body: (term: Lease) => T | PromiseLike<T>): Promise<T>;

@@ -1,14 +1,18 @@
 import { onAbort } from "./abort.js";
 import { LockLostError } from "./errors.js";
 import { leaseOf } from "./lease.js";
+import { setTimeout } from "./runtime.js";
 import { answerTo, runAndRelease } from "./scope.js";
 import { described, quoted } from "./warnings.js";
 
 /** @import { Lease, Name } from "../mod.d.ts" */
 /** @import { Request } from "./request.js" */
 
+/** A dlock that dies again and again must not use up a core. */
+const RESTART_MS = 1000;
+
 /**
- * Serves terms until a body ends while it leads. dlock retries outages during a campaign, so no pause is needed here.
+ * Serves terms until a body ends while it leads. dlock itself retries what the store causes.
  * @template T
  * @param {() => Request} campaign Throws after the signal has aborted, and after `close()`.
  * @param {{name: Name, signal?: AbortSignal | null, warn: (message: string) => void}} election
@@ -21,6 +25,11 @@ export async function leadUntilDone(campaign, { name, signal, warn }, body) {
             const grant = /** @type {import("./protocol.js").Held} */ (await answerTo(request, signal));
             return await runAndRelease(leaseOf(request, grant), (lease) => serveTerm(lease, signal, body));
         } catch (error) {
+            if (request.wasCutOff) {
+                warn(`dlock has ended during the campaign for ${quoted(name)}.`);
+                await new Promise((resolve) => setTimeout(resolve, RESTART_MS));
+                continue;
+            }
             // The body may have lost another lock.
             if (!(error instanceof LockLostError) || !request.loss) throw error;
             warn(lossWarning(name, request.loss, error));

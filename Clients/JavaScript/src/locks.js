@@ -130,6 +130,8 @@ export class Locks {
 
     /** @param {ConnectOptions} options */
     async connect(options = {}) {
+        // dlock reads a missing timeout as its default, so it cannot be told to wait without a limit.
+        if (options?.timeoutMs === Infinity) throw invalid("The timeoutMs of connect() must be finite.");
         const request = this.#open(CONNECT, new Call(undefined, new Error()), undefined, options);
         await answerTo(request, options.signal);
     }

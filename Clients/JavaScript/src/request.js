@@ -42,6 +42,8 @@ export class Request {
     loss;
     /** Whether the store has not confirmed the release. */
     isReleasePending = false;
+    /** Whether a dlock that had started well has ended during the wait. */
+    wasCutOff = false;
     /** How the body of a job has ended so far. Other requests have none. @type {Outcome | undefined} */
     outcome;
     #link;
@@ -55,6 +57,7 @@ export class Request {
     #deadlineReason = "expired";
     /** Each state has at most one timer. */
     #cancelTimer;
+    #isSent = false;
     #wasAnswered = true;
     /** @type {(answer: Held | Ended) => void} */
     #answer = () => {};
@@ -95,6 +98,7 @@ export class Request {
 
     /** dlock has started, and the wait begins. @param {number} [givenTimeoutMs] */
     wasSent(givenTimeoutMs) {
+        this.#isSent = true;
         // A request that cannot be granted waits only for the store's answer, as a try does.
         const timeoutMs = givenTimeoutMs ?? this.#operation.defaultTimeoutMs ?? (this.#operation.isHold ? Infinity : 0);
         const limitMs = timeoutMs === 0 ? START_MS : timeoutMs + ANSWER_MS;
@@ -138,7 +142,10 @@ export class Request {
 
     /** No more events will come. A hold stays open until its release. @param {LockError} error What a wait throws. */
     disconnect(error) {
-        if (this.state === "waiting") this.#refuse(this.#call.adopt(error));
+        if (this.state === "waiting") {
+            this.wasCutOff = this.#isSent;
+            this.#refuse(this.#call.adopt(error));
+        }
         if (this.state !== "held") this.#end();
         if (error.cause === undefined) this.#lose("dlock_ended", "The lock is lost: the dlock process has ended.");
         else this.#lose("dlock_ended", "The lock is lost: the pipe from dlock has failed.", { cause: error.cause });

@@ -61,6 +61,18 @@ storeTest("a leader whose dlock is killed leads again with a new one", async (st
     assert.match(store.warnings[0], /dlock_ended/);
 });
 
+storeTest("a standby whose dlock is killed campaigns again with a new one", async (store) => {
+    const { locks, pid } = store.watchedClient();
+    const lease = await store.client().acquire("boss");
+    const standby = locks.lead("boss", { label: "standby" }, () => "led");
+    await store.untilStatusShows("boss", "standby");
+    process.kill(pid(), "SIGKILL");
+    await Promise.race([standby, until(() => store.warnings.length > 0)]);
+    await lease.release();
+    assert.equal(await standby, "led");
+    assert.deepEqual(store.warnings, [`dlock has ended during the campaign for "boss".`]);
+});
+
 storeTest("the warning of a loss has the body's own error, but not the abort", async (store) => {
     const locks = store.warnedClient();
     const endings = [
@@ -150,7 +162,9 @@ storeTest("a loss before the body campaigns again, and a denial does not", async
 });
 
 storeTest("a campaign fails if dlock cannot start, or the call is wrong", async (store) => {
-    await assert.rejects(store.client(`${store.folder}/missing`).lead("boss", never), { name: "DlockError" });
+    for (const dlock of [`${store.folder}/missing`, store.script("exit 1")]) {
+        await assert.rejects(store.client(dlock).lead("boss", never), { name: "DlockError" });
+    }
     const locks = store.client();
     for (const args of [["boss"], ["boss", never, {}], ["boss", null, never], ["boss", { timeoutMs: 1 }, never]]) {
         await assert.rejects(locks.lead(...args), { kind: "invalid", lockName: "boss" });

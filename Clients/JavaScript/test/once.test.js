@@ -37,6 +37,10 @@ storeTest("a month in Berlin begins at midnight there, which is the month before
     const zone = "Europe/Berlin";
     const { value: run } = await store.client().once("job", { each: "month", zone }, (run) => run);
     const format = new Intl.DateTimeFormat("en-GB", { timeZone: zone, dateStyle: "short", timeStyle: "medium" });
+    // As in the manual.
+    const month = new Intl.DateTimeFormat("sv-SE", { timeZone: zone, year: "numeric", month: "2-digit" });
+    assert.equal(month.format(run.periodStart.getTime() - 1), run.periodStart.toISOString().slice(0, 7));
+    assert.equal(month.format(run.periodStart), run.periodEnd.toISOString().slice(0, 7));
     for (const boundary of [run.periodStart, run.periodEnd]) {
         assert.match(format.format(boundary), /^01\/.* 00:00:00$/);
         assert.ok(boundary.getUTCDate() >= 28);
@@ -118,7 +122,7 @@ storeTest("a bad job is refused, with the option's name, before anything is mark
         [{ each: "day", slot: "v1" }, /each.*slot/],
         [{ each: "fortnight" }, /each/],
         [{ each: "day", zone: "Europe/Atlantis" }, /Atlantis/],
-        [{ perMs: 0 }, /perMs/],
+        [{ perMs: 0 }, /a period lasts from 1 ms/],
         [{ perMs: "1d" }, /perMs/],
         [{ perMs: 1000, start: 0 }, /start must be a valid Date/],
         [{ perMs: 1000, start: new Date(NaN) }, /start must be a valid Date/],

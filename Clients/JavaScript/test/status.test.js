@@ -43,6 +43,10 @@ storeTest("connect succeeds on a usable store, and names a wrong URL", async (st
     await assert.rejects(store.client(DLOCK, "unknown://host").connect(), { kind: "invalid", lockName: undefined });
 });
 
+storeTest("connect refuses a wait without a limit, which dlock would end after its default", async (store) => {
+    await assert.rejects(store.client().connect({ timeoutMs: Infinity }), { kind: "invalid", message: /finite/ });
+});
+
 storeTest("connect gives up on a silent server, and a signal ends it and a status", async (store) => {
     const sockets = [];
     const server = createServer((socket) => sockets.push(socket.on("error", () => {}))).listen(0, "127.0.0.1");
