@@ -1,29 +1,17 @@
-"""Celery's prefork and gevent pools, with a Redis of their own as the broker."""
+"""Celery's prefork and gevent pools."""
 
 import os
 import signal
 
-from support import PROGRAMS, HostTest
+from broker import BrokerTest
 
 CONCURRENCY = 4
 
 
-class CeleryTest(HostTest):
-    def setUp(self):
-        super().setUp()
-        socket = self.folder / "broker.socket"
-        broker = self.start(self.program("redis-server"), "--port", "0", "--unixsocket", socket, "--save", "")
-        self.wait_until("the broker's socket", socket.exists, needs=[broker])
-        self.environment["CELERY_BROKER_URL"] = f"redis+socket://{socket}"
-        self.environment["CELERY_RESULT_BACKEND"] = f"redis+socket://{socket}"
-
+class CeleryTest(BrokerTest):
     def start_worker(self, *options):
         self.environment["LOCK_AT_IMPORT"] = self.name("migration")
-        celery = self.program(".venv-celery/bin/celery")
-        self.worker = self.start(celery, "--app=celery_app", "worker", f"--concurrency={CONCURRENCY}", *options)
-
-    def call(self, task, name, count=1):
-        return self.start(self.program(".venv-celery/bin/python"), PROGRAMS / "celery_call.py", task, name, count)
+        self.start_celery("celery_app", f"--concurrency={CONCURRENCY}", *options)
 
     def expect_locks_to_work(self):
         self.expect_turns(CONCURRENCY, lambda name: [self.call("take_turn", name, CONCURRENCY)])

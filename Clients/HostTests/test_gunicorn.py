@@ -5,15 +5,11 @@ import signal
 from web import WebTest
 
 WORKERS = 2
-# A slow machine must not end a worker, and a worker that hangs at its exit must not be ended either.
-PATIENCE = ("--timeout=900", "--graceful-timeout=900")
 
 
 class GunicornTest(WebTest):
     def start_gunicorn(self, *options, app="web_app"):
-        gunicorn = self.program(".venv-hosts/bin/gunicorn")
-        # All servers would share one control socket in the home folder.
-        self.serve(gunicorn, "--bind={socket}", "--no-control-socket", f"--workers={WORKERS}", *PATIENCE, *options, app)
+        self.serve_with_gunicorn(f"--workers={WORKERS}", *options, app)
 
     def expect_locks_to_work(self, requests):
         self.expect_requests_to_take_turns(requests)

@@ -51,6 +51,12 @@ class WebTest(HostTest):
             words = [word.replace("{socket}", f"fd://{listener.fileno()}") for word in command]
             self.server = self.start(*words, pass_fds=[listener.fileno()])
 
+    def serve_with_gunicorn(self, *arguments):
+        # A slow machine must not end a worker, and a worker that hangs at its exit must not be ended either.
+        patience = ("--timeout=900", "--graceful-timeout=900")
+        # All servers would share one control socket in the home folder.
+        self.serve(self.program(".venv-hosts/bin/gunicorn"), "--bind={socket}", "--no-control-socket", *patience, *arguments)
+
     def lock_at_import(self):
         self.environment["LOCK_AT_IMPORT"] = self.name("migration")
 

@@ -117,13 +117,12 @@ require_client_tests() {
 
 # The servers, frameworks and bundlers in which Clients/HostTests runs the clients.
 require_host_tests() {
-    local gevent=gevent==26.9.0
-    require_python_packages .venv-hosts 'gunicorn[gevent]==27.0.1' "$gevent" eventlet==0.41.4
+    require_python_packages .venv-hosts 'gunicorn[gevent]==27.0.1' gevent==26.9.0 eventlet==0.41.4 APScheduler==3.11.4 \
+        'celery[redis]==5.7.0' redis==8.1.0
+    require_command redis-server redis-server   # Celery's broker
     require_command uwsgi_python3 uwsgi-plugin-python3   # PyPI has only its source
     require_command esbuild esbuild
     [ -n "${DLOCK_SOAK:-}" ] || return 0
-    require_python_packages .venv-celery 'celery[redis]==5.7.0' "$gevent" redis==8.1.0
-    require_command redis-server redis-server   # Celery's broker
     require_command npm npm
     # The tests of what is missing are skipped.
     conda_package node18 nodejs=18 || true

@@ -1,0 +1,49 @@
+"""A gunicorn configuration that runs APScheduler in one worker, among all workers of all machines.
+
+    DLOCK_STORE=redis://db1 gunicorn --config Examples/python/gunicorn_scheduler.py --workers 4 myapp:application
+
+REPORT_SECONDS sets the period of the report; the default is an hour.
+"""
+
+import os
+from threading import Thread
+from typing import Any
+
+from apscheduler.schedulers.background import BackgroundScheduler
+from distributed_locks import Campaign, Locks
+
+PERIOD = float(os.environ.get("REPORT_SECONDS", "3600"))
+
+locks = Locks()
+
+
+def report() -> None:
+    # A new leader's scheduler does not know what has run. The store does.
+    with locks.once("report", per=PERIOD) as run:
+        if run:
+            print(f"report for {run.period_start} from {os.getpid()}", flush=True)
+
+
+def run_scheduler(campaign: Campaign) -> None:
+    for term in campaign:
+        scheduler = BackgroundScheduler()  # One that was shut down cannot serve another term.
+        scheduler.add_job(report, "interval", seconds=PERIOD / 10)  # Often, so that a change of leader skips no period.
+        scheduler.start()
+        print(f"scheduler started in {os.getpid()}", flush=True)
+        try:
+            term.wait_lost()
+        finally:
+            scheduler.shutdown()
+            print(f"scheduler stopped in {os.getpid()}", flush=True)
+
+
+def post_worker_init(worker: Any) -> None:
+    worker.campaign = locks.lead("scheduler")
+    worker.candidate = Thread(target=run_scheduler, args=[worker.campaign])
+    worker.candidate.start()
+
+
+def worker_exit(server: Any, worker: Any) -> None:
+    if hasattr(worker, "candidate"):  # gunicorn also calls this for a worker that has failed to start.
+        worker.campaign.stop()
+        worker.candidate.join()
