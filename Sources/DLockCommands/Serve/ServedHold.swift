@@ -8,7 +8,7 @@ struct ServedHold {
     private let leases: LeaseGroup
     private let holdAtMost: Duration?
     private let session: ServeSession
-    private var loss: ServeFailure?
+    private(set) var loss: ServeFailure?
     /// Whether the owner was sent `held`, so that its work may have begun.
     private(set) var isReported = false
 

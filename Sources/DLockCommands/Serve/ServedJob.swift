@@ -53,8 +53,8 @@ struct ServedJob {
         )
         await hold.keep(reporting: grant)
         let outcome = hold.isReported ? session.outcome(of: id) : .notStarted
-        let failure = await record(outcome, of: due, marker, lease)
-        return await hold.release(with: failure)
+        let markError = await record(outcome, of: due, marker, lease)
+        return await hold.release(with: markError.map { ServeFailure(notRecorded: $0, after: hold.loss) })
     }
 
     /// Returns the error if work that has succeeded may be repeated.
@@ -63,7 +63,7 @@ struct ServedJob {
         of due: OnceMarker.DueRun,
         _ marker: OnceMarker,
         _ lease: Lease
-    ) async -> ServeFailure? {
+    ) async -> OnceMarkError? {
         switch outcome {
         case .succeeded:
             // In this cancelled task, the mark would not be retried for as long as the lease lasts.
@@ -79,7 +79,8 @@ struct ServedJob {
         }
     }
 
-    private func end(_ due: OnceMarker.DueRun, code: Int32, _ marker: OnceMarker, _ lease: Lease) async -> ServeFailure?
+    private func end(_ due: OnceMarker.DueRun, code: Int32, _ marker: OnceMarker, _ lease: Lease) async
+        -> OnceMarkError?
     {
         do {
             let failure = try await marker.end(due, code: code, lease)
@@ -89,7 +90,7 @@ struct ServedJob {
             }
             return nil
         } catch {
-            return ServeFailure(notRecorded: error)
+            return error
         }
     }
 

@@ -23,6 +23,7 @@ struct ServedQuery {
     func connect(timeout: Duration?) async throws -> ServeEvent {
         let limit = timeout.map { service.waitLimit(timeout: $0) } ?? service.outages.requestLimit
         try await session.servers?.awaitConnection(for: LockName(Self.connectionName), waitLimit: limit)
+        service.recordAcceptedLogin()
         return .ended(id: id, nil)
     }
 

@@ -27,9 +27,14 @@ struct ServeFailure: Equatable, Sendable {
         self.message = message
     }
 
-    init(notRecorded error: OnceMarkError) {
+    /// A `loss` is the better explanation: the store knows only that the lock is gone.
+    init(notRecorded error: OnceMarkError, after loss: ServeFailure?) {
         kind = "not_recorded"
-        message = error.description
+        if let loss {
+            message = "the work is done, but is not recorded, and may be repeated: \(loss.message)"
+        } else {
+            message = error.description
+        }
     }
 
     static func tooManyRequests(limit: Int) -> Self {

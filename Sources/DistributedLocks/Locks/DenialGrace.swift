@@ -38,3 +38,10 @@ final class DenialGrace: Sendable {
         return start.duration(to: now) < Self.length
     }
 }
+
+extension LockService {
+    /// Records a login that the caller has seen succeed, so that the services of this process retry later denials.
+    package func recordAcceptedLogin() {
+        keeper.storeAccepted()
+    }
+}

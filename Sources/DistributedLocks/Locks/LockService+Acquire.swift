@@ -75,6 +75,7 @@ extension LockService {
         _ span: LockSpan?,
         error: (any Error)? = nil
     ) {
+        if outcome == .busy || outcome == .timedOut { keeper.storeAccepted() }
         keeper.metrics?.acquireEnded(outcome, after: start.duration(to: clock.now))
         span?.end(outcome, error: error)
     }

@@ -10,7 +10,9 @@ extension LockService {
     ///
     /// - Throws: ``LockError``.
     public func status(of name: LockName) async throws -> LockStatus {
-        forUsers(try await store.statusIncludingPool(of: name))
+        let status = try await store.statusIncludingPool(of: name)
+        keeper.storeAccepted()
+        return forUsers(status)
     }
 
     /// The claims on the name itself, with one request.

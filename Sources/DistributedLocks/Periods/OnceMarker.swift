@@ -84,11 +84,9 @@ package struct OnceMarker: Sendable {
             case .unclear, .due: break
             }
         }
-        let run = OnceRun(
-            slot: schedule.slot(at: note.storeTime),
-            began: note.storeTime,
-            holder: lock.service.configuration.holder
-        )
+        var holder = lock.service.configuration.holder
+        holder.label = lock.options.label ?? holder.label
+        let run = OnceRun(slot: schedule.slot(at: note.storeTime), began: note.storeTime, holder: holder)
         let period = schedule.period(at: note.storeTime)
         return .due(DueRun(run: run, period: period, noteBefore: note.bytes, start: store.clock.now))
     }

@@ -76,6 +76,7 @@ struct ServeJobTests {
         #expect(await scene.reaches("held", "lost revoked", "released", for: 1))
         scene.release(1, .succeeded)
         #expect(await scene.reaches("held", "lost revoked", "released", "not_recorded", for: 1))
+        #expect(scene.lastLine(of: 1).contains("by force"))
         await scene.session.close()
     }
 
@@ -121,10 +122,28 @@ struct ServeJobTests {
         await scene.session.close()
     }
 
+    @Test(arguments: [
+        #""op":"connect""#, #""op":"status","names":["other"]"#,
+        #""op":"acquire","names":["busy"],"timeout_seconds":0,"clock":0"#,
+    ])
+    func `After any accepted request, a campaign outlasts denials`(_ fields: String) async throws {
+        let scene = ServeScene()
+        let holder = try await scene.rival.lock("busy").acquire()
+        scene.send(#"{"id":1,\#(fields)}"#)
+        #expect(await scene.clock.settle { !scene.story(of: 1).isEmpty })
+        try scene.store.inject(.refusal(.denied(store: "memory", reason: "no")), into: .acquire)
+        scene.lead(2, name: "scheduler")
+        await scene.clock.advance(by: .seconds(2))
+        #expect(scene.story(of: 2) == ["held"])
+        await holder.release()
+        await scene.session.close()
+    }
+
     @Test func `A status has its tokens as strings, and the last run`() async throws {
         let scene = ServeScene()
-        scene.once(1, #""slot":"v1""#)
+        scene.once(1, #""slot":"v1","label":"billing""#)
         #expect(await scene.reaches("held", for: 1))
+        #expect(try await scene.rival.lock("job").lastRun()?.holder.label == "billing")
         scene.send(#"{"op":"status","id":2,"names":["job"]}"#)
         scene.send(#"{"op":"connect","id":3}"#)
         #expect(await scene.reaches("status", for: 2))
