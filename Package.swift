@@ -7,6 +7,9 @@ let warningsAreErrors = Context.environment["DISTRIBUTED_LOCKS_WARNINGS_AS_ERROR
 /// Set by the scripts of this project. It adds what needs Linux, servers, further packages or a long time.
 let isCheck = Context.environment["DISTRIBUTED_LOCKS_CHECK"] != nil
 
+/// Set by `scripts/test --core`. `swift test` builds every target, so this leaves out the stores on servers.
+let isCoreOnly = Context.environment["DISTRIBUTED_LOCKS_CORE"] != nil
+
 let warnings: [SwiftSetting] = warningsAreErrors ? [.treatAllWarnings(as: .error)] : []
 
 /// One set of settings for every Swift target of the package.
@@ -190,59 +193,40 @@ func tests(
     )
 }
 
-/// What `swift test` builds. It needs only Swift, on Linux or macOS.
-let portableTests: [Target] = [
+/// A target of `swift test`. Each names `COneThread`, since Swift Build makes a program of each target.
+func portable(
+    _ name: String,
+    _ dependencies: [Target.Dependency],
+    exclude: [String] = [],
+    corpus: String? = nil,
+    settings: [SwiftSetting] = swiftSettings
+) -> Target {
+    tests("Portable/\(name)", dependencies + ["COneThread"], exclude: exclude, corpus: corpus, settings: settings)
+}
+
+/// The tests of the core, of files and of the command. They need no SwiftNIO.
+let coreTests: [Target] = [
     // Without the settings of this package, as in most others.
-    tests("Portable/DefaultSettingsTests", ["DistributedLocks"], settings: warnings),
-    tests("Portable/DistributedLocksTestingTests", ["TestSupport"]),
-    tests(
-        "Portable/DistributedLocksTests",
+    portable("DefaultSettingsTests", ["DistributedLocks"], settings: warnings),
+    portable("DistributedLocksTestingTests", ["TestSupport"]),
+    portable(
+        "DistributedLocksTests",
         [
-            "COneThread", "DistributedLocks", "DistributedLocksTesting", "Examples",
+            "DistributedLocks", "DistributedLocksTesting", "Examples",
             .product("InMemoryLogging", of: "swift-log"),
             .product("InMemoryTracing", of: "swift-distributed-tracing"),
             .product("MetricsTestKit", of: "swift-metrics"),
             .product("ServiceLifecycleTestKit", of: "swift-service-lifecycle"),
         ]
     ),
-    tests("Portable/DLockCommandsTests", ["DLockCommands", "TestSupport"]),
-    tests("Portable/FileLocksTests", ["TestSupport"]),
-    // What reads untrusted input, with what has to hold for any bytes, and a corpus of such bytes.
-    tests(
-        "Portable/FuzzTests",
-        [
-            "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "KubernetesLocks", "LockStores",
-            "NetworkSupport", "PostgresLocks", "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore, .nioSSL,
-        ],
-        exclude: ["Fuzzer"],
-        corpus: "Corpus"
-    ),
-    tests("Portable/KubernetesLocksTests", ["KubernetesLocks", "TestSupport"]),
-    tests("Portable/LockStoresTests", ["LockStores", "TestSupport", .configuration]),
-    tests("Portable/NetworkSupportTests", ["TestSupport", .nioSSL]),
-    tests("Portable/PostgresLocksTests", ["PostgresLocks", "TestSupport"]),
-    // The programs that the documentation of former versions showed. They use deprecated names on purpose.
-    tests(
-        "Portable/PromiseTests",
-        [
-            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "KubernetesLocks", "LockStores", "PostgresLocks",
-            "RedisLocks", "ZooKeeperLocks", .logging, .serviceLifecycle,
-        ],
-        settings: warningsAreErrors
-            ? warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)] : [.unsafeFlags(["-suppress-warnings"])]
-    ),
-    tests("Portable/RedisLocksTests", ["TestSupport"], corpus: "RESP/Corpus"),
-    tests("Portable/ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperFake"], corpus: "Jute/Corpus"),
+    portable("DLockCommandsTests", ["DLockCommands", "TestSupport"]),
+    portable("FileLocksTests", ["TestSupport"]),
 
     // Shared code is a test target too: `swift build` leaves it out, and it can use `@testable`.
     tests(
         "Support/TestSupport",
-        [
-            "DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "NetworkSupport", "RedisLocks",
-            "Workload", .logging, .nioCore, .nioEmbedded, .nioPosix,
-        ]
+        ["DistributedLocks", "DistributedLocksTesting", "HistoryChecking", "Workload", .logging]
     ),
-    tests("Support/ZooKeeperFake", ["TestSupport", "ZooKeeperLocks", .nioEmbedded]),
     // Runs all tasks on one thread, for the tests with a manual clock.
     .target(
         name: "COneThread",
@@ -259,6 +243,41 @@ let portableTests: [Target] = [
         path: "Tests/Support/Workload",
         swiftSettings: swiftSettings
     ),
+]
+
+/// The rest of `swift test`: the stores on servers, without a server. It needs only Swift, on Linux or macOS.
+let serverStoreTests: [Target] = [
+    // What reads untrusted input, with what has to hold for any bytes, and a corpus of such bytes.
+    // `scripts/fuzz` links its dependencies, so it goes without `COneThread`.
+    tests(
+        "Portable/FuzzTests",
+        [
+            "DLockCommands", "DistributedLocks", "DistributedLocksTesting", "KubernetesLocks", "LockStores",
+            "NetworkSupport", "PostgresLocks", "RedisLocks", "SystemCLibrary", "ZooKeeperLocks", .nioCore, .nioSSL,
+        ],
+        exclude: ["Fuzzer"],
+        corpus: "Corpus"
+    ),
+    portable("KubernetesLocksTests", ["KubernetesLocks", "NetworkTestSupport"]),
+    portable("LockStoresTests", ["DLockCommands", "LockStores", "RedisLocks", "TestSupport", .configuration]),
+    portable("NetworkSupportTests", ["NetworkTestSupport", "RedisLocks", .nioSSL]),
+    portable("PostgresLocksTests", ["NetworkTestSupport", "PostgresLocks"]),
+    // The programs that the documentation of former versions showed. They use deprecated names on purpose.
+    portable(
+        "PromiseTests",
+        [
+            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "KubernetesLocks", "LockStores", "PostgresLocks",
+            "RedisLocks", "ZooKeeperLocks", .logging, .serviceLifecycle,
+        ],
+        settings: warningsAreErrors
+            ? warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)] : [.unsafeFlags(["-suppress-warnings"])]
+    ),
+    portable("RedisLocksTests", ["RedisTestSupport"], corpus: "RESP/Corpus"),
+    portable("ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperFake"], corpus: "Jute/Corpus"),
+
+    tests("Support/NetworkTestSupport", ["NetworkSupport", "TestSupport", .nioCore, .nioEmbedded, .nioPosix]),
+    tests("Support/RedisTestSupport", ["NetworkTestSupport", "RedisLocks"]),
+    tests("Support/ZooKeeperFake", ["NetworkTestSupport", "ZooKeeperLocks", .nioEmbedded]),
 ]
 
 /// What only `scripts/test` builds. It needs Linux, servers or a long time.
@@ -278,14 +297,17 @@ let integrationTests: [Target] = [
 
     tests(
         "Support/ServerSupport",
-        ["DLockCommands", "KubernetesLocks", "PostgresLocks", "StoreProbe", "ZooKeeperFake", "dlock"],
+        [
+            "DLockCommands", "KubernetesLocks", "PostgresLocks", "RedisTestSupport", "StoreProbe", "ZooKeeperFake",
+            "dlock",
+        ],
         exclude: [
             "Chaos/dlock.py", "Clients/Peers", "Preloading/clock.c", "Preloading/no-linux-extras.c",
             "Preloading/no-pidfd.c", "Preloading/stop-at-launch.c", "Redis/Peers", "ZooKeeper/Peers",
         ]
     ),
-    tests("Support/KubernetesFake", ["KubernetesLocks", "TestSupport", .nioEmbedded]),
-    tests("Support/RedisFake", ["CLua51", "TestSupport"]),
+    tests("Support/KubernetesFake", ["KubernetesLocks", "NetworkTestSupport", .nioEmbedded]),
+    tests("Support/RedisFake", ["CLua51", "RedisTestSupport"]),
     // Lua 5.1, on which the fake Redis server runs the scripts.
     .systemLibrary(name: "CLua51", path: "Tests/Support/CLua51", providers: [.apt(["liblua5.1-0-dev"])]),
     // A process that has a store, for tests that stop it or kill it.
@@ -350,8 +372,24 @@ let package = Package(
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: modules + traitChecks + portableTests + (hasIntegrationTests ? integrationTests : [])
+    targets: modules + traitChecks + coreTests + serverStoreTests + (hasIntegrationTests ? integrationTests : [])
 )
+
+if isCoreOnly {
+    let serverStores = ["Redis", "ZooKeeper", "Postgres", "Kubernetes"]
+    let leftOut = Set(
+        serverStores.flatMap { ["\($0)Locks", "C\($0)TraitCheck"] }
+            + ["NetworkSupport", "CRedisScripts", "CPostgresSchema"] + serverStoreTests.map(\.name)
+    )
+    package.products.removeAll { leftOut.contains($0.name) }
+    package.targets.removeAll { leftOut.contains($0.name) }
+    for target in package.targets {
+        target.dependencies.removeAll { dependency in
+            guard case .targetItem(let name, _) = dependency else { return false }
+            return leftOut.contains(name)
+        }
+    }
+}
 
 // The example that is a package of its own, so that it shares the build of the check. Other builds do not fetch Hummingbird.
 if isCheck {

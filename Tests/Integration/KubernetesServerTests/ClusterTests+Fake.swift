@@ -3,6 +3,7 @@ import DistributedLocksTesting
 import NIOCore
 import NIOHTTP1
 import NetworkSupport
+import NetworkTestSupport
 import TestSupport
 import Testing
 

@@ -1,6 +1,7 @@
 import DistributedLocks
 import Glibc
 import NetworkSupport
+import NetworkTestSupport
 import TestSupport
 import Testing
 

@@ -1,6 +1,7 @@
 import Dispatch
 import DistributedLocks
 import DistributedLocksTesting
+import NetworkTestSupport
 import TestSupport
 import Testing
 import Workload

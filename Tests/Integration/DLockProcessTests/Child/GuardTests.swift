@@ -1,6 +1,7 @@
 import SystemCLibrary
 import Testing
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -2,6 +2,7 @@ import Foundation
 import SystemCLibrary
 import Testing
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

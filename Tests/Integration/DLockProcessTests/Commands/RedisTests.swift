@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -4,6 +4,7 @@ import LockStores
 import Testing
 
 @testable import DLockCommands
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

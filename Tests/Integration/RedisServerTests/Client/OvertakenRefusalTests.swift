@@ -3,7 +3,9 @@ import NIOCore
 import NetworkSupport
 import Testing
 
+@testable import NetworkTestSupport
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

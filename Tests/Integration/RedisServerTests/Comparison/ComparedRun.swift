@@ -1,3 +1,4 @@
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -1,9 +1,11 @@
 import DistributedLocks
 import Glibc
 import NIOCore
+import NetworkTestSupport
 
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -1,7 +1,9 @@
+import NetworkTestSupport
 import Testing
 
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

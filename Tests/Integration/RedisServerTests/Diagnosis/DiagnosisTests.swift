@@ -1,9 +1,11 @@
 import DistributedLocks
 import Glibc
+import NetworkTestSupport
 import Testing
 
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -4,6 +4,7 @@ import NetworkSupport
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

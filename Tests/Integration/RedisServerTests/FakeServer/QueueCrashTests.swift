@@ -1,6 +1,7 @@
 import DistributedLocks
 import DistributedLocksTesting
 import HistoryChecking
+import NetworkTestSupport
 import TestSupport
 import Testing
 

@@ -4,8 +4,10 @@ import HistoryChecking
 import NIOCore
 import Testing
 
+@testable import NetworkTestSupport
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A simulation in which only the delays of messages are drawn: a test says which users want locks, what happens to

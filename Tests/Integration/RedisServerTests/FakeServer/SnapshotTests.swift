@@ -1,9 +1,11 @@
 import DistributedLocks
 import DistributedLocksTesting
+import NetworkTestSupport
 import Testing
 
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A server with a restart grace returns with a snapshot that lacks the holder of `b`. The checker excuses no second

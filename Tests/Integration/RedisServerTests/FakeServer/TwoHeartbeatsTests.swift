@@ -3,8 +3,10 @@ import DistributedLocksTesting
 import NIOCore
 import Testing
 
+@testable import NetworkTestSupport
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A waiter that the server has forgotten, of which two heartbeats learn.

@@ -3,6 +3,7 @@ import Testing
 
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

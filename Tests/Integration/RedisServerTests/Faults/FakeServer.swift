@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -2,6 +2,7 @@ import DistributedLocks
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -3,6 +3,7 @@ import RedisLocks
 import Testing
 
 @testable import RedisFake
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -1,5 +1,6 @@
 import DistributedLocks
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

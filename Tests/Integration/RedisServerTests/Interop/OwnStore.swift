@@ -2,6 +2,7 @@ import DistributedLocks
 import RedisLocks
 import Testing
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -3,6 +3,7 @@ import DistributedLocksTesting
 import RedisLocks
 import Testing
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -4,6 +4,7 @@ import Testing
 @testable import DistributedLocks
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

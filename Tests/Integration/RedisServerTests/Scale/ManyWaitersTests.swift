@@ -2,6 +2,7 @@ import DistributedLocks
 import Foundation
 import Testing
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import RedisFake
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -2,6 +2,7 @@ import Glibc
 import Testing
 
 @testable import RedisFake
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -1,7 +1,9 @@
 import Foundation
+import NetworkTestSupport
 import Testing
 
 @testable import RedisFake
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -1,6 +1,7 @@
 import DistributedLocks
 import Testing
 
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -4,6 +4,7 @@ import Logging
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import ServerSupport
 @testable import TestSupport
 

@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import NetworkTestSupport
 import TestSupport
 import Testing
 

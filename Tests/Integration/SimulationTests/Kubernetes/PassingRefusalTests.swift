@@ -4,6 +4,7 @@ import Testing
 
 @testable import KubernetesFake
 @testable import KubernetesLocks
+@testable import NetworkTestSupport
 @testable import TestSupport
 
 /// Refusals that end by themselves, and those that do not.

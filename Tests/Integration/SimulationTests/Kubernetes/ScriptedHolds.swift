@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import NetworkTestSupport
 import Synchronization
 import TestSupport
 

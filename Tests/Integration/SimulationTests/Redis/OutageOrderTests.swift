@@ -2,8 +2,10 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
+@testable import NetworkTestSupport
 @testable import RedisFake
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// Six clients wait, and the lock is released or expires during an outage of a random length.

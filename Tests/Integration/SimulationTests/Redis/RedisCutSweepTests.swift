@@ -1,4 +1,5 @@
 import DistributedLocksTesting
+import NetworkTestSupport
 import TestSupport
 import Testing
 

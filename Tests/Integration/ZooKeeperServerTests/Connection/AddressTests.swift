@@ -1,5 +1,6 @@
 import DistributedLocks
 import NetworkSupport
+import NetworkTestSupport
 import TestSupport
 import Testing
 

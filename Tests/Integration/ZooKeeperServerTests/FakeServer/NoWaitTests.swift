@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkTestSupport
 import TestSupport
 import Testing
 

@@ -2,6 +2,7 @@ import DistributedLocks
 import Logging
 import NIOCore
 import NetworkSupport
+import NetworkTestSupport
 import TestSupport
 
 @testable import KubernetesLocks

@@ -1,5 +1,6 @@
 import DistributedLocks
 import NIOSSL
+import NetworkTestSupport
 import TestSupport
 import Testing
 

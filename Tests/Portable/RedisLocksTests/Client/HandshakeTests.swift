@@ -3,6 +3,7 @@ import NIOCore
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 @Suite struct HandshakeTests {

@@ -2,7 +2,9 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
+@testable import NetworkTestSupport
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 @Suite struct LockKeysTests {

@@ -3,6 +3,7 @@ import DistributedLocksTesting
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 @Suite struct LockValueTests {

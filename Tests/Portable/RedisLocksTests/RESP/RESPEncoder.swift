@@ -2,6 +2,7 @@ import DistributedLocksTesting
 import NIOCore
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// Makes values up, and writes them down as a server might: where there are several ways, any of them.

@@ -1,5 +1,6 @@
 import DistributedLocks
 import Logging
+import NetworkTestSupport
 import TestSupport
 import Testing
 

@@ -3,6 +3,7 @@ import HistoryChecking
 
 @testable import DistributedLocks
 @testable import KubernetesLocks
+@testable import NetworkTestSupport
 @testable import TestSupport
 
 /// Checks the promises of every store, and each write to a Lease. Here the clients enforce exclusion, so a write that

@@ -3,6 +3,7 @@ import NetworkSupport
 
 @testable import DistributedLocks
 @testable import KubernetesLocks
+@testable import NetworkTestSupport
 @testable import TestSupport
 
 /// A process that uses the real store, down to HTTP. It has neither TLS nor credentials.

@@ -1,4 +1,4 @@
-import TestSupport
+import NetworkTestSupport
 
 /// What goes wrong with API servers, and with what clients ask of them.
 enum KubernetesTrouble: String, SimulatedTrouble {

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOEmbedded
 import NetworkSupport
+import NetworkTestSupport
 import TestSupport
 
 /// Gives the cluster's name the addresses of both servers, and each connection a pipeline for the handlers of HTTP.

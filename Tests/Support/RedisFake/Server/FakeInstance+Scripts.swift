@@ -1,4 +1,4 @@
-import TestSupport
+import NetworkTestSupport
 
 extension FakeInstance {
     /// Compiles a script, unless it is known.

@@ -1,5 +1,6 @@
 import CLua51
 import NIOCore
+import NetworkTestSupport
 import TestSupport
 
 /// Lua with the functions that scripts of Redis have.

@@ -1,6 +1,7 @@
 import DistributedLocks
 import DistributedLocksTesting
 import NIOCore
+import NetworkTestSupport
 import TestSupport
 
 /// Redis servers without I/O, in a time that is set from outside: primaries, their replicas, and sentinels. They run

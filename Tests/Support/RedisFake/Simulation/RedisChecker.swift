@@ -3,7 +3,9 @@ import HistoryChecking
 import Workload
 
 @testable import DistributedLocks
+@testable import NetworkTestSupport
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// Looks whether promises hold at any moment of a simulation, and at its end: those of every store, and what the keys

@@ -2,6 +2,8 @@ import DistributedLocks
 import DistributedLocksTesting
 import NIOCore
 
+@testable import NetworkTestSupport
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A client of another kind, right beside a server, which takes a lock with `SET NX PX` and deletes the key if it still

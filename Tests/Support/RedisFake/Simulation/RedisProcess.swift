@@ -4,8 +4,9 @@ import NetworkSupport
 import Synchronization
 
 @testable import DistributedLocks
+@testable import NetworkTestSupport
 @testable import RedisLocks
-@testable import TestSupport
+@testable import RedisTestSupport
 
 /// A process that uses the real store: only what is around it is simulated.
 final class RedisProcess: StoreProcess {

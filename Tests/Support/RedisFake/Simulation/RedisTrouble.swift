@@ -1,3 +1,4 @@
+import NetworkTestSupport
 import TestSupport
 
 /// What goes wrong with Redis servers, and with what clients ask of them.

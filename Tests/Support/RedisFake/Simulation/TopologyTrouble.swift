@@ -1,4 +1,5 @@
 import DistributedLocksTesting
+import NetworkTestSupport
 import TestSupport
 
 /// What goes wrong with sentinels and with a cluster, besides what goes wrong with each replication group.

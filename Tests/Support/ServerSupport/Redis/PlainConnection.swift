@@ -1,6 +1,7 @@
 import Glibc
 import Synchronization
 
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A connection to a server, for looking into it: on a plain socket, and independent of the code under test.

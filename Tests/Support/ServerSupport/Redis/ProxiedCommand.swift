@@ -1,3 +1,4 @@
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A command on its way through a ``RedisProxy``.

@@ -1,3 +1,4 @@
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// The protocol of Redis for a ``RedisProxy``: a server replies to the commands of a connection in their order.

@@ -1,3 +1,4 @@
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A proxy before a Redis server. It understands commands and replies of both versions of the protocol.

@@ -1,4 +1,6 @@
+@testable import NetworkTestSupport
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// The restrictions of a managed service, which a proxy applies to an ordinary server.

@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A server, and bare stores on it, each another client.

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import RedisTestSupport
 @testable import TestSupport
 
 extension TestRedisServer {

@@ -1,5 +1,6 @@
 import Glibc
 
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A real server of Redis or Valkey.

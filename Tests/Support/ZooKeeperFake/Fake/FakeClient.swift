@@ -1,5 +1,6 @@
 import DistributedLocks
 import NIOCore
+import NetworkTestSupport
 import TestSupport
 
 @testable import ZooKeeperLocks

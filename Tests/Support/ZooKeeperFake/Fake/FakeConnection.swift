@@ -1,4 +1,5 @@
 import NIOCore
+import NetworkTestSupport
 import TestSupport
 
 @testable import ZooKeeperLocks

@@ -1,4 +1,5 @@
 import Foundation
+import NetworkTestSupport
 import TestSupport
 
 @testable import ZooKeeperLocks

@@ -1,6 +1,7 @@
 import DistributedLocks
 import DistributedLocksTesting
 import NIOCore
+import NetworkTestSupport
 import TestSupport
 
 @testable import ZooKeeperLocks

@@ -1,4 +1,4 @@
-import TestSupport
+import NetworkTestSupport
 
 @testable import ZooKeeperLocks
 

@@ -1,5 +1,5 @@
 import NIOCore
-import TestSupport
+import NetworkTestSupport
 
 @testable import ZooKeeperLocks
 

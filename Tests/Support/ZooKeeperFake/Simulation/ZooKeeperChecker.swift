@@ -1,5 +1,6 @@
 import DistributedLocksTesting
 import HistoryChecking
+import NetworkTestSupport
 import TestSupport
 
 @testable import DistributedLocks

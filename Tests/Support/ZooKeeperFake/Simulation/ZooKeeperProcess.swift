@@ -2,6 +2,7 @@ import DistributedLocks
 import DistributedLocksTesting
 import NIOCore
 import NetworkSupport
+import NetworkTestSupport
 import TestSupport
 
 @testable import ZooKeeperLocks

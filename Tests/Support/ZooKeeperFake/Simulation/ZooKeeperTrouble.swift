@@ -1,4 +1,4 @@
-import TestSupport
+import NetworkTestSupport
 
 /// What goes wrong with an ensemble, and with what clients ask of it.
 enum ZooKeeperTrouble: String, SimulatedTrouble {

@@ -1,6 +1,7 @@
 import DistributedLocks
 import Glibc
 import NIOCore
+import NetworkTestSupport
 import ServerSupport
 import TestSupport
 

@@ -1,3 +1,4 @@
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// A cluster; by default of three primaries, each with a replica.

@@ -3,6 +3,7 @@ import Foundation
 import Logging
 
 @testable import RedisLocks
+@testable import RedisTestSupport
 @testable import TestSupport
 
 /// Real servers that are one store together: sentinels with their replication group, or a cluster.

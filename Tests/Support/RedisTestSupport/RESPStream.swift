@@ -1,3 +1,5 @@
+import TestSupport
+
 /// Takes a stream of the Redis protocol (commands or replies, version 2 or 3) apart.
 struct RESPStream {
     /// A complete value, and the bytes it came in.

@@ -1,6 +1,7 @@
 package import DistributedLocks
 import DistributedLocksTesting
 package import NetworkSupport
+import TestSupport
 import Testing
 
 extension ServerConfiguration {

@@ -2,6 +2,7 @@ public import DistributedLocks
 import DistributedLocksTesting
 public import HistoryChecking
 import NIOCore
+import TestSupport
 
 /// A user that asks for a lock, holds it for a while, and releases it.
 public final class SimulatedUser: CustomStringConvertible {

@@ -1,6 +1,7 @@
 import DistributedLocks
 import NIOCore
 import NIOPosix
+import TestSupport
 
 /// Serves ``SimulatedServers`` on loopback ports, one for each server, in real time.
 package final class LoopbackServers<Servers: SimulatedServers & SendableMetatype>: Sendable {

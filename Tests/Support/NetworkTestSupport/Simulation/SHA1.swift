@@ -1,4 +1,5 @@
 import NIOCore
+import TestSupport
 
 /// The hash by which Redis knows scripts, and ZooKeeper the passwords of `digest` identities (FIPS 180-4).
 package enum SHA1 {

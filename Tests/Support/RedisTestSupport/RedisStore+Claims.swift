@@ -1,17 +1,11 @@
 import DistributedLocks
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import NetworkSupport
+@testable import NetworkTestSupport
 @testable import RedisLocks
-
-extension QueueClient {
-    /// The claims in the table, except failed releases: a timer removes those after some seconds.
-    var allClaims: [LockClaim] {
-        let records = state.withLock { $0.records.inOrder }
-        return records.filter { record in record.state.withLock { $0.expiry == nil } }.map(\.claim)
-    }
-}
 
 extension RedisStore {
     /// The claims that the store remembers.
