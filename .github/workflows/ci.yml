@@ -23,6 +23,7 @@ jobs:
         with:
           persist-credentials: false
       - run: test "$(swift run --traits Command dlock run hello -- echo ok)" = ok
+      - run: scripts/test --core
       - run: swift build
       - run: swift test
 
