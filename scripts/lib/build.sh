@@ -5,8 +5,16 @@
 # everything. This keeps the order.
 export SWIFT_DETERMINISTIC_HASHING=1
 
-# The programs that the tests run. They are kept apart, since a `swift build` during the tests replaces those in
-# .build/debug.
+# Swift 6.4 has another default build system. Only the native one makes one program of all tests, has the fuzzer's
+# sanitizer, and keeps modules where the checks of the API and the platforms read them.
+native=(--build-system native)
+
+# products_folder [OPTION...]: where a native build with these options puts its programs.
+products_folder() {
+    swift build "${native[@]}" --show-bin-path "$@"
+}
+
+# The programs that the tests run. They are kept apart, since a `swift build` during the tests replaces its products.
 test_programs=$PWD/.build/test-programs
 test_bundle=$test_programs/swift-distributed-locksPackageTests.xctest
 
@@ -19,7 +27,8 @@ build_with_checks() {
     : >"$log"
     # Nothing is written to descriptor 3. It only keeps the pipe open until the build ends.
     # shellcheck disable=SC2094  # The log is meant to be read while it is written.
-    if DISTRIBUTED_LOCKS_CHECK=1 swift build --scratch-path "$folder" "$@" 3>&1 >"$log" 2>&1 | report_progress "$log" >&2; then
+    if DISTRIBUTED_LOCKS_CHECK=1 swift build "${native[@]}" --scratch-path "$folder" "$@" 3>&1 >"$log" 2>&1 |
+        report_progress "$log" >&2; then
         # The programs of released versions use deprecated names.
         grep -a '^/.*: warning: ' "$log" | grep -av /PromiseTests/ | sort -u >&2 || true
         return 0
@@ -43,11 +52,10 @@ package_with() {
 
 # build_optimized TARGET,...: a release build of these test targets. Points `test_bundle` at it.
 build_optimized() {
-    local package
-    package=$(package_with optimized)
-    DISTRIBUTED_LOCKS_OPTIMIZED=$1 build_with_checks "$PWD/.build-seeds" --package-path "$package" \
-        --build-tests --configuration release
-    test_bundle=.build-seeds/release/${test_bundle##*/}
+    local options folder=$PWD/.build-seeds
+    options=(--package-path "$(package_with optimized)" --configuration release)
+    DISTRIBUTED_LOCKS_OPTIMIZED=$1 build_with_checks "$folder" "${options[@]}" --build-tests
+    test_bundle=$(products_folder --scratch-path "$folder" "${options[@]}")/${test_bundle##*/}
 }
 
 # report_progress LOG: prints the time and the last line of the log every 15 seconds, until its input ends.
@@ -75,7 +83,7 @@ build_tests() {
     [ -z "${DLOCK_IS_BUILT:-}" ] || return 0
     build_debug --build-tests
     mkdir -p "$test_programs"
-    cp --remove-destination .build/debug/{dlock,StoreProbe,OrderServer,"${test_bundle##*/}"} "$test_programs"
+    cp --remove-destination "$(products_folder)"/{dlock,StoreProbe,OrderServer,"${test_bundle##*/}"} "$test_programs"
 }
 
 # run_tests OPTION...: runs tests of the test bundle. A background job of a shell ignores signals, and tests must not

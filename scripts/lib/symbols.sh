@@ -11,7 +11,7 @@ extract_symbols() {
     require_swift
     require_command python3 python3
     build_debug
-    build=$(realpath .build/debug)
+    build=$(products_folder)
     target=$(swift -print-target-info | python3 -c 'import json, sys; print(json.load(sys.stdin)["target"]["unversionedTriple"])')
     while IFS= read -r map; do includes+=(-I "$(dirname "$map")"); done < <(find "$PWD/.build/checkouts" -path '*/include/module.modulemap')
     for map in "$build"/*.build/module.modulemap; do includes+=(-Xcc "-fmodule-map-file=$map"); done

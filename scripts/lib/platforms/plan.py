@@ -10,6 +10,8 @@ from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BUILD = ROOT / ".build"
+PRODUCTS = pathlib.Path(os.environ["DLOCK_PRODUCTS"])
+"""The folder of the native debug build, as SwiftPM names it."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,7 +45,7 @@ def swift_files(target: Any, folder: pathlib.Path) -> list[pathlib.Path]:
     excluded = [folder / path for path in target["exclude"]]
     files = [path for path in sorted(folder.rglob("*.swift")) if not any(map(path.is_relative_to, excluded))]
     if target["resources"]:
-        files.append(BUILD / f"debug/{target['name']}.build/DerivedSources/resource_bundle_accessor.swift")
+        files.append(PRODUCTS / f"{target['name']}.build/DerivedSources/resource_bundle_accessor.swift")
     return files
 
 
@@ -83,5 +85,5 @@ def read() -> Plan:
         if not (folder / "main.swift").exists():
             options.append("-parse-as-library")
         modules[name] = Module(name, files, options, dependencies(target))
-    c_maps = {*BUILD.glob("checkouts/*/Sources/*/include/module.modulemap"), *BUILD.glob("debug/*.build/module.modulemap")}
+    c_maps = {*BUILD.glob("checkouts/*/Sources/*/include/module.modulemap"), *PRODUCTS.glob("*.build/module.modulemap")}
     return Plan(modules, c_folders, c_maps)
