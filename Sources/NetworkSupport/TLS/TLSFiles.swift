@@ -59,11 +59,23 @@ struct TLSFiles: Equatable, Sendable {
             if trustsSystem { return try system.makeContext(configuration, at: now) }
             return try NIOSSLContext(configuration: configuration)
         } catch {
+            if trustsSystem, Self.isValidWithoutCAs(configuration) {
+                throw .invalid(
+                    "cannot load the system's CAs; install the package ca-certificates, or name a file of CAs with ca="
+                )
+            }
             guard let certificate = options.certificateChain, let key = options.privateKey else {
                 throw .invalid("cannot prepare TLS: \(error)")
             }
             throw .invalid("the key in \(key) (key) does not match the first certificate in \(certificate) (cert)")
         }
+    }
+
+    /// NIOSSL gives no reason if the system has no CAs, as in many container images.
+    private static func isValidWithoutCAs(_ configuration: TLSConfiguration) -> Bool {
+        var configuration = configuration
+        configuration.trustRoots = .certificates([])
+        return (try? NIOSSLContext(configuration: configuration)) != nil
     }
 
     private var trustsSystem: Bool {
