@@ -81,6 +81,10 @@ const char *const *dlock_environment(void);
 /// The first seven hexadecimal digits of the commit that this program was built from; 0 if the build did not say it.
 uint32_t dlock_built_commit(void);
 
+/// Whether `getpwuid_r` gives this program the same answer for a user as it gives the system's other programs. In a static
+/// executable it reads only /etc/passwd.
+bool dlock_can_look_up_user(uint32_t user);
+
 /// Dies of `signal`, whose default action has to be to end the process, without a core dump.
 void dlock_signal_reraise(int signal);
 

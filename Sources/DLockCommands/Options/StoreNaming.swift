@@ -1,5 +1,7 @@
+import CDLockChild
 import DistributedLocks
 import LockStores
+import SystemCLibrary
 
 /// The part of a command line that names the store.
 protocol StoreNaming {
@@ -97,7 +99,7 @@ extension StoreNaming {
             }
         }
         guard let text = try file.read() else {
-            let folder = FileStore.defaultDirectory()
+            let folder = try Self.defaultFolder(file)
             return StoreChoice(store: .folder(folder), kind: nil, source: .none(folder: folder), text: folder)
         }
         let choice: StoreChoice
@@ -115,6 +117,19 @@ extension StoreNaming {
             throw LockError.invalid("\(file.path) has the relative path of a folder; write its absolute path")
         }
         return choice
+    }
+
+    /// The user's default folder. A static `dlock` that guessed it would not exclude the user's other processes.
+    private static func defaultFolder(_ file: StoreFile) throws(LockError) -> String {
+        let user = geteuid()
+        // Root's folder does not depend on a home.
+        if user == 0 || dlock_can_look_up_user(user) { return FileStore.defaultDirectory() }
+        throw .invalid(
+            """
+            the default folder of user \(user) is not known: a static dlock reads only /etc/passwd, and this system has \
+            another source of users; name a store with --store, in DLOCK_STORE or in \(file.path)
+            """
+        )
     }
 
     private static func find(
