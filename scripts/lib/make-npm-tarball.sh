@@ -19,20 +19,26 @@ trap 'rm -rf "$work"' EXIT
 cp -r Clients/JavaScript/. LICENSE "$work/"
 cd "$work"
 
-# CommonJS has no import.meta. Only src/command.js reads it, to find bin/dlock.
+# CommonJS has no import.meta. Only src/command.js reads it, to find dlock.
 banner='"use strict";
-const commandURL = typeof __dirname === "string" ? require("node:url").pathToFileURL(__dirname) + "/src/command.js" : "";'
+const commandURL = typeof __dirname === "string" ? require("node:url").pathToFileURL(__dirname) + "/src/command.js" : "";
+const resolveURL = (specifier) => require("node:url").pathToFileURL(require.resolve(specifier));'
 esbuild mod.js --bundle --platform=node --target=node18 --format=cjs --log-level=warning \
-    --define:import.meta.url=commandURL --banner:js="$banner" --outfile=mod.cjs
+    --define:import.meta.url=commandURL --define:import.meta.resolve=resolveURL \
+    --banner:js="$banner" --outfile=mod.cjs
 cp mod.d.ts mod.d.cts
 
-# A checkout has neither file, so only the tarball's manifest names them.
+# A checkout has neither file, nor the packages of make-npm-binary.sh, so only the tarball's manifest names them.
 node - <<'END_OF_SCRIPT'
 const fs = require("node:fs");
 const manifest = JSON.parse(fs.readFileSync("package.json", "utf8"));
 manifest.main = "./mod.cjs";
 manifest.exports["."] = { require: { types: "./mod.d.cts", default: "./mod.cjs" }, ...manifest.exports["."] };
 manifest.files.push("mod.cjs", "mod.d.cts");
+manifest.optionalDependencies = {
+    [`${manifest.name}-linux-arm64`]: manifest.version,
+    [`${manifest.name}-linux-x64`]: manifest.version,
+};
 fs.writeFileSync("package.json", JSON.stringify(manifest, null, 2) + "\n");
 END_OF_SCRIPT
 

@@ -1,7 +1,9 @@
 // How to start dlock, and what to say if that fails.
 // `process` is the global: in Node, importing it makes the program's standard input non-blocking.
 
+import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import modules from "node:module";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DlockError, errorOf, InvalidRequestError } from "./errors.js";
@@ -12,10 +14,34 @@ import { IS_DENO } from "./runtime.js";
 
 const INSTALL = "Install dlock 0.5.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
 const USAGE_EXIT_CODE = 64;
+const PROBE_TIMEOUT_MS = 5000;
 
 /** Deno would ask the user about a file that is usually not there. @param {string} path */
 function mayRead(path) {
     return !IS_DENO || Deno.permissions.querySync({ name: "read", path }).state === "granted";
+}
+
+/** The dlock in the npm package of this platform. Throws if that optional dependency is not installed. */
+function platformDlock() {
+    const specifier = `swift-distributed-locks-${process.platform}-${process.arch}/bin/dlock`;
+    // In a checkout, Deno's `require.resolve` would ask for a permission. Node 18 has no `import.meta.resolve`.
+    if (IS_DENO) return fileURLToPath(import.meta.resolve(specifier));
+    return modules.createRequire(import.meta.url).resolve(specifier);
+}
+
+/** Tries to start dlock, since a search of PATH would need more permissions. */
+function isDlockOnPath() {
+    if (!IS_DENO) {
+        const { error } = spawnSync("dlock", ["--version"], { stdio: "ignore", timeout: PROBE_TIMEOUT_MS });
+        // EACCES is also the answer if PATH has a folder that this user cannot enter.
+        return !["ENOENT", "EACCES"].includes(Object(error).code);
+    }
+    try {
+        new Deno.Command("dlock", { args: ["--version"], stdin: "null" }).outputSync();
+        return true;
+    } catch (error) {
+        return !(error instanceof Deno.errors.NotFound);
+    }
 }
 
 function findDlock() {
@@ -24,8 +50,11 @@ function findDlock() {
         if (!import.meta.url.endsWith("/src/command.js")) return "dlock";
         const bundled = fileURLToPath(new URL("../bin/dlock", import.meta.url));
         if (mayRead(bundled) && existsSync(bundled)) return bundled;
+        const packaged = platformDlock();
+        // The system's dlock comes first: its administrator upgrades it, and it knows all sources of users.
+        if (!isDlockOnPath()) return packaged;
     } catch {
-        // The package is not on disk, or Node's permissions hide it.
+        // A package is not on disk, or Node's permissions hide it.
     }
     return "dlock";
 }
