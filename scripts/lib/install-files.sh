@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# Lays a built dlock and all that belongs to it below a folder: install-files.sh DLOCK FOLDER PREFIX
+# Lays a built dlock and all that belongs to it below a folder: install-files.sh DLOCK FOLDER PREFIX [NOTICE...]
 #
-# DLOCK is the program, PREFIX is /usr for packages of a distribution and /usr/local for other ways to install.
+# DLOCK is the program, PREFIX is /usr for packages of a distribution and /usr/local for other ways to install. Each
+# NOTICE is a file that is appended to the copyright.
 set -euo pipefail
 binary=$(realpath "$1") root=$(realpath -m "$2") prefix=$3
+notices=()
+for notice in "${@:4}"; do notices+=("$(realpath "$notice")"); done
 cd "$(dirname "$0")/../.."
 umask 022
 
@@ -29,4 +32,4 @@ sed "s,/usr/bin/dlock,$prefix/bin/dlock," scripts/lib/package/dlock@.service | p
 put /etc/dlock/store.example <scripts/lib/package/store.example
 mkdir -p "$root/etc/dlock/jobs"
 gzip -9n <CHANGELOG.md | put "$documentation/changelog.gz"
-cat scripts/lib/package/copyright .build/checkouts/*/NOTICE.txt | put "$documentation/copyright"
+cat scripts/lib/package/copyright .build/checkouts/*/NOTICE.txt "${notices[@]}" | put "$documentation/copyright"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Packs the tarball of dlock into an OCI archive: make-image.sh TARBALL VERSION ARCHIVE
+# Packs the tarball of the static dlock into an OCI archive: make-image.sh TARBALL VERSION ARCHIVE
 #
 # All other files come from fresh packages of this distribution, so that no local certificate gets into the image.
 set -euo pipefail

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Packs the Python client and dlock into a wheel: make-wheel.sh DLOCK COPYRIGHT FOLDER
+# Packs the Python client and dlock into a wheel: make-wheel.sh DLOCK COPYRIGHT FOLDER [TAG]
 #
-# COPYRIGHT has the notices of the libraries in dlock.
+# COPYRIGHT has the notices of the libraries in dlock. TAG is the wheel's platform; by default, the oldest manylinux that fits.
 set -euo pipefail
-binary=$(realpath "$1") copyright=$(realpath "$2") output=$(realpath "$3")
+binary=$(realpath "$1") copyright=$(realpath "$2") output=$(realpath "$3") tag=${4:-}
 cd "$(dirname "$0")/../.."
 source scripts/lib/requirements.sh
-require_python_packages .venv-package build==1.6.1 auditwheel==6.8.2 patchelf==0.19.3.0 >&2
+require_python_packages .venv-package build==1.6.1 auditwheel==6.8.2 patchelf==0.19.3.0 wheel==0.48.0 >&2
 PATH=$PWD/.venv-package/bin:$PATH
 umask 022
 
@@ -25,5 +25,11 @@ quietly() {
 }
 
 quietly python -m build --wheel --outdir "$work" "$work/source"
-# That wheel claims to run anywhere. auditwheel reads what dlock needs, and gives it the oldest manylinux tag that is true.
-quietly auditwheel repair --wheel-dir "$output" "$work"/*.whl
+# That wheel claims to run anywhere.
+if [ -z "$tag" ]; then
+    # auditwheel reads what dlock needs, and gives it the oldest manylinux tag that is true.
+    quietly auditwheel repair --wheel-dir "$output" "$work"/*.whl
+else
+    quietly wheel tags --remove --platform-tag "$tag" "$work"/*.whl
+    install -m 644 "$work"/*.whl "$output/"
+fi
