@@ -21,7 +21,7 @@ tar -xzf "$packages"/dlock-*.tar.gz usr/local/bin/dlock
 
 # Neither finds a dlock or a client that this machine has installed.
 with_dlock() { env -i HOME="$work" PATH="$work/usr/local/bin" DENO_NO_UPDATE_CHECK=1 "$@"; }
-without_dlock() { env -i HOME="$work" PATH="$work/nothing" "$@"; }
+without_dlock() { env -i HOME="$work" PATH="$work/nothing" DENO_NO_UPDATE_CHECK=1 "$@"; }
 
 # expect WHAT STATUS TEXT COMMAND...: the command prints the text, and exits with the status.
 expect() {
@@ -45,14 +45,31 @@ worker=(venv/bin/python worker.py "$store")
 expect "the wheel brings dlock" 0 'wrote the balance 30' without_dlock "${worker[@]}"
 "${pip[@]}" uninstall --yes swift-distributed-locks
 
+# pip takes this wheel only for musl, unless it is told the platform.
+"${pip[@]}" install --no-index --platform "musllinux_1_1_$(uname -m)" --only-binary :all: --target musl "$packages"/static/*.whl
+expect "the musllinux wheel brings dlock" 0 'wrote the balance 30' without_dlock PYTHONPATH=musl "${worker[@]}"
+
 "${pip[@]}" install "git+file://$checkout#subdirectory=Clients/Python"
 expect "from a git URL, Python finds dlock on PATH" 0 'wrote the balance 30' with_dlock "${worker[@]}"
 expect "without dlock, Python says what to install" 1 install without_dlock "${worker[@]}"
 
 echo '{ "type": "module" }' >package.json
-npm install --offline --no-audit --loglevel=error "$packages"/*.tgz >/dev/null
+npm=(npm install --offline --no-audit --ignore-scripts --loglevel=error)
+"${npm[@]}" "$packages"/swift-distributed-locks-[0-9]*.tgz >/dev/null
 expect "Node runs the tarball" 0 'Released the lock' with_dlock "$node" classic.js "$store"
 expect "Deno runs the tarball" 0 'Released the lock' with_dlock "$deno" run --allow-run=dlock classic.js "$store"
 echo 'new (require("swift-distributed-locks").Locks)(process.argv[2]).withLock("a", () => console.log("has the lock"));' >old.cjs
 expect "Node requires the tarball" 0 'has the lock' with_dlock "$node" old.cjs "$store"
 expect "without dlock, Node says what to install" 1 install without_dlock "$node" classic.js "$store"
+
+"${npm[@]}" "$packages"/*.tgz >/dev/null
+packaged=$(echo node_modules/swift-distributed-locks-linux-*/bin/dlock)
+expect "npm brings dlock for Node" 0 'Released the lock' without_dlock "$node" classic.js "$store"
+expect "npm brings dlock for require" 0 'has the lock' without_dlock "$node" old.cjs "$store"
+expect "npm brings dlock for Deno" 0 'Released the lock' without_dlock "$deno" run --allow-run="$packaged" classic.js "$store"
+expect "Deno names the permission" 1 "allow-run=$(realpath "$packaged")" without_dlock "$deno" run --no-prompt classic.js "$store"
+
+# From here on, only the dlock on PATH works.
+cp /bin/false "$packaged"
+expect "Node prefers dlock on PATH" 0 'Released the lock' with_dlock "$node" classic.js "$store"
+expect "Deno prefers dlock on PATH" 0 'Released the lock' with_dlock "$deno" run --allow-run classic.js "$store"

@@ -43,4 +43,7 @@ expect 'certificate' "${job[@]}"
 cat cert >>"$root/etc/ssl/certs/ca-certificates.crt"
 expect 'uid=65532(dlock)' "${job[@]}"
 expect 'has already run' "${job[@]}"
+# Kubernetes can run the image as any user.
+user=4242
+expect DLOCK_HELD_STORE=file:///tmp/dlock-4242 run hello -- env
 echo "the image locks over TLS, knows time zones, and does not run as root"

@@ -1,0 +1,255 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The checks of try-static.sh: try_static.py ROOT DYNAMIC
+
+ROOT has only BusyBox and the static dlock. DYNAMIC is the dynamic dlock, whose default folder the static one must share.
+"""
+
+import os
+import re
+import shutil
+import socketserver
+import subprocess
+import sys
+import threading
+from contextlib import ExitStack
+from pathlib import Path
+
+from Benchmarks.servers import kubernetes, postgres, redis, zookeeper
+from Benchmarks.servers.certificates import Certificates
+
+LISTED = 1000
+UNLISTED = 4242
+PASSWD = f"root:x:0:0::/:/bin/sh\napp:x:{LISTED}:{LISTED}::/home/app:/bin/sh\n"
+NAME_SERVER = "127.0.53.106"
+
+# What is checked, a script for BusyBox, and a text that it prints.
+STORE_CHECKS = [
+    ("a command gets its lock", "dlock run job -- sh -c 'echo locked $DLOCK_NAME'", "locked job"),
+    (
+        "contenders take turns",
+        """
+        echo 0 >/tmp/count
+        for worker in 1 2 3 4; do
+            dlock run --quiet counter -- sh -c 'count=$(cat /tmp/count); sleep 0.2; echo $((count + 1)) >/tmp/count' &
+        done
+        wait
+        echo count=$(cat /tmp/count)
+        rm /tmp/count
+        """,
+        "count=4",
+    ),
+    (
+        "kill -9 ends the command, and the guard frees the lock",
+        """
+        mkfifo /tmp/started
+        dlock run --ttl 5m killed -- sh -c 'echo $$ >/tmp/started; exec sleep 300' &
+        read -r command </tmp/started
+        rm /tmp/started
+        kill -9 $!
+        dlock run --wait 15s killed -- sh -c "grep -qs sleep /proc/$command/cmdline || echo the command has ended"
+        """,
+        "the command has ended",
+    ),
+    (
+        "hold keeps a lock for a script",
+        """
+        exec 9>>"$(mktemp)"
+        dlock hold --fd 9 script
+        dlock run --quiet --no-wait script -- true 9>&-
+        busy=$?
+        dlock release --fd 9
+        dlock run --wait 15s script -- echo "busy=$busy, then free"
+        """,
+        "busy=75, then free",
+    ),
+    (
+        "serve holds a lock",
+        """
+        mkfifo /tmp/requests /tmp/events
+        dlock serve </tmp/requests >/tmp/events &
+        exec 3>/tmp/requests 4</tmp/events
+        rm /tmp/requests /tmp/events
+        echo '{"op":"acquire","id":1,"names":["served"],"clock":0}' >&3
+        grep -m 1 '"id":1' <&4
+        exec 3>&-
+        wait
+        """,
+        '"event":"held"',
+    ),
+]
+
+# A source of users, as LDAP is. It gives every user the home /home/remote.
+REMOTE_SOURCE = """
+#include <nss.h>
+#include <pwd.h>
+enum nss_status _nss_remote_getpwuid_r(uid_t user, struct passwd *entry, char *room, size_t size, int *error) {
+    *entry = (struct passwd){"remote", "x", user, user, "", "/home/remote", "/bin/sh"};
+    return NSS_STATUS_SUCCESS;
+}
+"""
+OWN_HOME = "file:///home/app/.local/state/dlock"
+REMOTE_HOME = "file:///home/remote/.local/state/dlock"
+NO_HOME = f"file:///tmp/dlock-{UNLISTED}"
+
+# nsswitch.conf, the user, the dynamic dlock's folder, and whether the static one refuses.
+FOLDER_CASES = [
+    (None, LISTED, OWN_HOME, False),
+    (None, UNLISTED, NO_HOME, False),
+    ("hosts: files dns", UNLISTED, NO_HOME, False),
+    ("# passwd: remote\npasswd:\tfiles\ngroup: files remote", UNLISTED, NO_HOME, False),
+    ("passwd: compat", LISTED, OWN_HOME, False),
+    ("passwd: compat", UNLISTED, NO_HOME, False),
+    ("passwd: files remote", LISTED, OWN_HOME, False),
+    ("passwd: remote files", 0, "file:///run/dlock", False),
+    ("passwd: files remote", UNLISTED, REMOTE_HOME, True),
+    ("passwd: remote files", LISTED, REMOTE_HOME, True),
+    ("passwd: files [SUCCESS=continue] remote", LISTED, REMOTE_HOME, True),
+]
+REFUSAL = "name a store with --store"
+
+
+class Root:
+    def __init__(self, path: Path) -> None:
+        self.path = path
+
+    def write(self, name: str, text: str) -> None:
+        (self.path / name).write_text(text)
+
+    def copy(self, source: Path, name: str) -> None:
+        target = self.path / name
+        target.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(source, target)
+        target.chmod(0o755)
+
+    def expect(self, what: str, script: str, text: str, *variables: str, user: int = LISTED) -> None:
+        """Exits unless the script prints the text. All its processes end with it."""
+        namespaces = ["unshare", "--mount", "--pid", "--kill-child", f"--mount-proc={self.path}/proc"]
+        # The first process stays root: a change of its user would cancel --kill-child.
+        identity = ["timeout", "--foreground", "100", "chroot", f"--userspec=+{user}:+{user}", "--groups=", str(self.path)]
+        shell = ["/bin/env", "-i", "PATH=/usr/local/bin:/bin", *variables, "sh", "-c"]
+        command = [*namespaces, *identity, *shell, script]
+        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
+        if text not in done.stdout:
+            sys.exit(f"scripts/lib/try-static.sh: {what}: expected '{text}', but got:\n{done.stdout}")
+        print(f"ok: {what}", flush=True)
+
+
+class LoopbackNames(socketserver.BaseRequestHandler):
+    """A DNS server for which every name has the address 127.0.0.1 (RFC 1035, section 4.1)."""
+
+    def handle(self) -> None:
+        query, connection = self.request
+        question = query[12 : query.index(0, 12) + 5]
+        asks_for_ipv4 = question.endswith(bytes.fromhex("0001 0001"))
+        answers = [bytes.fromhex("c00c 0001 0001 00000000 0004 7f000001")] if asks_for_ipv4 else []
+        header = query[:2] + bytes.fromhex(f"8180 0001 {len(answers):04x} 0000 0000")
+        connection.sendto(b"".join([header, question, *answers]), self.client_address)
+
+
+def try_store(root: Root, name: str, url: str) -> None:
+    for what, script, text in STORE_CHECKS:
+        root.expect(f"{name}: {what}", script, text, f"DLOCK_STORE={url}")
+
+
+def try_stores(root: Root) -> None:
+    try_store(root, "files", "file:///home/app/locks")
+    with ExitStack() as stack:
+        certificates = Certificates(stack)
+        root.copy(certificates.ca, "etc/ca")
+        url = f"rediss://127.0.0.1:{redis.start_with_tls(stack, certificates)}"
+        root.expect("without CAs, dlock says what to install", f"dlock run --store {url} job -- true", "ca-certificates")
+        try_store(root, "Redis over TLS", f"{url}?ca=/etc/ca")
+        port = postgres.start_with_tls(stack, certificates, "secret")
+        try_store(root, "PostgreSQL over TLS", f"postgres://bench:secret@127.0.0.1:{port}/postgres?ca=/etc/ca")
+    with ExitStack() as stack:
+        ensemble = zookeeper.Ensemble(stack, size=1, forced_sync=False)
+        try_store(root, "ZooKeeper", f"zookeeper://{ensemble.hosts}/locks")
+    if not all((kubernetes.TOOLS / package).exists() for package in ("etcd", "kubernetes-server")):
+        print("skipped: Kubernetes, whose servers need micromamba")
+        return
+    with ExitStack() as stack:
+        cluster = kubernetes.Cluster(stack)
+        root.copy(cluster.folder / "config", "etc/kubernetes/config")
+        root.copy(cluster.folder / "cert", "etc/kubernetes/cert")
+        try_store(root, "Kubernetes", "kubernetes://default?kubeconfig=/etc/kubernetes/config")
+
+
+def try_host_names(root: Root) -> None:
+    root.write("etc/hosts", "127.0.0.1 listed.test\n")
+    root.write("etc/resolv.conf", f"nameserver {NAME_SERVER}\n")
+    root.write("etc/nsswitch.conf", "hosts: resolve [!UNAVAIL=return] files myhostname dns\n")
+    with ExitStack() as stack:
+        port = redis.Server(stack).port
+        script = f"dlock run --store redis://$HOST:{port} job -- echo has the lock"
+        root.expect("a name in /etc/hosts", script, "has the lock", "HOST=listed.test")
+        names = stack.enter_context(socketserver.UDPServer((NAME_SERVER, 53), LoopbackNames))
+        threading.Thread(target=names.serve_forever).start()
+        stack.callback(names.shutdown)
+        root.expect("a name in DNS", script, "has the lock", "HOST=unlisted.test")
+
+
+def add_dynamic_dlock(root: Root, dlock: Path) -> None:
+    """Adds it as /bin/dynamic-dlock, with glibc and the sources `compat` and `remote`."""
+    root.copy(dlock, "bin/dynamic-dlock")
+    libraries = [Path(path) for path in re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", dlock], text=True))]
+    folder = next(library.parent for library in libraries if library.name == "libc.so.6")
+    for library in [*libraries, folder / "libnss_compat.so.2"]:
+        root.copy(library, str(library.relative_to("/")))
+    module = root.path / folder.relative_to("/") / "libnss_remote.so.2"
+    subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", str(module), "-"], input=REMOTE_SOURCE, text=True, check=True)
+
+
+def try_default_folders(root: Root) -> None:
+    remote_home = root.path / "home/remote"
+    for sources, user, folder, refuses in FOLDER_CASES:
+        (root.path / "etc/nsswitch.conf").unlink(missing_ok=True)
+        if sources is not None:
+            root.write("etc/nsswitch.conf", f"{sources}\n")
+        shutil.rmtree(remote_home, ignore_errors=True)
+        remote_home.mkdir()
+        os.chown(remote_home, user, user)
+        what = f"user {user} with {sources!r}"
+        arguments = "run job -c 'echo $DLOCK_HELD_STORE'"
+        root.expect(f"{what}: the dynamic dlock uses {folder}", f"dynamic-dlock {arguments}", f"{folder}\n", user=user)
+        if refuses:
+            root.expect(f"{what}: the static dlock refuses", f"dlock {arguments}", REFUSAL, user=user)
+        else:
+            root.expect(f"{what}: so does the static dlock", f"dlock {arguments}", f"{folder}\n", user=user)
+
+
+def try_refusal(root: Root) -> None:
+    root.write("etc/nsswitch.conf", "passwd: files remote\ngroup: files remote\n")
+    root.expect("the refusal has exit code 64", "dlock run job -- true; echo status=$?", "status=64", user=UNLISTED)
+    root.expect("hold refuses", "dlock hold --fd 9 job 9>>$(mktemp); exit", REFUSAL, user=UNLISTED)
+    root.expect("serve refuses", "dlock serve </dev/null", REFUSAL, user=UNLISTED)
+    for what, script, text in STORE_CHECKS:
+        root.expect(f"a named store needs no user: {what}", script, text, "DLOCK_STORE=/tmp/named", user=UNLISTED)
+
+    shared = root.path / "shared"
+    shared.mkdir()
+    os.chown(shared, 0, UNLISTED)
+    shared.chmod(0o2770)
+    script = 'dlock run --store "file:///shared?group=$GROUP" job -- echo has the lock'
+    root.expect("a group that is not in /etc/group is refused", script, "there is no group", "GROUP=remote", user=UNLISTED)
+    root.expect("its number works", script, "has the lock", f"GROUP={UNLISTED}", user=UNLISTED)
+
+    root.write("etc/nsswitch.conf", "passwd: compat\n")
+    root.expect("nss_wrapper is another source", "dlock run job -- true", REFUSAL, "NSS_WRAPPER_PASSWD=/tmp/passwd")
+    root.write("etc/passwd", f"{PASSWD}+::::::\n")
+    root.expect("compat with a + line is another source", "dlock run job -- true", REFUSAL, user=UNLISTED)
+
+
+def main(root: Root, dynamic: Path) -> None:
+    root.write("etc/passwd", PASSWD)
+    home = root.path / "home/app"
+    home.mkdir(parents=True)
+    os.chown(home, LISTED, LISTED)
+    try_stores(root)
+    try_host_names(root)
+    add_dynamic_dlock(root, dynamic)
+    try_default_folders(root)
+    try_refusal(root)
+
+
+if __name__ == "__main__":
+    main(Root(Path(sys.argv[1])), Path(sys.argv[2]))
