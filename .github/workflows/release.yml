@@ -29,7 +29,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     container:
       image: swift:6.3-bookworm
-      # The trial of the image needs namespaces.
+      # The trials of the image and of the static dlock need namespaces.
       options: --privileged --init
     timeout-minutes: 60
     steps:
@@ -39,7 +39,8 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - name: Let pip clone the checkout
         run: git config --global --add safe.directory "$PWD/.git"
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends npm
+      # This also upgrades glibc: the mirror has the source of only its current version.
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends npm libc6-dev
       - uses: actions/download-artifact@v7
         with:
           name: sysroots
@@ -49,11 +50,20 @@ jobs:
         run: test -f ".build/package/dlock-${GITHUB_REF_NAME#v}-$(uname -m).tar.gz"
       - run: scripts/lib/try-image.sh .build/package/*.oci.tar
       - run: scripts/lib/try-clients.sh .build/package
-      - name: One npm tarball serves both architectures
+      - run: scripts/lib/try-static.sh .build/package
+      - name: One npm tarball of the client serves both architectures
         if: runner.arch != 'X64'
         run: |
-          rm .build/package/*.tgz
-          sed -i '/\.tgz$/d' .build/package/SHA256SUMS-*
+          rm .build/package/swift-distributed-locks-[0-9]*.tgz
+          sed -i '/ swift-distributed-locks-[0-9].*\.tgz$/d' .build/package/SHA256SUMS-*
+      - name: The static dlock comes with the source of its glibc
+        if: runner.arch == 'X64'
+        working-directory: .build/package
+        run: apt-get download "glibc-source=$(dpkg-query --show --showformat='${source:Version}' libc6-dev)"
+      - name: A release has no folders
+        run: |
+          mv .build/package/static/* .build/package/
+          rmdir .build/package/static
       - uses: actions/upload-artifact@v6
         with:
           name: package-${{ matrix.runner }}
