@@ -57,9 +57,7 @@ public struct Election: Sendable {
     }
 
     /// Campaigns until this process leads. Once the store has accepted the ``LockService``, denials are retried for
-    /// five minutes.
-    ///
-    /// - Parameter onRetry: Gets each error that is retried, after it was logged.
+    /// five minutes. `onRetry` gets each error that is retried.
     package func campaignThroughDenials(onRetry: (LockError) -> Void = { _ in }) async throws -> Lease {
         try await campaign(denials: DenialGrace(lock.service), onRetry: onRetry)
     }

@@ -13,7 +13,7 @@ struct ContestantProbe {
     private let label: String
     private let period: Duration
 
-    /// - Parameter words: The role, the name, the folder, the label, and the milliseconds of the period and the lease.
+    /// `words` are the role, the name, the folder, the label, and the milliseconds of the period and the lease.
     init(url: String, _ words: [String]) throws {
         role = words[0]
         name = words[1]

@@ -39,7 +39,7 @@ struct JobServerScene: Sendable {
     /// The seconds since the scene began.
     var elapsed: Int64 { clock.now.offset.components.seconds }
 
-    /// - Parameter lag: How many seconds the server's wall clock is behind the store's.
+    /// A server whose wall clock is `lag` seconds behind the store's.
     func server(_ host: String = "web-1", lag: Int64 = 0) -> Server {
         let line = FaultyStore(store)
         let logs = InMemoryLogHandler()
