@@ -381,6 +381,12 @@ if isCoreOnly {
         serverStores.flatMap { ["\($0)Locks", "C\($0)TraitCheck"] }
             + ["NetworkSupport", "CRedisScripts", "CPostgresSchema"] + serverStoreTests.map(\.name)
     )
+    // SwiftPM would fetch these, and warn that no target uses them.
+    let unusedPackages = ["swift-asn1", "swift-crypto", "swift-nio-ssl"]
+    package.dependencies.removeAll { dependency in
+        guard case .sourceControl(_, let location, _) = dependency.kind else { return false }
+        return unusedPackages.contains { location.hasSuffix("/\($0)") }
+    }
     package.products.removeAll { leftOut.contains($0.name) }
     package.targets.removeAll { leftOut.contains($0.name) }
     for target in package.targets {
