@@ -14,7 +14,7 @@ struct DisabledStoreError: ExitingError {
         let origin = source.map { ", which \($0) names" } ?? ""
         return """
             this dlock was built without \(store.storeName)\(origin). In its checkout, run '\(buildCommand)', and then \
-            call .build/debug/dlock
+            call "$(swift build --show-bin-path)/dlock"
             """
     }
 
