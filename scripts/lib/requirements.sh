@@ -199,17 +199,24 @@ require_postgres_tests() {
     require_file /usr/sbin/pgbouncer pgbouncer
     [ -z "${DLOCK_SOAK:-}" ] || require_file /usr/sbin/pgpool pgpool2
     require_command openssl openssl
+    # The tests of a server that is missing are skipped.
+    conda_postgres 18 || true
+}
+
+# conda_postgres VERSION: conda_package for PostgreSQL, as .build-tools/postgresVERSION.
+conda_postgres() {
+    local name=postgres$1 specification=postgresql=$1
     if [ "$(id -u)" != 0 ] || setpriv --reuid=65534 --regid=65534 --clear-groups test -x "$PWD"; then
-        conda_package postgres18 postgresql=18 || true
+        conda_package "$name" "$specification"
         return
     fi
     # The server's user cannot enter this checkout, and the programs work only where they were installed.
-    local folder=/var/cache/dlock-tests-postgres18
-    conda_package postgres18 postgresql=18 "$folder" || return 0
+    local folder=/var/cache/dlock-tests-$name
+    conda_package "$name" "$specification" "$folder" || return
     chmod -R a+rX "$folder"
     mkdir -p .build-tools
-    rm -rf .build-tools/postgres18
-    ln -s "$folder" .build-tools/postgres18
+    rm -rf ".build-tools/$name"
+    ln -s "$folder" ".build-tools/$name"
 }
 
 # An API server with its etcd, kubectl, and kube-scheduler as a user of client-go. Without them those tests are skipped.

@@ -1,3 +1,4 @@
+import Foundation
 import TestSupport
 
 /// The clients in the folder `Clients` at the root, in each way to run them.
@@ -6,18 +7,23 @@ enum LanguageClient: String, CaseIterable, Sendable {
 
     static let peers = "\(PackageRoot.path)/Tests/Support/ServerSupport/Clients/Peers"
 
+    // scripts/minimum-versions sets these variables.
+    private static let environment = ProcessInfo.processInfo.environment
+    static let denoProgram = environment["DLOCK_TEST_DENO"] ?? "\(PackageRoot.path)/.venv/bin/deno"
+    static let nodeProgram = environment["DLOCK_TEST_NODE"] ?? "node"
+    static let pythonProgram = environment["DLOCK_TEST_PYTHON"] ?? "\(PackageRoot.path)/.venv/bin/python3"
+
     /// Whether a loss aborts a signal or cancels a task. Synchronous code can only check.
     var interruptsWork: Bool { self != .python }
 
     /// The words that start its runtime.
     var runtime: [String] {
-        let root = PackageRoot.path
         switch self {
-        case .deno: return ["env", "DENO_NO_UPDATE_CHECK=1", "NO_COLOR=1", "\(root)/.venv/bin/deno"]
-        case .node: return ["node"]
+        case .deno: return ["env", "DENO_NO_UPDATE_CHECK=1", "NO_COLOR=1", Self.denoProgram]
+        case .node: return [Self.nodeProgram]
         case .python, .asyncio:
-            let variables = ["PYTHONPATH=\(root)/Clients/Python", "PYTHONDONTWRITEBYTECODE=1"]
-            return ["env"] + variables + ["\(root)/.venv/bin/python3"]
+            let variables = ["PYTHONPATH=\(PackageRoot.path)/Clients/Python", "PYTHONDONTWRITEBYTECODE=1"]
+            return ["env"] + variables + [Self.pythonProgram]
         }
     }
 

@@ -4,7 +4,7 @@ import TestSupport
 
 /// The versions of PostgreSQL that the tests run against.
 enum PostgresKind: String, CaseIterable, Sendable {
-    /// The system's: 15 on Debian 12.
+    /// The system's: 15 on Debian 12. `DLOCK_TEST_POSTGRES` names the folder with another server's programs.
     case system
     /// From conda-forge.
     case postgres18
@@ -31,11 +31,6 @@ enum PostgresKind: String, CaseIterable, Sendable {
     /// The folder of the programs. Skips the current test if there is none.
     var programs: String {
         get throws {
-            let versions = (try? FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")) ?? []
-            let candidates =
-                self == .system
-                ? versions.sorted().map { "/usr/lib/postgresql/\($0)/bin" }
-                : ["\(PackageRoot.path)/.build-tools/\(self)/bin"]
             guard let found = candidates.last(where: { access("\($0)/initdb", X_OK) == 0 }) else {
                 try skipTest(
                     "needs PostgreSQL (\(self)): \(self == .system ? "" : "install micromamba and ")run scripts/test"
@@ -43,6 +38,14 @@ enum PostgresKind: String, CaseIterable, Sendable {
             }
             return URL(fileURLWithPath: found).resolvingSymlinksInPath().path
         }
+    }
+
+    /// The folders that may have the programs, the preferred one last.
+    private var candidates: [String] {
+        guard self == .system else { return ["\(PackageRoot.path)/.build-tools/\(self)/bin"] }
+        if let folder = ProcessInfo.processInfo.environment["DLOCK_TEST_POSTGRES"] { return [folder] }
+        let versions = (try? FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")) ?? []
+        return versions.sorted().map { "/usr/lib/postgresql/\($0)/bin" }
     }
 
     func installation() async throws -> Installation {

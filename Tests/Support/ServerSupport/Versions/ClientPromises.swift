@@ -19,7 +19,7 @@ struct ClientPromises: Sendable {
         let programs = "\(Self.folder)/\(commit)"
         let denoTest = ["test", "--allow-all", "--no-config", "--no-check"]
         let commands = [
-            ["PYTHONPATH=\(clients)/Python", "\(PackageRoot.path)/.venv/bin/python3", "-B", "\(programs)/promises.py"],
+            ["PYTHONPATH=\(clients)/Python", LanguageClient.pythonProgram, "-B", "\(programs)/promises.py"],
             LanguageClient.node.runtime + ["\(programs)/promises.mjs"],
             LanguageClient.deno.runtime + denoTest + ["\(programs)/promises.mjs"],
         ]
