@@ -1,4 +1,4 @@
-// swift-tools-version: 6.3
+// swift-tools-version: 6.2
 import PackageDescription
 
 /// Set by `.ci/run` alone: a new warning of a newer compiler must not break a user's build.

@@ -68,7 +68,7 @@ extension DLock {
         let text = message.dropFirst(_errorPrefix.count)
         // An abbreviation stays as it is.
         guard text.dropFirst().first?.isLowercase == true else { return message }
-        return _errorPrefix + text.prefix(1).lowercased() + text.dropFirst()
+        return "\(_errorPrefix)\(text.prefix(1).lowercased())\(text.dropFirst())"
     }
 
     /// The message for a command line that begins with an option.

@@ -18,7 +18,8 @@ enum TextWidth {
         let label = wrap(term, to: columns - 2).map { "  \($0)" }
         let text = wrap(explanation, to: columns - explanationColumn).map { indent + $0 }
         guard label.count == 1, label[0].count < explanationColumn else { return label + text }
-        return [label[0] + text[0].dropFirst(label[0].count)] + text.dropFirst()
+        let firstLine = "\(label[0])\(text[0].dropFirst(label[0].count))"
+        return [firstLine] + Array(text.dropFirst())
     }
 
     /// The lines of a text, broken at blanks; a word that is longer than a line is broken before a bracket, or

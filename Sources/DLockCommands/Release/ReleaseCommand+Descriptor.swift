@@ -9,8 +9,9 @@ extension ReleaseCommand {
     static func release(_ descriptor: Int32, ifHeld: Bool = false) throws {
         do {
             try HoldHandle(descriptor).release()
-        } catch HoldError.lost where ifHeld {
-            // The keeper has reported it.
+        } catch {
+            // The keeper has reported a loss. A pattern in the catch clause would crash Debian's Swift 6.2.
+            guard ifHeld, case .lost = error else { throw error }
         }
     }
 }

@@ -11,7 +11,7 @@ extension Lease {
         /// Waits for the release, if this was the last body under the lease.
         ///
         /// - Returns: The loss of the lease while the body relied on it.
-        @inline(always)
+        @inline(__always)
         func finish() async -> LockError? {
             let keeper = lease.keeper
             let result = await keeper.result(ofRelease: change, lease.record)
@@ -54,7 +54,7 @@ extension Lease {
     }
 
     /// A body has returned. The last one releases the lease.
-    @inline(always)
+    @inline(__always)
     func endBody() -> BodyEnd {
         let state = state
         let change = keeper.handle(record, onCallersThread: true) { machine, now in machine.endBody(at: now) }

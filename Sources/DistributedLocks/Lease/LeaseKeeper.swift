@@ -175,13 +175,13 @@ final class LeaseKeeper: Sendable {
     }
 
     /// Releases a lease for its user. Bounded in time, and unaffected by cancellation.
-    @inline(always)
+    @inline(__always)
     func release(_ record: LeaseRecord) async -> Lease.ReleaseResult {
         await result(ofRelease: beginRelease(record), record)
     }
 
     /// Waits for the release that has begun with `change`.
-    @inline(always)
+    @inline(__always)
     func result(ofRelease change: LeaseRecord.Change, _ record: LeaseRecord) async -> Lease.ReleaseResult {
         if let result = record.result(after: change) { return result }
         let end = change.now.advanced(by: configuration.releaseTimeout)
@@ -279,7 +279,7 @@ extension LeaseKeeper {
     }
 
     /// Passes an event to a lease. A loss counts as being announced from before its body can see it.
-    @inline(always)
+    @inline(__always)
     private func apply(
         _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects,
         to record: LeaseRecord

@@ -102,7 +102,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// The state for the user, once the end has been announced.
-    @inline(always) var finalState: LeaseState? {
+    @inline(__always) var finalState: LeaseState? {
         switch phase {
         case .ended(let state), .stopping(let state): state
         case .lingering: .released
@@ -111,7 +111,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// The state for the user at `now`.
-    @inline(always) func state(at now: LeaseClock.Instant) -> LeaseState {
+    @inline(__always) func state(at now: LeaseClock.Instant) -> LeaseState {
         if let finalState { return finalState }
         if let reason = expiry(at: now) { return .lost(reason) }
         guard case .until(let deadline) = validity else { return .held }
@@ -138,7 +138,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// Whether the lease has ended in a way that cancels its bodies.
-    @inline(always) var cancelsBodies: Bool {
+    @inline(__always) var cancelsBodies: Bool {
         if case .lost = finalState { true } else { hasResigned }
     }
 
@@ -157,7 +157,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     }
 
     /// When ``clockReached(_:)`` wants to be called next; `nil` if never.
-    @inline(always) var nextWake: LeaseClock.Instant? {
+    @inline(__always) var nextWake: LeaseClock.Instant? {
         var wake: LeaseClock.Instant?
         func consider(_ instant: LeaseClock.Instant?) {
             if let instant { wake = wake.map { min($0, instant) } ?? instant }

@@ -38,7 +38,7 @@ final class LeaseRecord: Sendable {
         }
 
         /// When the timer has to fire; `nil` if none is needed now.
-        @inline(always) var wanted: LeaseClock.Instant? {
+        @inline(__always) var wanted: LeaseClock.Instant? {
             var wanted = machine.nextWake
             if let releaser { wanted = min(wanted ?? releaser.end, releaser.end) }
             guard let wanted, let youngUntil else { return wanted }

@@ -11,7 +11,7 @@ struct BodyLeases: Sendable {
     private var all: LeaseGroup { LeaseGroup(leases: covering.isEmpty ? own : covering + own) }
 
     /// Runs `work` in a task of its own, so that a loss can cancel it but not the caller.
-    @inline(always)
+    @inline(__always)
     func runInTask<Result: Sendable>(
         _ work: sending @escaping @isolated(any) () async throws -> Result
     ) async throws -> Result {
@@ -62,7 +62,7 @@ struct BodyLeases: Sendable {
     }
 
     /// Runs `work` with the task-local values of a body: its leases, and the span of the innermost one.
-    @inline(always)
+    @inline(__always)
     func runInContext<Result>(
         isolation: isolated (any Actor)? = #isolation,
         _ work: () async throws -> Result
@@ -83,7 +83,7 @@ struct BodyLeases: Sendable {
     /// Ends the body, and so releases the leases that no other body runs under.
     ///
     /// - Returns: The loss of a lease on which the body relied.
-    @inline(always)
+    @inline(__always)
     private func release() async -> LockError? {
         if own.count == 1, covering.isEmpty { return await own[0].endBody().finish() }
         return await all.endBody()

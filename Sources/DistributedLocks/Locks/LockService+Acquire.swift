@@ -81,7 +81,7 @@ extension LockService {
     }
 
     /// Sends the request to the store; a request that fails is withdrawn.
-    @inline(always)
+    @inline(__always)
     private func obtain(
         _ request: LockRequest,
         lock: DistributedLock,
@@ -150,7 +150,7 @@ extension LockService {
     }
 
     /// Asks the store, in a way that closing can interrupt.
-    @inline(always)
+    @inline(__always)
     private func send(_ request: LockRequest) async throws -> Acquisition {
         if isStoreInterruptible || request.waitLimit == .none { return try await store.acquire(request) }
         return try await request.interruption.running { [store] in try await store.acquire(request) }

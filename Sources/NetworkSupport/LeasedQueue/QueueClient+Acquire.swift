@@ -56,7 +56,7 @@ extension QueueClient {
     }
 
     /// Sends the request until the server answers it.
-    @inline(always)
+    @inline(__always)
     private func ask(_ record: ClaimRecord, on store: any QueueStore, _ retries: inout AcquireRetries) async throws
         -> QueueAnswer
     {

@@ -54,7 +54,7 @@ package final class QueueClient: Sendable {
     package var isClosed: Bool { state.withLock { $0.isClosed } }
 
     /// Changes the state, unless the client is closed.
-    @inline(always)
+    @inline(__always)
     func whileOpen<Value: Sendable>(_ body: (inout State) -> Value) throws(LockError) -> Value {
         try state.withLock { state throws(LockError) in
             guard !state.isClosed else { throw .closed(store: label) }

@@ -72,7 +72,7 @@ final class PendingRequest: Sendable {
     /// Waits for the reply. Only one task may wait.
     ///
     /// - Throws: ``RequestFailure``; ``RequestFailure/cancelled`` as soon as the task is cancelled.
-    @inline(always)
+    @inline(__always)
     func reply() async throws(RequestFailure) -> RESPValue {
         let result = await withTaskCancellationHandler {
             await withUnsafeContinuation { slot.resumeWhenDelivered($0) }

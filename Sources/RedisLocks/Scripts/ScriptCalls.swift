@@ -116,7 +116,7 @@ final class ScriptCalls: Sendable {
 
     /// The loop behind scripts, heartbeats and plain commands. It follows a slot to other servers, and retries wherever
     /// that is certainly harmless. `send` makes one attempt, and throws the error in its reply.
-    @inline(always)
+    @inline(__always)
     func route<Value>(
         to slot: Int,
         _ options: RequestOptions,

@@ -133,9 +133,10 @@ final class SentinelLink: Sendable {
     ) async throws -> [RESPValue] {
         do {
             return try await connection.replies(to: commands, at: clock.now, until: deadline)
-        } catch RequestFailure.overdue {
-            client.abandon(connection)
-            throw RequestFailure.overdue
+        } catch {
+            // Not a pattern of the catch clause, which crashes Debian's Swift 6.2.
+            if error == .overdue { client.abandon(connection) }
+            throw error
         }
     }
 }

@@ -98,7 +98,7 @@ struct GroupDirectory {
             )
         case EACCES:
             let parents = (1...path.pathParts.count).map { "/" + path.pathParts.prefix($0).joined(separator: "/") }
-            let closed = parents.first { access($0, X_OK) != 0 } ?? path
+            let closed: String = parents.first { access($0, X_OK) != 0 } ?? path
             return denied("this user cannot enter \(excerpt(closed)); as root, run: chmod o+x \(Self.quoted(closed))")
         default: return LockError(error, trying: "use the directory \(excerpt(path))", store: label)
         }

@@ -6,9 +6,7 @@ import Testing
 @Suite struct FlawTests {
     @Test(arguments: StoreConformance.checks, [false, true])
     func `A toy store without a flaw passes each check`(_ check: ConformanceCheck, expires: Bool) async throws {
-        if case .skipped(let reason) = try await run(check, nil, expires: expires, limit: .seconds(30)) {
-            try Test.cancel("\(reason)")
-        }
+        try await run(check, nil, expires: expires, limit: .seconds(30)).cancelTestIfSkipped()
     }
 
     @Test(arguments: Flaw.allCases)

@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @Suite struct MemoryStoreConformanceTests {
@@ -7,17 +8,13 @@ import Testing
     func `A memory store with lasting claims conforms under a manual clock`(_ check: ConformanceCheck) async throws {
         let clock = ManualClock()
         let store = MemoryStore(clock: clock.leaseClock)
-        try await report(check.run(on: StoreFixture(clock: clock) { store }))
+        try await check.run(on: StoreFixture(clock: clock) { store }).cancelTestIfSkipped()
     }
 
     @Test(arguments: StoreConformance.checks)
     func `A memory store with expiring claims conforms under a manual clock`(_ check: ConformanceCheck) async throws {
         let clock = ManualClock()
         let store = MemoryStore(clock: clock.leaseClock, lifetime: .expiring(.milliseconds(100)...(.seconds(3_600))))
-        try await report(check.run(on: StoreFixture(clock: clock) { store }))
-    }
-
-    private func report(_ outcome: ConformanceOutcome) throws {
-        if case .skipped(let reason) = outcome { try Test.cancel("\(reason)") }
+        try await check.run(on: StoreFixture(clock: clock) { store }).cancelTestIfSkipped()
     }
 }

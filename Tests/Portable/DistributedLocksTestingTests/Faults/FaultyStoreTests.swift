@@ -1,5 +1,6 @@
 import DistributedLocks
 import DistributedLocksTesting
+import TestSupport
 import Testing
 
 @Suite struct FaultyStoreTests {
@@ -17,9 +18,7 @@ import Testing
     @Test(arguments: StoreConformance.checks)
     func `A faulty store without faults conforms like the store behind it`(_ check: ConformanceCheck) async throws {
         let store = store
-        if case .skipped(let reason) = try await check.run(on: StoreFixture(clock: clock) { store }) {
-            try Test.cancel("\(reason)")
-        }
+        try await check.run(on: StoreFixture(clock: clock) { store }).cancelTestIfSkipped()
     }
 
     @Test func `A lost request has no effect`() async throws {

@@ -105,7 +105,9 @@ import Testing
     func `The smallest store conforms`(to check: ConformanceCheck) async throws {
         let store = SmallestStore()
         let outcome = try await check.run(on: StoreFixture { store })
-        if case .skipped(let reason) = outcome { try Test.cancel("\(reason)") }
+        #if compiler(>=6.3)
+            if case .skipped(let reason) = outcome { try Test.cancel("\(reason)") }
+        #endif
     }
 }
 

@@ -111,7 +111,8 @@ import Testing
             }
             page.sealControl()
             for slot in 0..<QueuePage.slotsOfOthers { others.seal(at: slot * QueuePage.slotSize) }
-            let pages = PagesInMemory(page.bytes + others.bytes + whole.dropFirst(2 * QueuePage.size))
+            let rest = Array(whole[(2 * QueuePage.size)...])
+            let pages = PagesInMemory(page.bytes + others.bytes + rest)
             var news = QueueNews<SessionTag>()
             let context = QueueContext<SessionTag>(floor: FencingToken(rawValue: 1))
             do {

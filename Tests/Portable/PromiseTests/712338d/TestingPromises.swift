@@ -10,7 +10,9 @@ import Testing
     @Test(arguments: StoreConformance.checks)
     func conforms(to check: ConformanceCheck) async throws {
         let outcome = try await check.run(on: StoreFixture { try await MyStore(connectingTo: server) })
-        if case .skipped(let reason) = outcome { try Test.cancel("\(reason)") }
+        #if compiler(>=6.3)
+            if case .skipped(let reason) = outcome { try Test.cancel("\(reason)") }
+        #endif
     }
 
     @Test func `Time and faults are the test's own`() async throws {

@@ -54,7 +54,7 @@ import Testing
         #expect(Self.ahead(of: nodes[1], nodes[0], among: nodes) == [])
     }
 
-    @Test(arguments: [Int32.max, .max - 999_999, -1, .min])
+    @Test(arguments: [Int32.max, Int32.max - 999_999, -1, Int32.min])
     func `At the end of the counter the transactions decide`(_ number: Int32) {
         let nodes = [Self.node("a", 5), Self.node("b", number)]
         for own in nodes { #expect(ContenderOrder.view(of: nodes, own: [own]) == .ambiguous(nodes)) }
@@ -111,7 +111,7 @@ import Testing
         for seed in 0..<300 as Range<UInt64> {
             var random = SeededGenerator(seed: seed)
             let count = Int.random(in: 1...12, using: &random)
-            let start: Int32 = [0, 5, .max - 1_000_003, .max - 4].randomElement(using: &random) ?? 0
+            let start: Int32 = [0, 5, Int32.max - 1_000_003, Int32.max - 4].randomElement(using: &random) ?? 0
             // Across the end of the counter, which turns negative there.
             let nodes = (0..<count).map { Self.node("n", start &+ Int32($0)) }
             let made = nodes.enumerated().map { (node: $1, czxid: Int64($0)) }.shuffled(using: &random)

@@ -180,7 +180,9 @@ import Testing
         // A combining sign at the beginning makes one character with whatever is before it.
         for paths in [escaped, nested] {
             let path = try paths.notePath(of: LockName("\u{301}jobs"))
-            #expect(Array(path.utf8) == Array("/dlock-notes/".utf8) + [0xCC, 0x81] + Array("jobs".utf8))
+            let accent: [UInt8] = [0xCC, 0x81]
+            let expected = Array("/dlock-notes/".utf8) + accent + Array("jobs".utf8)
+            #expect(Array(path.utf8) == expected)
         }
         #expect(try escaped.path(of: LockName("dlock-notes")) == "/%64lock-notes")
         #expect(escaped.name(of: "/dlock-notes") == nil && escaped.isReserved("dlock-notes"))

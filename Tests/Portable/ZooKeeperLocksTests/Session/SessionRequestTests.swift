@@ -52,7 +52,7 @@ import Testing
         script.machine.xid = Xid(after: .max - 2)
         #expect(
             script.submit((1, Self.read), (2, Self.read), (3, Self.read)) == [
-                .sent(.max - 1, .exists), .sent(.max, .exists), .sent(1, .exists),
+                .sent(Int32.max - 1, .exists), .sent(.max, .exists), .sent(1, .exists),
             ]
         )
         for (request, xid) in [(1, Int32.max - 1), (2, .max), (3, 1)] {

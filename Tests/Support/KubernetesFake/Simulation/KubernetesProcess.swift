@@ -31,7 +31,7 @@ final class KubernetesProcess: StoreProcess {
 
     override var leaseTime: Duration { ttl }
 
-    override var pendingCount: Int { super.pendingCount + store.api.platform.tasks.count }
+    override var pendingInStore: Int { store.api.platform.tasks.count }
 
     override var possessions: [String: Int] {
         [

@@ -82,14 +82,22 @@ open class StoreProcess: NetworkProcess {
 
     // MARK: For subclasses
 
+    // Subclasses add to this class through hooks. A call of `super` crashes Debian's Swift 6.2.
+
+    /// How many requests and tasks the store itself has under way.
+    open var pendingInStore: Int { 0 }
+
+    /// Whether the store has finished what it does apart from these.
+    open var isStoreQuiet: Bool { true }
+
     /// How many requests and releases are under way.
-    open var pendingCount: Int { service.pendingReleases + inspections + workload.pending.count }
+    package var pendingCount: Int { service.pendingReleases + inspections + workload.pending.count + pendingInStore }
 
     /// What the store keeps, by a word for it.
     open var possessions: [String: Int] { ["requests": pendingCount] }
 
     /// Whether all is done that was begun.
-    open var isQuiet: Bool { pendingCount == 0 && (!isStoreClosed || isClosed) }
+    package var isQuiet: Bool { pendingCount == 0 && (!isStoreClosed || isClosed) && isStoreQuiet }
 
     /// What is under way, for people.
     var pendingWork: String {

@@ -37,10 +37,10 @@ final class RedisProcess: StoreProcess {
         return isHeard ? message : nil
     }
 
-    override var pendingCount: Int {
+    override var pendingInStore: Int {
         // Sentinels are checked for as long as the store is open, so some task may always run.
         let checksSentinels = redis.conditions.servers.topology == .sentinel && !isStoreClosed
-        return super.pendingCount + (checksSentinels ? 0 : store.tasks.count)
+        return checksSentinels ? 0 : store.tasks.count
     }
 
     override var possessions: [String: Int] {

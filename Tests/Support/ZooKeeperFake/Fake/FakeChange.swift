@@ -27,7 +27,7 @@ struct FakeTransaction {
 }
 
 /// What a replica answers when it has carried out a change.
-enum FakeResult {
+enum FakeResult: Sendable {
     case created(path: String, Stat)
     case stat(Stat)
     case done

@@ -43,9 +43,9 @@ final class ZooKeeperProcess: StoreProcess {
         return flawedWire.sent(bytes, on: link)
     }
 
-    override var pendingCount: Int {
-        guard case .attached = machine?.phase, let attachment = machine?.attachment else { return super.pendingCount }
-        return attachment.pending.count + super.pendingCount
+    override var pendingInStore: Int {
+        guard case .attached = machine?.phase, let attachment = machine?.attachment else { return 0 }
+        return attachment.pending.count
     }
 
     override var possessions: [String: Int] {
@@ -61,7 +61,7 @@ final class ZooKeeperProcess: StoreProcess {
     }
 
     /// A process may still have to end a session that it has given up.
-    override var isQuiet: Bool { super.isQuiet && (isStoreClosed || machine?.session?.isGivenUp != true) }
+    override var isStoreQuiet: Bool { isStoreClosed || machine?.session?.isGivenUp != true }
 
     /// What it knows of its session.
     var view: SessionView { store.client.view }

@@ -37,7 +37,7 @@ struct ContenderServers {
         random = SeededGenerator(seed: seed)
         recipe = [.curator, .kazoo, .both].randomElement(using: &random) ?? .curator
         hasChroot = Bool.random(using: &random)
-        counter = [0, 5, .max - 1_000_004, .max - 3].randomElement(using: &random) ?? 0
+        counter = [0, 5, Int32.max - 1_000_004, Int32.max - 3].randomElement(using: &random) ?? 0
         hasDirectory = hasChroot && isTrue(70)
         while hasDirectory, isTrue(60) { addStranger() }
     }
