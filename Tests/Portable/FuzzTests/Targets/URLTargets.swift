@@ -65,7 +65,8 @@ extension FuzzTarget {
     private static func read(_ text: String) throws -> NamedStore? {
         do {
             return try StoreRegistry.standard.store(at: text, environment: environment)
-        } catch .invalid(let reason) {
+        } catch {
+            guard case .invalid(let reason) = error else { throw error }
             try require(!reason.isEmpty, "an error says what is wrong")
             return nil
         }
