@@ -50,7 +50,7 @@ package_with() {
     echo "$folder"
 }
 
-# build_optimized TARGET,...: a release build of these test targets. Points `test_bundle` at it.
+# build_optimized TARGET[/FOLDER],...: a release build of these test targets. Points `test_bundle` at it.
 build_optimized() {
     local options folder=$PWD/.build-seeds
     options=(--package-path "$(package_with optimized)" --configuration release)

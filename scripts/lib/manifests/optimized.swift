@@ -21,7 +21,15 @@
     }
 }
 
-let roots = (Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"] ?? "").split(separator: ",").map(String.init)
+/// Each is a target, or `TARGET/FOLDER` for only one folder of it.
+let choices = (Context.environment["DISTRIBUTED_LOCKS_OPTIMIZED"] ?? "").split(separator: ",")
+var roots: [String] = []
+for choice in choices {
+    let parts = choice.split(separator: "/", maxSplits: 1).map(String.init)
+    roots.append(parts[0])
+    guard parts.count == 2 else { continue }
+    package.targets.first { $0.name == parts[0] }?.sources = [parts[1]]
+}
 let needed = allTargets(below: roots)
 package.targets.removeAll { !needed.contains($0.name) }
 package.products = []
