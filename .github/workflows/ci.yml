@@ -15,8 +15,9 @@ jobs:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
+        swift: ["6.2", "6.3", "6.4"]
     runs-on: ${{ matrix.runner }}
-    container: swift:6.3-noble
+    container: swift:${{ matrix.swift }}-noble
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
@@ -25,7 +26,7 @@ jobs:
       - run: test "$(swift run --traits Command dlock run hello -- echo ok)" = ok
       - run: scripts/test --core
       - run: swift build
-      - run: swift test
+      - run: swift test ${{ matrix.swift == '6.2' && '--no-parallel' || '' }}
 
   macos:
     runs-on: macos-26
@@ -34,7 +35,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - name: Select the newest Xcode, for Swift 6.3
+      - name: Select the newest Xcode
         run: sudo xcode-select --switch "$(printf '%s\n' /Applications/Xcode_*.app | grep -vi beta | sort -V | tail -n 1)"
       - run: test "$(swift run --traits Command dlock run hello -- echo ok)" = ok
       - run: swift build

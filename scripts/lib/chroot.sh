@@ -101,8 +101,8 @@ run_as() {
         bash -c "cd && $update && $2"
 }
 
-# run_swift_test USER [VARIABLE=VALUE...]: shows only the failures, or the summary.
+# run_swift_test USER COMMAND: shows only the failures, or the summary.
 run_swift_test() {
-    run_as "$1" "env ${*:2} swift test >test.log 2>&1 || { grep -a -A 6 -E 'error:|✘' test.log | head -n 100; false; } &&
+    run_as "$1" "$2 >test.log 2>&1 || { grep -a -A 6 -E 'error:|✘' test.log | head -n 100; false; } &&
         grep -a -E '^➜|Test run with' test.log"
 }
