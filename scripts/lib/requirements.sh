@@ -39,7 +39,7 @@ install_package() {
 
 require_swift() {
     command -v swift >/dev/null 2>&1 && return 0
-    echo "missing: swift 6.3 or later; see https://www.swift.org/install" >&2
+    echo "missing: swift 6.2.3 or later; see https://www.swift.org/install" >&2
     exit 1
 }
 
@@ -225,6 +225,15 @@ require_kubernetes_tests() {
     conda_package kubernetes-server kubernetes-server=1.34 || true
     conda_package kubernetes-client kubernetes-client=1.34 || true
     conda_package etcd etcd=3.4 || true
+}
+
+# What scripts/model runs: Spin writes a verifier in C, which calls Redis.
+require_model_checker() {
+    require_command spin spin
+    require_command python3 python3
+    require_command setpriv util-linux
+    require_command redis-server redis-server
+    require_header hiredis/hiredis.h libhiredis-dev
 }
 
 # Debian 12 has promtool in the package of the server; later releases have a package for it alone.

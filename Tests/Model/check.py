@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The searches of scripts/model."""
+
+import argparse
+import os
+import sys
+from concurrent.futures import ProcessPoolExecutor
+
+from .bounds import Bounds, bounds
+from .flaws import FLAWS, Flaw
+from .search import UnfinishedSearchError, search
+
+SEARCHES = [
+    bounds("x x", slow=1, breaks=1, grants=3),
+    bounds("x x", "BATCHED", slow=2, breaks=0, grants=3),
+    bounds("x x", "BATCHED", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
+    bounds("x s", slow=2, breaks=0, grants=3),
+    bounds("x s", "BATCHED", slow=1, breaks=1, grants=3),
+    bounds("x x x", "BATCHED", slow=0, breaks=0, grants=3),
+    bounds("x s s", slow=0, breaks=0, grants=3),
+    bounds("p2 p2 p2", slow=0, breaks=0, grants=3),
+    bounds("p2 p2 p2", "BATCHED", slow=0, breaks=0, grants=3),
+]
+
+SOAK_SEARCHES = [
+    bounds("x x", slow=2, breaks=1, grants=3),
+    bounds("x x", "BATCHED", slow=2, breaks=1, grants=3),
+    bounds("x x", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
+    # The example client, docs/redis_client.py.
+    bounds("x x", "TWO_CONNECTIONS", "MESSAGE_IS_HINT", slow=2, breaks=0, grants=3),
+    bounds("s s", slow=2, breaks=0, grants=3),
+    bounds("x x x", slow=1, breaks=0, grants=3),
+    bounds("x s s", "BATCHED", slow=0, breaks=0, grants=3),
+    bounds("p2 p2 p2", "BATCHED", slow=1, breaks=1, grants=3),
+]
+
+
+def holds(limits: Bounds) -> bool:
+    result = search(limits)
+    if result.violated is None:
+        print(f"holds in {result.states:>10,} states: {limits}", flush=True)
+        return True
+    shortest = search(limits, breadth_first=True)
+    print(f"FAILED: {limits}: {shortest.violated} is violated by this run:\n{shortest.run}", flush=True)
+    return False
+
+
+def is_caught(flaw: Flaw, shows_run: bool = False) -> bool:
+    result = search(flaw.bounds, flaw.edit, breadth_first=True)
+    if shows_run:
+        print(result.run)
+    if result.violated == flaw.violates:
+        print(f"caught, by {flaw.violates}: {flaw.name}", flush=True)
+        return True
+    print(f"FAILED: {flaw.name} should violate {flaw.violates}, but violates {result.violated or 'nothing'}", flush=True)
+    return False
+
+
+def main() -> bool:
+    flaws = {flaw.name: flaw for flaw in FLAWS}
+    parser = argparse.ArgumentParser(prog="scripts/model", description="Checks the Redis scripts with Spin.")
+    parser.add_argument("--soak", action="store_true", default="DLOCK_SOAK" in os.environ, help="add larger bounds")
+    parser.add_argument("--flaw", choices=flaws, metavar="NAME", help="remove this safeguard, and print the shortest bad run")
+    options = parser.parse_args()
+    if options.flaw:
+        return is_caught(flaws[options.flaw], shows_run=True)
+
+    with ProcessPoolExecutor(max_workers=2) as pool:
+        searches = pool.map(holds, SEARCHES + (SOAK_SEARCHES if options.soak else []))
+        catches = pool.map(is_caught, FLAWS)
+        passed = [*searches, *catches]
+    return all(passed)
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(0 if main() else 1)
+    except UnfinishedSearchError as error:
+        sys.exit(f"scripts/model: a search was not finished: {error}")
