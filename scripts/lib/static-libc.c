@@ -53,10 +53,10 @@ static bool is_in_passwd_file(uid_t user) {
 }
 
 /// Whether a line of nsswitch.conf lets another source than /etc/passwd answer for the user. Overwrites the line.
+/// glibc takes a `#` after the database's name for a source, and not for a comment. So does this.
 static bool asks_other_source(char *line, uid_t user) {
     const char *separators = ": \t\r\n";
     char *rest = NULL;
-    line[strcspn(line, "#")] = '\0';
     const char *database = strtok_r(line, separators, &rest);
     if (database == NULL || strcmp(database, "passwd") != 0) {
         return false;
@@ -76,6 +76,10 @@ static bool asks_other_source(char *line, uid_t user) {
 bool dlock_can_look_up_user(uint32_t user) {
     // nss_wrapper is preloaded into dynamic programs, and gives them the users of this file.
     if (getenv("NSS_WRAPPER_PASSWD") != NULL) {
+        return false;
+    }
+    // glibc asks nscd first. In a container, this socket can lead to the users of the host.
+    if (access("/var/run/nscd/socket", F_OK) == 0) {
         return false;
     }
     FILE *file = fopen("/etc/nsswitch.conf", "re");

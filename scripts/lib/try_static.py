@@ -8,6 +8,7 @@ import os
 import re
 import shutil
 import socketserver
+import stat
 import subprocess
 import sys
 import threading
@@ -48,6 +49,7 @@ FOLDER_CASES = [
     ("passwd: files remote", LISTED, OWN_HOME, False),
     ("passwd: remote files", 0, "file:///run/dlock", False),
     ("passwd: files remote", UNLISTED, REMOTE_HOME, True),
+    ("passwd: files # remote", UNLISTED, REMOTE_HOME, True),
     ("passwd: remote files", LISTED, REMOTE_HOME, True),
     ("passwd: files [SUCCESS=continue] remote", LISTED, REMOTE_HOME, True),
 ]
@@ -181,6 +183,11 @@ def try_refusal(root: Root) -> None:
 
     root.write("etc/nsswitch.conf", "passwd: compat\n")
     root.expect("nss_wrapper is another source", "dlock run job -- true", REFUSAL, "NSS_WRAPPER_PASSWD=/tmp/passwd")
+    nscd = root.path / "var/run/nscd"
+    nscd.mkdir(parents=True)
+    os.mknod(nscd / "socket", stat.S_IFSOCK | 0o666)
+    root.expect("nscd is another source", "dlock run job -- true", REFUSAL)
+    shutil.rmtree(nscd)
     root.write("etc/passwd", f"{PASSWD}+::::::\n")
     root.expect("compat with a + line is another source", "dlock run job -- true", REFUSAL, user=UNLISTED)
 
