@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Packs the static dlock as the npm package of this platform: make-npm-binary.sh DLOCK COPYRIGHT FOLDER
 #
-# It is an optional dependency of the client. COPYRIGHT has the notices of the libraries in dlock.
+# The client finds it by its name. COPYRIGHT has the notices of the libraries in dlock.
 set -euo pipefail
 binary=$(realpath "$1") copyright=$(realpath "$2") output=$(realpath "$3")
 cd "$(dirname "$0")/../.."

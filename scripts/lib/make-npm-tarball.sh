@@ -28,17 +28,14 @@ esbuild mod.js --bundle --platform=node --target=node18 --format=cjs --log-level
     --banner:js="$banner" --outfile=mod.cjs
 cp mod.d.ts mod.d.cts
 
-# A checkout has neither file, nor the packages of make-npm-binary.sh, so only the tarball's manifest names them.
+# A checkout has neither file, so only the tarball's manifest names them. It does not depend on the packages of
+# make-npm-binary.sh: while their names are not registered, npm would install whatever a stranger publishes under them.
 node - <<'END_OF_SCRIPT'
 const fs = require("node:fs");
 const manifest = JSON.parse(fs.readFileSync("package.json", "utf8"));
 manifest.main = "./mod.cjs";
 manifest.exports["."] = { require: { types: "./mod.d.cts", default: "./mod.cjs" }, ...manifest.exports["."] };
 manifest.files.push("mod.cjs", "mod.d.cts");
-manifest.optionalDependencies = {
-    [`${manifest.name}-linux-arm64`]: manifest.version,
-    [`${manifest.name}-linux-x64`]: manifest.version,
-};
 fs.writeFileSync("package.json", JSON.stringify(manifest, null, 2) + "\n");
 END_OF_SCRIPT
 

@@ -21,7 +21,7 @@ function mayRead(path) {
     return !IS_DENO || Deno.permissions.querySync({ name: "read", path }).state === "granted";
 }
 
-/** The dlock in the npm package of this platform. Throws if that optional dependency is not installed. */
+/** The dlock in the npm package of this platform. Throws if that package is not installed. */
 function platformDlock() {
     const specifier = `swift-distributed-locks-${process.platform}-${process.arch}/bin/dlock`;
     // In a checkout, Deno's `require.resolve` would ask for a permission. Node 18 has no `import.meta.resolve`.
