@@ -1,6 +1,11 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+// The public enums need `@nonexhaustive`.
+#if compiler(<6.2.3)
+    #error("swift-distributed-locks needs Swift 6.2.3 or later; see https://www.swift.org/install")
+#endif
+
 /// Set by `.ci/run` alone: a new warning of a newer compiler must not break a user's build.
 let warningsAreErrors = Context.environment["DISTRIBUTED_LOCKS_WARNINGS_AS_ERRORS"] != nil
 
