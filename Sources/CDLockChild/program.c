@@ -69,6 +69,9 @@ void dlock_program_execute(const char *const *arguments, const char *const *envi
 #ifdef __linux__
     if (descriptor >= 0) {
         syscall(SYS_execveat, descriptor, "", arguments, environment, AT_EMPTY_PATH);
+        // For a program that an emulator runs (binfmt_misc), the kernel refuses a descriptor that closes on exec.
+        fcntl(descriptor, F_SETFD, 0);
+        syscall(SYS_execveat, descriptor, "", arguments, environment, AT_EMPTY_PATH);
     }
 #endif
 }

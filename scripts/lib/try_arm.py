@@ -38,8 +38,12 @@ def register_emulator(folder: Path) -> None:
 
 def expect(what: str, script: str, text: str, environment: dict[str, str]) -> None:
     """Exits unless the script prints the text. All its processes end with it."""
-    command = ["unshare", "--pid", "--kill-child", "--mount-proc", "timeout", "300", "sh", "-c", script]
-    done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    # Another shell is the namespace's first process, since `dlock hold` refuses a script with pid 1.
+    first_process = ["sh", "-c", 'sh -c "$0"; exit']
+    command = ["unshare", "--pid", "--kill-child", "--mount-proc", *first_process, script]
+    done = subprocess.run(
+        command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, check=False
+    )
     if text not in done.stdout:
         sys.exit(f"scripts/emulated-arm: {what}: expected '{text}', but got:\n{done.stdout}")
     print(f"ok: {what}", flush=True)
