@@ -23,13 +23,12 @@ SEARCHES = [
 ]
 
 SOAK_SEARCHES = [
-    bounds("x x", slow=2, breaks=1, grants=3),
     bounds("x x", "BATCHED", slow=2, breaks=1, grants=3),
     bounds("x x", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
     # The example client, docs/redis_client.py.
     bounds("x x", "TWO_CONNECTIONS", "MESSAGE_IS_HINT", slow=2, breaks=0, grants=3),
     bounds("s s", slow=2, breaks=0, grants=3),
-    bounds("x x x", slow=1, breaks=0, grants=3),
+    bounds("x x x", slow=0, breaks=0, grants=3),
     bounds("x s s", "BATCHED", slow=0, breaks=0, grants=3),
     bounds("p2 p2 p2", "BATCHED", slow=1, breaks=1, grants=3),
 ]

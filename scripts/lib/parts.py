@@ -84,6 +84,7 @@ PARTS = [
     Part("files", integration("FileProcessTests")),
     Part("harness", integration("AllStoresTests/Harness"), is_quick=True),
     Part("all-threads", CONCURRENT, is_quick=True, repeats=True),
+    Part("threaded-schedules", ("Portable/DistributedLocksTestingTests/Schedules",), repeats=True),
 ]
 # A target that has no part above gets one of its own.
 PARTS += [
@@ -91,8 +92,6 @@ PARTS += [
     for target in sorted((TESTS / "Integration").glob("*Tests"))
     if not any(f"Integration/{target.name}" in part.folders for part in PARTS)
 ]
-if IS_SOAK:
-    PARTS.append(Part("threaded-schedules", ("Portable/DistributedLocksTestingTests/Schedules",), repeats=True))
 
 
 @dataclasses.dataclass(frozen=True)
