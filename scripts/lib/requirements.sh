@@ -242,3 +242,34 @@ require_promtool() {
     (require_command promtool promtool) 2>/dev/null || true
     require_command promtool prometheus
 }
+
+# What the tests need to build.
+require_build_tools() {
+    require_command cc gcc              # tests compile the libraries that they preload
+    require_header lua5.1/lua.h liblua5.1-0-dev  # runs the scripts in the fake Redis server
+    require_header zlib.h zlib1g-dev    # the tests of the Hummingbird example link it (--soak)
+}
+
+# What the tests need to run.
+require_test_tools() {
+    require_command python3 python3    # drives terminals, and is the peer in benchmarks
+    require_command flock util-linux   # the peer in tests of kernel locks
+    require_command timeout coreutils
+    require_command sudo sudo           # a wrapper around commands
+    require_command make make           # another one
+    require_command ps procps
+    require_command busybox busybox     # a shell under another name
+    require_command tmux tmux           # dlock in a window of it
+    require_command ip iproute2         # a machine of its own for some processes
+    require_command systemd-analyze systemd  # checks the units among the examples
+    require_file /usr/share/zoneinfo/Europe/Berlin tzdata  # periods of the calendar
+    require_promtool                   # checks metrics and alert rules
+    require_python_packages .venv-examples check-jsonschema==0.40.0 kubernetes-validate==1.37.0 PyYAML==6.0.5
+    require_redis_tests                # four servers, and other clients for them
+    require_zookeeper_tests            # a server in Java, and other clients for it
+    require_postgres_tests             # two servers, and PgBouncer
+    require_kubernetes_tests
+    require_client_tests               # Node and Deno
+    require_host_tests                 # gunicorn, uWSGI and others, for the clients
+    require_model_checker
+}
