@@ -16,17 +16,21 @@ class Bounds:
 
     def definitions(self) -> list[str]:
         """For the preprocessor of Spin."""
-        writers = sum(1 << client for client, mode in enumerate(self.modes) if mode == "x")
         permits = next((int(mode[1:]) for mode in self.modes if mode.startswith("p")), 0)
         return [
             f"CLIENTS={len(self.modes)}",
-            f"WRITERS={writers}",
+            f"WRITERS={self.clients_with('x')}",
+            f"READERS={self.clients_with('s')}",
             f"PERMITS={permits}",
             f"SLOW={(1 << self.slow_clients) - 1}",
             f"BREAKS={self.breaks}",
             f"GRANTS={self.grants}",
             *self.switches,
         ]
+
+    def clients_with(self, mode: str) -> int:
+        """A bit for each client whose claim has this mode."""
+        return sum(1 << client for client, own in enumerate(self.modes) if own == mode)
 
     def __str__(self) -> str:
         limits = f"slow={self.slow_clients} breaks={self.breaks} grants={self.grants}"

@@ -4,7 +4,9 @@
 import argparse
 import os
 import sys
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
+
+from Benchmarks.servers.processes import exit_on_signals
 
 from .bounds import Bounds, bounds
 from .flaws import FLAWS, Flaw
@@ -12,24 +14,28 @@ from .search import UnfinishedSearchError, search
 
 SEARCHES = [
     bounds("x x", slow=1, breaks=1, grants=3),
+    bounds("x x", slow=2, breaks=0, grants=3),
     bounds("x x", "BATCHED", slow=2, breaks=0, grants=3),
+    bounds("x x", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
     bounds("x x", "BATCHED", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
     bounds("x s", slow=2, breaks=0, grants=3),
     bounds("x s", "BATCHED", slow=1, breaks=1, grants=3),
+    bounds("s s", slow=2, breaks=0, grants=3),
+    bounds("x x x", slow=0, breaks=0, grants=3),
     bounds("x x x", "BATCHED", slow=0, breaks=0, grants=3),
     bounds("x s s", slow=0, breaks=0, grants=3),
+    bounds("x s s", "BATCHED", slow=0, breaks=0, grants=3),
+    bounds("x s p2", slow=0, breaks=0, grants=3),
+    bounds("x s p2", "BATCHED", slow=0, breaks=0, grants=3),
     bounds("p2 p2 p2", slow=0, breaks=0, grants=3),
     bounds("p2 p2 p2", "BATCHED", slow=0, breaks=0, grants=3),
 ]
 
 SOAK_SEARCHES = [
     bounds("x x", "BATCHED", slow=2, breaks=1, grants=3),
-    bounds("x x", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
     # The example client, docs/redis_client.py.
     bounds("x x", "TWO_CONNECTIONS", "MESSAGE_IS_HINT", slow=2, breaks=0, grants=3),
-    bounds("s s", slow=2, breaks=0, grants=3),
-    bounds("x x x", slow=0, breaks=0, grants=3),
-    bounds("x s s", "BATCHED", slow=0, breaks=0, grants=3),
+    bounds("x x x", slow=1, breaks=0, grants=3),
     bounds("p2 p2 p2", "BATCHED", slow=1, breaks=1, grants=3),
 ]
 
@@ -45,7 +51,10 @@ def holds(limits: Bounds) -> bool:
 
 
 def is_caught(flaw: Flaw, shows_run: bool = False) -> bool:
-    result = search(flaw.bounds, flaw.edit, breadth_first=True)
+    if flaw.bounds not in SEARCHES:
+        print(f"FAILED: {flaw.name}: no search shows that its bounds pass with the safeguard", flush=True)
+        return False
+    result = search(flaw.flawed_bounds(), flaw.edit, breadth_first=True)
     if shows_run:
         print(result.run)
     if result.violated == flaw.violates:
@@ -64,10 +73,15 @@ def main() -> bool:
     if options.flaw:
         return is_caught(flaws[options.flaw], shows_run=True)
 
-    with ProcessPoolExecutor(max_workers=2) as pool:
+    exit_on_signals()
+    pool = ThreadPoolExecutor(max_workers=2)
+    try:
         searches = pool.map(holds, SEARCHES + (SOAK_SEARCHES if options.soak else []))
         catches = pool.map(is_caught, FLAWS)
         passed = [*searches, *catches]
+    finally:
+        # After Ctrl-C or an error, no further search begins.
+        pool.shutdown(cancel_futures=True)
     return all(passed)
 
 
@@ -76,3 +90,5 @@ if __name__ == "__main__":
         sys.exit(0 if main() else 1)
     except UnfinishedSearchError as error:
         sys.exit(f"scripts/model: a search was not finished: {error}")
+    except KeyboardInterrupt:
+        sys.exit(130)

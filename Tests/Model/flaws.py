@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The safeguards, each with a switch that removes it. A search without one must find the violation that it prevents."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from .bounds import Bounds, bounds
 
@@ -11,10 +11,17 @@ class Flaw:
     name: str
     violates: str
     bounds: Bounds
-    """A duty of the client is removed by one of these switches."""
+    """Those of a search that passes with the safeguard."""
     script: str = ""
     replacements: dict[str, str] = field(default_factory=dict)
     """Texts of that Lua file, and what replaces them."""
+    switch: str = ""
+    """The switch of promela/client.pml that removes a duty of the client."""
+
+    def flawed_bounds(self) -> Bounds:
+        if not self.switch:
+            return self.bounds
+        return replace(self.bounds, switches=(*self.bounds.switches, self.switch))
 
     def edit(self, script: str, text: str) -> str:
         if script != self.script:
@@ -26,20 +33,22 @@ class Flaw:
         return text
 
 
-def two(modes: str, *switches: str, breaks: int = 0) -> Bounds:
-    return bounds(modes, *switches, slow=2, breaks=breaks, grants=3)
+def two(modes: str, *switches: str) -> Bounds:
+    return bounds(modes, *switches, slow=2, breaks=0, grants=3)
 
 
 def three(modes: str, *switches: str) -> Bounds:
     return bounds(modes, *switches, slow=0, breaks=0, grants=3)
 
 
+ONE_BREAK = bounds("x x", slow=1, breaks=1, grants=3)
+
 CLIENT_FLAWS = [
-    Flaw("lease-from-message", "exclusion", two("x x", "LEASE_FROM_MESSAGE")),
-    Flaw("lease-from-reply", "exclusion", two("x x", "LEASE_FROM_REPLY")),
-    Flaw("message-on-another-connection", "exclusion", two("x x", "TWO_CONNECTIONS")),
-    Flaw("no-withdrawal", "no_leak", two("x x", "NO_WITHDRAWAL", breaks=1)),
-    Flaw("former-connection-stays", "no_leak", two("x x", "NO_CLIENT_KILL", breaks=1)),
+    Flaw("lease-from-message", "exclusion", two("x x"), switch="LEASE_FROM_MESSAGE"),
+    Flaw("lease-from-reply", "exclusion", two("x x"), switch="LEASE_FROM_REPLY"),
+    Flaw("message-on-another-connection", "exclusion", two("x x"), switch="TWO_CONNECTIONS"),
+    Flaw("no-withdrawal", "no_leak", ONE_BREAK, switch="NO_WITHDRAWAL"),
+    Flaw("former-connection-stays", "no_leak", ONE_BREAK, switch="NO_CLIENT_KILL"),
 ]
 
 EXCLUSION_FLAWS = [
@@ -96,6 +105,9 @@ EXCLUSION_FLAWS = [
     ),
     Flaw("queue-grants-extra-permit", "exclusion", three("p2 p2 p2"), "queue", {"< tonumber(string": "<= tonumber(string"}),
     Flaw("acquire-grants-extra-permit", "exclusion", three("p2 p2 p2"), "acquire", {"< tonumber(string": "<= tonumber(string"}),
+    Flaw("queue-mixes-modes", "exclusion", three("x s p2"), "queue", {" or call('HGET', clients, 'mode') ~= mode then": " then"}),
+    Flaw("acquire-mixes-modes", "exclusion", three("x s p2"), "acquire", {"present[1] == mode": "present[1]"}),
+    Flaw("share-mixes-modes", "exclusion", three("x s p2", "BATCHED"), "share", {"present[1] ~= mode or ": ""}),
     Flaw("share-grants-extra-permit", "exclusion", three("p2 p2 p2", "BATCHED"), "share", {" - call('ZCARD', lock)": ""}),
 ]
 
@@ -140,7 +152,18 @@ ORDER_FLAWS = [
         "queue",
         {"if queued_at > 0 and queued_at < now then": "if false then"},
     ),
-    Flaw("waiter-does-not-mark-lock", "hand_over", two("x x", "BATCHED"), "queue", {"call('SETRANGE', lock, '33', 'queue')": ""}),
 ]
 
-FLAWS = CLIENT_FLAWS + EXCLUSION_FLAWS + TOKEN_FLAWS + LEAK_FLAWS + ORDER_FLAWS
+HAND_OVER_FLAWS = [
+    Flaw("waiter-does-not-mark-lock", "hand_over", two("x x", "BATCHED"), "queue", {"call('SETRANGE', lock, '33', 'queue')": ""}),
+    Flaw(
+        "permit-is-not-handed-over",
+        "hand_over",
+        three("p2 p2 p2"),
+        "release",
+        {"    end\n    hand_over()\n": "        hand_over()\n    end\n"},
+    ),
+    Flaw("withdrawal-hands-nothing-over", "hand_over", three("x s s"), "release", {"    hand_over(was_first)\n": ""}),
+]
+
+FLAWS = CLIENT_FLAWS + EXCLUSION_FLAWS + TOKEN_FLAWS + LEAK_FLAWS + ORDER_FLAWS + HAND_OVER_FLAWS

@@ -1,7 +1,9 @@
 /* A client that keeps the duties of docs/internals/redis-protocol.md. Each switch in flaws.py removes one of them. */
 
 inline send(kind) {
-    printf("client %d sends request %d\n", _pid, kind);
+    printf("client %d sends ", _pid);
+    printRequest(kind);
+    printf("\n");
     requests[_pid] ! kind, me.hasPlace, (me.backLeft > 0);
     me.awaited[me.unanswered] = kind;
     me.leaseIfConfirmed[me.unanswered] = (me.phase == Releasing -> 0 : LEASE);
@@ -97,7 +99,9 @@ inline readReplyToRelease() {
 
 inline readReply() {
     request = me.awaited[0];
-    printf("client %d reads reply %d to request %d\n", _pid, reply, request);
+    printf("client %d reads the reply ", _pid);
+    printReply(reply);
+    printf("\n");
     if
     :: (request == ACQUIRE || request == BATCHED_ACQUIRE) && me.phase == Acquiring -> readReplyToClaim()
     :: request == HEARTBEAT && me.phase == Waiting -> readReplyToClaim()

@@ -1,12 +1,14 @@
 /* Clients of one lock on one Redis server, as docs/internals/redis-protocol.md describes them.
  *
- * Any step can be delayed for any time. That stands for slow networks, paused processes and crashes.
+ * A client can pause for any time between its requests, which also stands for a crash. Only a slow client can pause while
+ * a request or a reply is under way.
  *
  * search.py defines the bounds:
  *   CLIENTS          2 or 3, each with one claim
  *   WRITERS          a bit for each client whose claim is exclusive
- *   PERMITS          the limit of the semaphore that the others use; 0 if they are readers
- *   SLOW             a bit for each client whose network delays and breaks; the others can only pause
+ *   READERS          a bit for each client whose claim is shared
+ *   PERMITS          the limit of the semaphore that the others use
+ *   SLOW             a bit for each client whose network delays and breaks
  *   BREAKS           how many connections break in one run
  *   GRANTS           a run ends with the grant after this many
  *   BATCHED          clients first try the scripts `free` and `share`
@@ -14,6 +16,7 @@
  */
 
 #include "state.pml"
+#include "printing.pml"
 #include "properties.pml"
 #include "server.pml"
 #include "client.pml"
@@ -28,7 +31,7 @@
 
 /* Clients that are alike start in the order of their numbers. Other orders only mirror these runs. */
 #define previous ((_pid + CLIENTS - 1) % CLIENTS)
-#define isLikePrevious (_pid > 0 && isSlow(_pid) == isSlow(previous) && isWriter(_pid) == isWriter(previous))
+#define isLikePrevious (_pid > 0 && isSlow(_pid) == isSlow(previous) && isSameMode(_pid, previous))
 #define mayStart (me.phase == New && !(isLikePrevious && clients[previous].phase == New))
 
 #define maySend (isCalm && me.isConnected && me.unanswered < 2)
@@ -70,7 +73,6 @@ active [CLIENTS] proctype client() {
 active proctype clock() {
     do
     :: d_step { isCalm ->
-        printf("time passes\n");
         for (other : 0 .. CLIENTS - 1) {
             countDown(clients[other].leaseLeft);
             countDown(clients[other].leaseIfConfirmed[0]);
@@ -80,6 +82,8 @@ active proctype clock() {
         }
         request = TICK;
         callServer(0);
+        printf("time passes");
+        printHolders();
         finishStep()
     }
     od

@@ -20,7 +20,17 @@ byte aliveLeft[CLIENTS];
 #define liveWaiter(c) (has(waiters, c) && aliveLeft[c] > 0 -> flag(c) : 0)
 #define liveWaiters (liveWaiter(0) | liveWaiter(1) | liveWaiter(CLIENTS - 1))
 #define isNewHolder(c) (tokenOf[c] != 0 && tokenOf[c] != formerTokenOf[c])
-#define isHeld (tokenOf[0] + tokenOf[1] + tokenOf[2] > 0)
+
+#define holder(c) (tokenOf[c] != 0 -> flag(c) : 0)
+#define holders (holder(0) | holder(1) | holder(2))
+#define holderCount ((tokenOf[0] != 0) + (tokenOf[1] != 0) + (tokenOf[2] != 0))
+/* Whether only readers hold the lock, or only claims for permits. Both are true of a free lock. */
+#define hasOnlyReaders ((holders & ~READERS) == 0)
+#define hasOnlyPermits ((holders & (READERS | WRITERS)) == 0)
+/* Whether a claim could be granted beside the present holders. */
+#define fits(c) (isWriter(c) -> holders == 0 : (isReader(c) -> hasOnlyReaders : hasOnlyPermits && holderCount < PERMITS))
+#define isBlockedWaiter(c) (liveWaiter(c) != 0 && !fits(c))
+#define hasBlockedWaiter (isBlockedWaiter(0) || isBlockedWaiter(1) || isBlockedWaiter(CLIENTS - 1))
 
 inline forgetWaiter(c) {
     waiters = waiters & ~flag(c);
@@ -72,19 +82,18 @@ inline checkGrants() {
         :: else
         fi
     }
-    /* A holder's release must not leave the lock free while a live waiter waits, except in the pause after an outage. */
+    /* A release or a withdrawal must not leave live waiters that all fit, except in the pause after an outage. */
     if
-    :: formerTokenOf[caller] != 0 && !isHeld && !isPaused -> hand_over = (liveWaiters == 0)
+    :: (request == RELEASE || request == BATCHED_RELEASE && reply == YES) && !isPaused ->
+        hand_over = (liveWaiters == 0 || hasBlockedWaiter)
     :: else
     fi
 }
 
 /* The server's holders are compatible, and a client before its deadline is one of them. */
 inline checkExclusion() {
-    count = (tokenOf[0] != 0) + (tokenOf[1] != 0) + (tokenOf[2] != 0);
-    exclusion = exclusion && (PERMITS == 0 || count <= PERMITS);
+    exclusion = exclusion && (holderCount <= 1 || hasOnlyReaders || hasOnlyPermits && holderCount <= PERMITS);
     for (other : 0 .. CLIENTS - 1) {
-        exclusion = exclusion && !(isWriter(other) && tokenOf[other] != 0 && count > 1);
         exclusion = exclusion && !(holds(other) && tokenOf[other] == 0)
     }
 }

@@ -36,7 +36,11 @@ inline serve(connection, inBatch, isAnswered) {
     caller = _pid;
     noteRequest();
     callServer(_pid);
-    printf("server: request %d of client %d gets reply %d\n", request, _pid, reply);
+    printf("server: answers ");
+    printRequest(request);
+    printf(" of client %d with ", _pid);
+    printReply(reply);
+    printHolders();
     for (other : 0 .. CLIENTS - 1) {
         if
         :: published[other] != 0 && clients[other].isConnected ->

@@ -26,6 +26,8 @@
 #define has(set, c) (((set) >> (c)) & 1)
 #define isSlow(c) has(SLOW, c)
 #define isWriter(c) has(WRITERS, c)
+#define isReader(c) has(READERS, c)
+#define isSameMode(a, b) (isWriter(a) == isWriter(b) && isReader(a) == isReader(b))
 #define countDown(ticks) ticks = (ticks > 0 -> ticks - 1 : 0)
 
 mtype = { New, MustAcquire, Acquiring, Waiting, Holding, MustRelease, Releasing, Done };
