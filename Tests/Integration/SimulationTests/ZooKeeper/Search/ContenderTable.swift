@@ -10,6 +10,7 @@ final class ContenderTable {
         case begin
         case answered([Outcome])
         case woken(WatchEvent?)
+        case unsure(connection: Int)
         case outOfTime
         case confirm
     }
@@ -76,6 +77,7 @@ final class ContenderTable {
         case .begin: contender.begin()
         case .answered(let outcomes): contender.answered(outcomes.map(batchOutcome))
         case .woken(let event): contender.woken(by: event)
+        case .unsure(let connection): contender.unsure(on: connection)
         case .outOfTime: contender.outOfTime()
         case .confirm: contender.confirm()
         }

@@ -3,11 +3,11 @@
 extension RecipeModel {
     /// A grant needs the claim's nodes, and no conflicting node ahead. New nodes always come behind, so this gives both
     /// exclusion and the order of waiters.
-    func checkGrant(of nodes: ClaimNodes, to index: Int, in state: RecipeState) throws(RecipeViolation) {
+    func checkGrant(of nodes: ClaimNodes, token: Int64, to index: Int, in state: RecipeState) throws(RecipeViolation) {
         guard nodes.paths.allSatisfy(state.directory.contains) else { throw .exclusion }
         guard !isBlocked(index, in: state) else { throw .exclusion }
         let conflictingToken = bounds.kinds[index] == .exclusive ? state.lastToken : state.lastWriterToken
-        guard nodes.czxid > conflictingToken else { throw .tokenOrder }
+        guard token > conflictingToken else { throw .tokenOrder }
     }
 
     func checkInvariants(of state: RecipeState) throws(RecipeViolation) {

@@ -24,7 +24,12 @@ struct RecipeModel {
             access: [],
             directoryMode: .persistent
         )
-        return Contender(plan, isImpatient: false, describesHolder: false)
+        return Contender(
+            plan,
+            isImpatient: false,
+            describesHolder: bounds.hasExtraReads,
+            verifiesNode: bounds.hasExtraReads
+        )
     }
 
     // MARK: What is possible
@@ -43,6 +48,10 @@ struct RecipeModel {
             return isWaiting(client) && !client.events.isEmpty
         case .timeOut:
             return isWaiting(client)
+        case .checkPredecessor:
+            return bounds.hasExtraReads && isWaiting(client) && !client.isExpired
+        case .reconnect:
+            return isWaiting(client) && !client.isExpired
         case .release:
             return client.phase == .holding
         case .runLateRequest:
@@ -90,6 +99,8 @@ struct RecipeModel {
             if client.outcomes.count == requests(of: client).count { try endStep(of: index, in: &state) }
         case .readEvent:
             try readEvent(index, in: &state)
+        case .checkPredecessor:
+            try tell(.unsure(connection: state.clients[index].connection), to: index, in: &state)
         case .timeOut:
             try tell(.outOfTime, to: index, in: &state)
         case .release, .cancel:
@@ -98,17 +109,21 @@ struct RecipeModel {
         case .runLateRequest:
             runLateRequest(of: index, in: &state)
         case .loseRequests:
+            reconnect(index, in: &state)
             try endStep(of: index, in: &state)
         case .loseReplies:
             serveNextRequest(of: index, in: &state)
             state.clients[index].outcomes = []
+            reconnect(index, in: &state)
             try endStep(of: index, in: &state)
         case .delayRequest:
             state.clients[index].lateRequest = nextRequest(of: state.clients[index])
+            reconnect(index, in: &state)
             try endStep(of: index, in: &state)
+        case .reconnect:
+            reconnect(index, in: &state)
         case .expireSession:
             state.clients[index].isExpired = true
-            state.clients[index].watches = []
             removeNodes(of: index, in: &state)
         case .noticeExpiry:
             try noticeExpiry(index, in: &state)
@@ -154,7 +169,7 @@ struct RecipeModel {
     }
 
     private func fireWatches(in state: inout RecipeState) {
-        for index in state.clients.indices {
+        for index in state.clients.indices where !state.clients[index].isExpired {
             for path in state.clients[index].watches where !state.directory.contains(path) {
                 state.clients[index].watches.removeAll { $0 == path }
                 state.clients[index].events.append(WatchEvent(kind: .deleted, path: path))
@@ -163,6 +178,11 @@ struct RecipeModel {
     }
 
     // MARK: The store
+
+    private func reconnect(_ index: Int, in state: inout RecipeState) {
+        state.clients[index].connection += 1
+        for event in state.clients[index].events.indices { state.clients[index].events[event]?.isBelated = true }
+    }
 
     /// Gives the contender its outcomes. Requests that have none yet are unanswered.
     private func endStep(of index: Int, in state: inout RecipeState) throws(RecipeViolation) {
@@ -184,7 +204,8 @@ struct RecipeModel {
     private func readEvent(_ index: Int, in state: inout RecipeState) throws(RecipeViolation) {
         let event = state.clients[index].events.removeFirst()
         let contender = table[state.clients[index].contender].contender
-        if flaw == .holdsWhenPredecessorLeaves, case .waiting(_, event.path) = contender.phase, let own = contender.own
+        if flaw == .holdsWhenPredecessorLeaves, let event, let own = contender.own,
+            case .waiting(_, event.path) = contender.phase
         {
             return try grant(own, to: index, in: &state)
         }
@@ -195,12 +216,12 @@ struct RecipeModel {
         let client = state.clients[index]
         state.clients[index].isExpired = false
         state.clients[index].session += 1
+        state.clients[index].watches = []
+        if !client.watches.isEmpty, flaw != .ignoresExpiry { state.clients[index].events.append(nil) }
         if client.phase == .holding {
             finish(index, in: &state)
         } else if !isWaiting(client) {
             try endStep(of: index, in: &state)
-        } else if flaw != .ignoresExpiry {
-            try tell(.woken(nil), to: index, in: &state)
         }
     }
 
@@ -229,9 +250,10 @@ struct RecipeModel {
         let client = state.clients[index]
         let isAlive = !client.isExpired && nodes.sessionID == client.session
         guard isAlive || flaw == .grantsWithoutSession else { return try tell(.confirm, to: index, in: &state) }
-        try checkGrant(of: nodes, to: index, in: state)
-        state.lastToken = max(state.lastToken, nodes.czxid)
-        if bounds.kinds[index] == .exclusive { state.lastWriterToken = nodes.czxid }
+        let token = flaw == .tokenFromSession ? nodes.sessionID : nodes.czxid
+        try checkGrant(of: nodes, token: token, to: index, in: state)
+        state.lastToken = max(state.lastToken, token)
+        if bounds.kinds[index] == .exclusive { state.lastWriterToken = token }
         state.clients[index].phase = .holding
         state.clients[index].watches = []
         state.clients[index].events = []

@@ -7,10 +7,12 @@ struct RecipeBounds: Sendable, CustomStringConvertible {
     /// How many faults one run has at most.
     let faults: Int
     var recipe = ZooKeeperRecipe.curator
+    /// Whether a waiter also reads the nodes of the holder and of its predecessor, and its own before it takes the lock.
+    var hasExtraReads = false
 
     var description: String {
         let clients = kinds.map { "\($0)" }.joined(separator: ", ")
-        return "\(clients); faults: \(faults); recipe: \(recipe)"
+        return "\(clients); faults: \(faults); recipe: \(recipe); extra reads: \(hasExtraReads)"
     }
 }
 

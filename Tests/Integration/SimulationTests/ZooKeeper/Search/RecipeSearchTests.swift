@@ -10,12 +10,13 @@ import Testing
     static let usualBounds = [
         threeWriters,
         RecipeBounds(kinds: [.exclusive, .shared, .shared], faults: 1),
-        RecipeBounds(kinds: [.exclusive, .exclusive], faults: 2),
+        RecipeBounds(kinds: [.exclusive, .exclusive], faults: 2, hasExtraReads: true),
         RecipeBounds(kinds: [.exclusive, .exclusive], faults: 1, recipe: .both),
     ]
     static let largerBounds = [
         RecipeBounds(kinds: [.exclusive, .exclusive, .shared], faults: 1),
         RecipeBounds(kinds: [.exclusive, .exclusive], faults: 3),
+        RecipeBounds(kinds: [.exclusive, .exclusive, .exclusive], faults: 1, hasExtraReads: true),
         RecipeBounds(kinds: [.exclusive, .exclusive, .exclusive], faults: 1, recipe: .both),
     ]
 
@@ -35,6 +36,7 @@ import Testing
             case .retriesCreate, .searchesWithoutBarrier, .trustsLostDelete: .leak
             case .watchesMissingNode, .ignoresExpiry: .lostWakeUp
             case .holdsWhenPredecessorLeaves, .grantsWithoutSession: .exclusion
+            case .tokenFromSession: .tokenOrder
             }
         let result = RecipeSearch.run(Self.threeWriters, flaw: flaw)
         guard case .violated(expected, _) = result else {

@@ -20,8 +20,10 @@ struct RecipeState: Hashable {
         var lateRequest: Operation?
         /// The nodes whose watches have not fired.
         var watches: [String] = []
-        var events: [WatchEvent] = []
+        /// `nil` says that the watches have ended with their session.
+        var events: [WatchEvent?] = []
         var session: Int64 = 1
+        var connection = 1
         /// Whether the server has ended the session, and the client does not know yet.
         var isExpired = false
     }
@@ -40,6 +42,8 @@ enum RecipeAction: CaseIterable {
     /// The server runs the client's next request.
     case serve
     case readEvent
+    /// A waiter reads its predecessor's node, as it does after a long wait and on each new connection.
+    case checkPredecessor
     case release
     case timeOut
     case runLateRequest
@@ -51,14 +55,16 @@ enum RecipeAction: CaseIterable {
     case loseReplies
     /// The connection breaks while the next request is still on its way to the leader.
     case delayRequest
+    /// A waiter's connection breaks. It sets its watches again, and gets its unread events as belated ones.
+    case reconnect
     case expireSession
     /// The claim's task is cancelled, and the store deletes whatever nodes it has.
     case cancel
 
     var isFault: Bool {
         switch self {
-        case .begin, .serve, .readEvent, .release, .timeOut, .runLateRequest, .noticeExpiry: false
-        case .loseRequests, .loseReplies, .delayRequest, .expireSession, .cancel: true
+        case .begin, .serve, .readEvent, .checkPredecessor, .release, .timeOut, .runLateRequest, .noticeExpiry: false
+        case .loseRequests, .loseReplies, .delayRequest, .reconnect, .expireSession, .cancel: true
         }
     }
 }
@@ -92,4 +98,6 @@ enum RecipeFlaw: CaseIterable {
     case ignoresExpiry
     /// A grant is handed out although its session is no longer known to be alive.
     case grantsWithoutSession
+    /// The token is the ID of the session, which says nothing about the order of grants.
+    case tokenFromSession
 }
