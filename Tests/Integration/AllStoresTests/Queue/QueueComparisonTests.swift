@@ -10,8 +10,7 @@ import Testing
 
     @Test(arguments: [TestedStore.redis, .postgres])
     func `A server grants and orders the same requests as the queue in Swift`(_ store: TestedStore) async throws {
-        var hidden: Set<QueueDifference> = [.reportsQueuedBeforeImmediateGrant]
-        if store == .postgres { hidden.insert(.waitersFixNoLimit) }
+        let hidden: Set<QueueDifference> = store == .postgres ? [.waitersFixNoLimit] : []
         try await store.withServer(.direct) { server in
             let clients: [any LockStore] = try (0..<3).map { _ in try server.open(.patient) }
             let memory = MemoryStore()
@@ -22,7 +21,7 @@ import Testing
                     of: requests,
                     on: name,
                     clients: [memory],
-                    hiding: hidden
+                    hiding: hidden.union([.reportsQueuedBeforeImmediateGrant])
                 )
                 let actual = try await QueueRun.observations(of: requests, on: name, clients: clients, hiding: hidden)
                 guard let step = requests.indices.first(where: { actual[$0] != expected[$0] }) else { continue }

@@ -72,7 +72,7 @@ struct QueueRun {
             }
         status = try await clients[0].status(of: name)
         if hidden.contains(.reportsQueuedBeforeImmediateGrant), case .acquire(let number, _, .goingNext) = request {
-            if isHolder(number) { answer = "granted" }
+            if isHolder(number), answer.hasPrefix("queued") { answer = "granted" }
         }
         try await waitForGrants()
         try checkTokens()
