@@ -199,13 +199,13 @@ struct LeaseMachine: ~Copyable, Sendable {
     /// A renewal was answered, or failed.
     mutating func renewalAnswered(_ answer: Renewal, at now: LeaseClock.Instant) -> Effects {
         if case .ended = phase { return [] }
-        if case .refused(let reason) = answer { return lossReported(reason, at: now) }
+        switch (answer, expiry(at: now)) {
+        case (.refused(let reason), _):
+            return lossReported(reason, at: now)
         // The timer may be late; an answer must not count for a lease that has expired by the clock.
-        if let reason = expiry(at: now) { return expire(reason) }
-        switch answer {
-        case .refused:
-            return []
-        case .unknown(let error):
+        case (_, let reason?):
+            return expire(reason)
+        case (.unknown(let error), nil):
             expiryReason =
                 switch error {
                 case .denied(_, let reason): .denied(reason)
@@ -214,7 +214,7 @@ struct LeaseMachine: ~Copyable, Sendable {
                 }
             plan = .due(now.advanced(by: pace.retry))
             return fail()
-        case .confirmed(let renewed):
+        case (.confirmed(let renewed), nil):
             return confirm(renewed, at: now)
         }
     }

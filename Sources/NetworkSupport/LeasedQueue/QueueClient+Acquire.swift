@@ -20,8 +20,8 @@ extension QueueClient {
                 case .withdrawn: throw CancellationError()
                 case .otherLimit(let limit): throw Self.otherLimit(limit, record.claim)
                 }
-                if store.needsConfirmation, case .granted(let grant) = outcome {
-                    outcome = try await confirm(grant, record, on: store, &retries)
+                if let confirmer = store.grantConfirmer, case .granted(let grant) = outcome {
+                    outcome = try await confirm(grant, record, with: confirmer, on: store, &retries)
                 }
                 switch outcome {
                 case .granted(let grant): return .granted(try hold(record, grant, on: store))
@@ -140,13 +140,16 @@ extension QueueClient {
     private func confirm(
         _ grant: ServerGrant,
         _ record: ClaimRecord,
+        with confirmer: any GrantConfirming,
         on store: any QueueStore,
         _ retries: inout AcquireRetries
     ) async throws -> WaitOutcome<ServerGrant> {
         let start = clock.now
         while true {
             do {
-                guard let confirmed = try await store.confirm(grant, of: record, since: start) else { return .again }
+                guard let confirmed = try await confirmer.confirm(grant, of: record, since: start) else {
+                    return .again
+                }
                 return .granted(confirmed)
             } catch {
                 try await retry(after: error, record, on: store, &retries)

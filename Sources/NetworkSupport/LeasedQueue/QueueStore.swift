@@ -22,12 +22,8 @@ package protocol QueueStore: AnyObject, Sendable {
     func ask(_ record: ClaimRecord, _ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws
         -> QueueAnswer
 
-    /// Whether a grant counts only after ``confirm(_:of:since:)``.
-    var needsConfirmation: Bool { get }
-
-    /// Makes sure that a grant will last. Returns it with a new lease; `nil` if the server no longer has the claim.
-    func confirm(_ grant: ServerGrant, of record: ClaimRecord, since start: LeaseClock.Instant) async throws
-        -> ServerGrant?
+    /// What must confirm each grant before it counts; `nil` if the server's own answer is enough.
+    var grantConfirmer: (any GrantConfirming)? { get }
 
     /// Gives up a wait. Returns what was in the claim's way, if it still waited.
     func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention?
@@ -59,12 +55,12 @@ package protocol QueueStore: AnyObject, Sendable {
 }
 
 extension QueueStore {
-    /// The server's own answer is enough.
-    package var needsConfirmation: Bool { false }
+    package var grantConfirmer: (any GrantConfirming)? { nil }
+}
 
-    /// The grant as it is.
-    package func confirm(_ grant: ServerGrant, of record: ClaimRecord, since start: LeaseClock.Instant) -> ServerGrant?
-    {
-        grant
-    }
+/// A store whose grants count only after a further request, such as one that waits for replicas.
+package protocol GrantConfirming: AnyObject, Sendable {
+    /// Makes sure that a grant will last. Returns it with a new lease; `nil` if the server no longer has the claim.
+    func confirm(_ grant: ServerGrant, of record: ClaimRecord, since start: LeaseClock.Instant) async throws
+        -> ServerGrant?
 }

@@ -11,8 +11,8 @@ extension RedisStore: Interruptible {
     }
 }
 
-extension RedisStore: QueueStore {
-    package var needsConfirmation: Bool { replication != nil }
+extension RedisStore: QueueStore, GrantConfirming {
+    package var grantConfirmer: (any GrantConfirming)? { replication == nil ? nil : self }
     package var heartbeats: any HeartbeatSending { RedisHeartbeats(calls: calls, texts: texts) }
 
     package func isConnected(for record: ClaimRecord) -> Bool { isConnected(to: calls.slot(of: record)) }
