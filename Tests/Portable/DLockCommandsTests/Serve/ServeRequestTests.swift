@@ -39,6 +39,7 @@ struct ServeRequestTests {
         (#""names":["a"],"permits":1.5"#, "permits"),
         (#""names":["a"],"permits":2,"shared":true"#, "exclude each other"),
         (#""names":["a"],"one_of":[]"#, "at least one"),
+        (#""names":["a"],"pick":"last","one_of":["0"]"#, "first or random"),
         (#""names":["a"],"count":1"#, "one_of"),
         (#""names":["a","b"],"one_of":["0"]"#, "one name"),
     ])

@@ -133,6 +133,48 @@ import Testing
         await lease.release()
     }
 
+    @Test func `A nested body cannot downgrade by starting while its upgrade is under way`() async throws {
+        let reentrant = try service.readWriteLock("a", options: LockOptions(reentrant: true))
+        try await reentrant.withReadLock { outer in
+            try await reentrant.withReadLock { lease in
+                try store.inject(.stalledReply, into: .changeMode)
+                let upgrade = Task { try await lease.tryUpgrade() }
+                #expect(await clock.settle { store.stalledCount == 1 })
+                let downgrade = Task { try await lease.downgrade() }
+                await clock.advance(by: .milliseconds(1))
+                store.resume()
+                let isWriter = try await upgrade.value
+                #expect(isWriter)
+                let error = await #expect(throws: LockError.self) { try await downgrade.value }
+                #expect(error?.description.contains("outermost") == true)
+                #expect(lease.mode == .exclusive)
+            }
+            // The refused downgrade must not block the next change.
+            try await outer.downgrade()
+            #expect(try await modes() == [.shared])
+        }
+    }
+
+    @Test func `Closing the service ends a downgrade that the store does not answer, without a retry`() async throws {
+        let lease = try await lock.write.acquire()
+        try store.keepInjecting(.stalledRequest, into: [.changeMode])
+        let downgrade = Task { try await lease.downgrade() }
+        #expect(await clock.settle { store.stalledCount == 1 })
+        await service.close()
+        await #expect(throws: LockError.self) { try await downgrade.value }
+        #expect(store.callCount(of: .changeMode) == 1)
+    }
+
+    @Test func `A downgrade that the store cancels is not retried, and the lease counts as a reader`() async throws {
+        let store = ScriptedStore(clock: clock.leaseClock, changesModes: true)
+        let lease = try await LockService(store).readWriteLock("a").write.acquire()
+        try await lease.downgrade()
+        await clock.advance(by: .seconds(5))
+        #expect(lease.mode == .shared)
+        #expect(store.modeChanges.all == [.shared])
+        await lease.release()
+    }
+
     @Test func `A lease that has ended does not change`() async throws {
         let lease = try await lock.write.acquire()
         try await store.lose(try #require(try await claim()), reason: .removed)

@@ -244,6 +244,49 @@ import Testing
         #expect(try await minute(client) == .alreadyDone(run(1, in: 0)))
     }
 
+    @Test func `lastRun asks for an upgrade if a newer version has recorded the run`() async throws {
+        let lock = try client.lock
+        try await lock.withLock { lease in
+            let note = Array("dlock-once 2\n".utf8)
+            let isWritten = try await client.line.writeNote(note, under: lease.record.claim, keptFor: .seconds(60))
+            #expect(isWritten)
+        }
+        let error = await #expect(throws: LockError.self) { try await lock.lastRun() }
+        #expect(error?.description.contains("upgrade this program") == true)
+    }
+
+    /// Starts a call of the first client, and takes its lock away just before its note reaches the store.
+    private func removingLockBeforeNote(_ call: @escaping @Sendable (DistributedLock) async throws -> Void) async throws
+    {
+        let (lock, line) = (try client.lock, client.line)
+        try line.inject(.stalledRequest, into: .writeNote)
+        let task = Task { try await call(lock) }
+        #expect(await scene.clock.settle { line.stalledCount == 1 })
+        let owner = try #require(try await line.base.status(of: lock.name).holders.first?.owner)
+        _ = try await line.base.release(LockClaim(name: lock.name, mode: .exclusive, owner: owner))
+        line.resume()
+        try await task.value
+    }
+
+    @Test func `At-most-once work does not begin if its lock is gone when the slot is marked`() async throws {
+        let runs = Recorder<Void>()
+        await #expect(throws: LockError.lost(try client.lock.name, .removed)) {
+            try await removingLockBeforeNote { lock in
+                _ = try await lock.once(in: "a", guarantee: .atMostOnce) { _ in runs.add(()) }
+            }
+        }
+        #expect(runs.count == 0)
+        #expect(try await client.lock.lastRun() == nil)
+    }
+
+    @Test func `forgetRuns reports the loss of its lock, and forgets nothing`() async throws {
+        _ = try await client.lock.once(in: "a") { _ in }
+        await #expect(throws: LockError.lost(try client.lock.name, .removed)) {
+            try await removingLockBeforeNote { try await $0.forgetRuns() }
+        }
+        #expect(try await client.lock.lastRun()?.slot == .named("a"))
+    }
+
     @Test func `holdAtLeast is for work, not for a call that finds the slot done`() async throws {
         let options = LockOptions(holdAtLeast: .seconds(600))
         let lock = try clients[1].service.lock("nightly", options: options)

@@ -45,6 +45,8 @@ final class ScriptedStore: LockStore {
     /// Claims that were to be given back later, and after how long.
     let kept = Recorder<(claim: LockClaim, delay: Duration)>()
     let detached = Recorder<LockClaim>()
+    /// The modes that were asked for. Each such request is cancelled.
+    let modeChanges = Recorder<LockMode>()
     let closed = Recorder<Bool>()
     private let scripts = Mutex(Scripts())
 
@@ -54,7 +56,8 @@ final class ScriptedStore: LockStore {
         lifetime: StoreCapabilities.Lifetime = .expiring(.milliseconds(10) ... .seconds(3_600)),
         listsNames: Bool = false,
         releasesLater: Bool = false,
-        detachesLeases: Bool = false
+        detachesLeases: Bool = false,
+        changesModes: Bool = false
     ) {
         self.clock = clock
         capabilities = StoreCapabilities(
@@ -65,7 +68,8 @@ final class ScriptedStore: LockStore {
             forcesRelease: false,
             signalsLoss: true,
             releasesLater: releasesLater,
-            detachesLeases: detachesLeases
+            detachesLeases: detachesLeases,
+            changesModes: changesModes
         )
     }
 
@@ -149,6 +153,11 @@ final class ScriptedStore: LockStore {
     func attach(_ request: RenewalRequest, token: FencingToken) async throws -> Grant? {
         guard case .confirmed(let validity) = await renew([request]).first else { return nil }
         return Grant(claim: request.claim, token: token, validity: validity)
+    }
+
+    func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
+        modeChanges.add(mode)
+        throw CancellationError()
     }
 
     func status(of name: LockName) async throws -> LockStatus { LockStatus(name: name) }

@@ -53,6 +53,19 @@ import Testing
         #expect(loss(of: grant) == nil)
     }
 
+    @Test func `A waiter that must ask again repeats its request, and gets that answer`() async throws {
+        let requests = Recorder<Void>()
+        let grant = try await store.acquire(claim) { record in
+            requests.add(())
+            guard requests.count == 1 else { return store.grant(record) }
+            defer { queue.askAgain(claim.owner) }
+            return store.enqueue(record)
+        }
+        #expect(grant != nil)
+        #expect(requests.count == 2)
+        #expect(!queue.hasWaiters)
+    }
+
     @Test func `An unavailable claim leaves no record`() async throws {
         #expect(try await store.acquire(claim) { _ in .busy(Contention()) } == nil)
         #expect(store.recordCount == 0)

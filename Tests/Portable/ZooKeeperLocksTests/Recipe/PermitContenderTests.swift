@@ -236,4 +236,52 @@ import Testing
         _ = machine.confirm()
         #expect(answer(.results(.failed(.noNode))) == Self.searching)
     }
+
+    @Test mutating func `A permit that is confirmed in another session is searched for again`() {
+        _ = comeFirst([Self.limit("2"), .children([])])
+        _ = answer(Self.taken, .children([Self.permit]))
+        _ = machine.confirm()
+        #expect(answer(.results(.done, session: 2)) == Self.searching)
+    }
+
+    @Test mutating func `A claim fails if its nodes vanish again and again`() {
+        for _ in 1..<PermitContender.maximumRetries { #expect(machine.again() == Self.searching) }
+        #expect(machine.again().isUnexpected)
+    }
+
+    @Test mutating func `A claim fails if the server lists the permits with a reply of another kind`() {
+        _ = comeFirst()
+        #expect(answer(Self.limit("2"), .done()).isUnexpected)
+    }
+
+    @Test mutating func `A claim fails if its transaction creates no permit, and names no error`() {
+        _ = comeFirst([Self.limit("2"), .children([])])
+        #expect(answer(.results(.done, .done, .done), .children([])).isUnexpected)
+    }
+
+    private static let otherGuard = "_c_1-lock-0000000001"
+
+    /// The first in the queue, while a client of Curator has the mutex. Returns the step after the watch is set.
+    private mutating func findMutexHeld() -> ClaimStep {
+        _ = machine.begin()
+        _ = answer(.made(Self.place), .children([Self.place]))
+        _ = answer(Self.madeGuard, .children([Self.otherGuard, Self.guarding]), Self.limit("2"), .children([]))
+        _ = answer(.done())
+        return answer(Self.limit("2"), .children([]))
+    }
+
+    @Test mutating func `A claim that waits long for the mutex reads its holder's node once on each connection`() {
+        _ = findMutexHeld()
+        for connection in 1...2 {
+            #expect(machine.unsure(on: connection) == .send([.getData(path: "/app/locks/" + Self.otherGuard)]))
+            #expect(answer(.data()) == .wait)
+            #expect(machine.unsure(on: connection) == .wait)
+        }
+    }
+
+    @Test mutating func `A claim that does not wait leaves if another client has the mutex`() {
+        machine = Self.machine(isImpatient: true)
+        let deletions = findMutexHeld().operations.suffix(2)
+        #expect(Array(deletions) == Self.nodes.map { .delete(path: $0) })
+    }
 }
