@@ -48,3 +48,10 @@ for target in package.targets where target.type == .test {
     let direct = directTargets(below: target.name)
     target.dependencies += allTargets(below: direct).dropFirst(direct.count).map { .target(name: $0) }
 }
+
+#if compiler(<6.3)
+    // Debian's Swift 6.2 fails an assertion when it optimizes the subclasses in the fake servers. They are not under test.
+    for target in package.targets where target.name.hasSuffix("Fake") {
+        target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
+    }
+#endif
