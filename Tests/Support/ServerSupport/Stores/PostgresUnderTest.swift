@@ -14,7 +14,7 @@ struct PostgresUnderTest: ServerUnderTest {
     let schema: TestSchema
 
     static func with(_ needs: ServerNeeds, _ body: (Self) async throws -> Void) async throws {
-        func run(on server: TestPostgres) async throws {
+        nonisolated(nonsending) func run(on server: TestPostgres) async throws {
             let target = Self(schema: server.newSchema())
             if needs.hasLogin {
                 try await target.schema.sql("CREATE USER \(target.schema.name) PASSWORD 'first' IN ROLE app")

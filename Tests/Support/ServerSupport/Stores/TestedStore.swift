@@ -30,7 +30,8 @@ enum TestedStore: String, CaseIterable, Sendable {
     func withServer(_ needs: ServerNeeds = ServerNeeds(), _ body: (any ServerUnderTest) async throws -> Void)
         async throws
     {
-        func run<Target: ServerUnderTest>(_: Target.Type) async throws {
+        // Swift 6.2 would make a local function `@concurrent`.
+        nonisolated(nonsending) func run<Target: ServerUnderTest>(_: Target.Type) async throws {
             try await Target.with(needs) { try await body($0) }
         }
         guard let serverType else { throw TestFailure("\(self) has no server") }
@@ -51,7 +52,7 @@ enum TestedStore: String, CaseIterable, Sendable {
         isConnected: Bool = true,
         _ body: (any Scene) async throws -> Void
     ) async throws {
-        func run<Target: ServerUnderTest>(on target: Target) async throws {
+        nonisolated(nonsending) func run<Target: ServerUnderTest>(on target: Target) async throws {
             try await ServerScene.run(on: target, client: client, isConnected: isConnected) { try await body($0) }
         }
         try await withServer(needs) { try await run(on: $0) }
