@@ -54,4 +54,6 @@ for target in package.targets where target.type == .test {
     for target in package.targets where target.name.hasSuffix("Fake") {
         target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
     }
+    // Its exit tests cannot capture values.
+    package.targets.first { $0.name == "AllStoresTests" }?.exclude.append("Service/EventLoopGroupTests.swift")
 #endif
