@@ -151,7 +151,8 @@ import Testing
                 SELECT DISTINCT used.identity
                   FROM pg_depend, pg_identify_object(classid, objid, 0) ours,
                        pg_identify_object(refclassid, refobjid, 0) used
-                 WHERE ours.identity ~ '(^| )\(schema.name)[.]' AND used.schema NOT IN ('dlock', 'pg_catalog')
+                 WHERE classid <> 0 -- PostgreSQL 14 has such a row for each built-in object
+                   AND ours.identity ~ '(^| )\(schema.name)[.]' AND used.schema NOT IN ('dlock', 'pg_catalog')
                 """
         )
     }

@@ -59,7 +59,8 @@ import Testing
         try await TestedStore.folder.withURL { url in
             let peers = try ChaosClients(at: url, "job", for: .seconds(5)).peers
             try await PeerProcess.begin(peers.processes)
-            #expect(await peers.failures() == [])
+            let failures = await peers.failures()
+            #expect(failures == [], "\(failures)")
             #expect(peers.log.counts.count == LanguageClient.allCases.count)
             #expect(peers.log.overlaps == [])
             #expect(peers.log.disorder == [])

@@ -5,7 +5,8 @@ struct ChaosClients: Sendable, CustomStringConvertible {
     /// Starts them. They wait to begin, and then contend for `name`.
     init(at url: String, _ name: String, for duration: Duration) throws {
         let log = try ContestLog()
-        let disturber = LanguageClient.python.running("\(LanguageClient.peers)/disturber.py")
+        // The disturber needs `pidfd_send_signal`, which the Python of scripts/minimum-versions lacks.
+        let disturber = [LanguageClient.installedPython, "\(LanguageClient.peers)/disturber.py"]
         let processes = try LanguageClient.allCases.map { client in
             let arguments = [name, "\(duration / .seconds(1))", log.path, client.rawValue]
             return try PeerProcess(disturber + client.peer("contender", store: url) + arguments)

@@ -7,11 +7,14 @@ enum LanguageClient: String, CaseIterable, Sendable {
 
     static let peers = "\(PackageRoot.path)/Tests/Support/ServerSupport/Clients/Peers"
 
+    /// The Python that `scripts/test` installs.
+    static let installedPython = "\(PackageRoot.path)/.venv/bin/python3"
+
     // scripts/minimum-versions sets these variables.
     private static let environment = ProcessInfo.processInfo.environment
     static let denoProgram = environment["DLOCK_TEST_DENO"] ?? "\(PackageRoot.path)/.venv/bin/deno"
     static let nodeProgram = environment["DLOCK_TEST_NODE"] ?? "node"
-    static let pythonProgram = environment["DLOCK_TEST_PYTHON"] ?? "\(PackageRoot.path)/.venv/bin/python3"
+    static let pythonProgram = environment["DLOCK_TEST_PYTHON"] ?? installedPython
 
     /// Whether a loss aborts a signal or cancels a task. Synchronous code can only check.
     var interruptsWork: Bool { self != .python }
