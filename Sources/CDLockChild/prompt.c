@@ -29,10 +29,6 @@ static bool has_job_control(const struct process_view *view) {
     return view->terminal != 0 && view->group == view->number && is_in_state(view->number, SIGNALS_IGNORED, SIGTTOU);
 }
 
-static bool survives(pid_t process, int signal_number) {
-    return is_in_state(process, SIGNALS_IGNORED, signal_number) || is_in_state(process, SIGNALS_CAUGHT, signal_number);
-}
-
 /// A search for the terminal among the descriptors from which a shell reads commands.
 struct input_search {
     uint32_t terminal;
@@ -66,8 +62,9 @@ bool dlock_prompt_is_interactive(const struct process_view *view) {
     if (view->is_fork || !has_job_control(view)) {
         return false;
     }
-    // `set -m` gives a script job control, but it still dies of these.
-    if (!survives(view->number, SIGTERM) || !survives(view->number, SIGQUIT)) {
+    // `set -m` gives a script job control, but it still dies of these. A blocked signal counts as survived, because an
+    // interactive bash only blocks TERM while it forks.
+    if (!dlock_signal_state_survives(view->number, SIGTERM) || !dlock_signal_state_survives(view->number, SIGQUIT)) {
         return false;
     }
     // `bash -ic LINE` and `timeout 1h ./job` show all other signs. Only their operands tell them from a prompt.

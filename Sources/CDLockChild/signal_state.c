@@ -19,21 +19,44 @@ static const char *const names[] = {
     [SIGNALS_PENDING] = "\nShdPnd:",
 };
 
-enum dlock_answer dlock_signal_state_has(pid_t pid, enum signal_state state, int signal_number) {
+/// The text of /proc/N/status; empty if it cannot be read.
+struct status {
+    char text[4096];
+};
+
+static void read_status(pid_t pid, struct status *status) {
+    status->text[0] = 0;
     int fd = open(dlock_process_path(pid, "status").text, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
-        return dlock_answer_unknown;
+        return;
     }
-    char text[4096];
-    ssize_t count = read(fd, text, sizeof text - 1);
+    ssize_t count = read(fd, status->text, sizeof status->text - 1);
     close(fd);
-    text[count > 0 ? count : 0] = 0;
-    const char *line = strstr(text, names[state]);
+    status->text[count > 0 ? count : 0] = 0;
+}
+
+static enum dlock_answer status_has(const struct status *status, enum signal_state state, int signal_number) {
+    const char *line = strstr(status->text, names[state]);
     if (line == NULL) {
         return dlock_answer_unknown;
     }
     unsigned long long mask = strtoull(line + strlen(names[state]), NULL, 16);
     return (mask >> (signal_number - 1) & 1) != 0 ? dlock_answer_yes : dlock_answer_no;
+}
+
+enum dlock_answer dlock_signal_state_has(pid_t pid, enum signal_state state, int signal_number) {
+    struct status status;
+    read_status(pid, &status);
+    return status_has(&status, state, signal_number);
+}
+
+bool dlock_signal_state_survives(pid_t pid, int signal_number) {
+    // A single read, since the process may move the signal from one of these states to another.
+    struct status status;
+    read_status(pid, &status);
+    return status_has(&status, SIGNALS_IGNORED, signal_number) == dlock_answer_yes ||
+        status_has(&status, SIGNALS_CAUGHT, signal_number) == dlock_answer_yes ||
+        status_has(&status, SIGNALS_BLOCKED, signal_number) == dlock_answer_yes;
 }
 
 enum dlock_answer dlock_process_handles(pid_t pid, int signal_number) {

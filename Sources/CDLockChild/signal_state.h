@@ -17,4 +17,7 @@ enum signal_state {
 /// Whether a signal of a process is in this state; unknown where the system does not say. Async-signal-safe.
 enum dlock_answer dlock_signal_state_has(pid_t pid, enum signal_state state, int signal_number);
 
+/// Whether a process ignores, catches or blocks a signal. Async-signal-safe.
+bool dlock_signal_state_survives(pid_t pid, int signal_number);
+
 #endif

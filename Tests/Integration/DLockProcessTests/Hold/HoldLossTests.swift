@@ -130,6 +130,25 @@ struct HoldLossTests {
         try await HoldScene.play(scene, in: shell)
     }
 
+    /// During each fork, an interactive bash blocks TERM instead of ignoring it. Python's prompt stays in that state.
+    @Test func `An interactive shell is spared while it forks`() async throws {
+        let scene = #"""
+            open_prompt
+            printf '%s\n' 'import os, pathlib, signal' \
+                'signal.signal(signal.SIGQUIT, signal.SIG_IGN)' \
+                'signal.signal(signal.SIGTTOU, signal.SIG_IGN)' \
+                'signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])' \
+                'signal.signal(signal.SIGTERM, signal.SIG_DFL)' \
+                'pathlib.Path("shell").write_text(str(os.getpid()))' >forking
+            enter "$HOLD; exec env PYTHONSTARTUP=forking python3"
+            await test -s shell
+            dlock release --force x
+            await all_ended
+            lives $(<shell)
+            """#
+        try await HoldScene.play(scene)
+    }
+
     @Test(arguments: HoldScene.shells)
     func `A subshell or a script at a prompt is ended`(shell: String) async throws {
         let scene = #"""
