@@ -52,7 +52,7 @@ static enum dlock_hold_obstacle find_script(int proc) {
     if (!dlock_descriptor_has_lock(getpid(), sharers.descriptor, sharers.handle.base + BYTE_PROBE)) {
         return dlock_hold_obstacle_system;
     }
-    if (dlock_view_number(proc, getppid(), &sharers.front) != LIVES || !dlock_sharers_find_script(proc, &sharers)) {
+    if (dlock_view_pid(proc, getppid(), &sharers.front) != LIVES || !dlock_sharers_find_script(proc, &sharers)) {
         return dlock_hold_obstacle_script;
     }
     return dlock_hold_obstacle_none;
@@ -199,7 +199,7 @@ bool dlock_keeper_keeps_reader_waiting(void) {
 
 static bool script_lives(int proc) {
     struct process_view view;
-    return dlock_view_number(proc, sharers.script.number, &view) == LIVES && view.start == sharers.script.start;
+    return dlock_view_pid(proc, sharers.script.number, &view) == LIVES && view.start == sharers.script.start;
 }
 
 void dlock_keeper_await_script(void) {

@@ -42,7 +42,7 @@ bool dlock_record_has_living(int proc, struct work_record *record, pid_t number)
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];
         struct process_view view;
-        if (atomic_load(&worker->number) == number && dlock_view_number(proc, number, &view) == LIVES &&
+        if (atomic_load(&worker->number) == number && dlock_view_pid(proc, number, &view) == LIVES &&
             view.start == worker->start) {
             return true;
         }
@@ -52,7 +52,7 @@ bool dlock_record_has_living(int proc, struct work_record *record, pid_t number)
 
 bool dlock_worker_lives(int proc, struct worker *worker, struct process_view *view) {
     pid_t number = atomic_load(&worker->number);
-    return number != 0 && dlock_view_number(proc, number, view) == LIVES && view->start == worker->start;
+    return number != 0 && dlock_view_pid(proc, number, view) == LIVES && view->start == worker->start;
 }
 
 bool dlock_worker_signal(int proc, struct worker *worker, int signal_number) {

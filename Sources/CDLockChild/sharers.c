@@ -22,7 +22,7 @@ static bool is_older(const struct process_view *one, const struct process_view *
 }
 
 static bool find_parent(int proc, const struct process_view *child, struct process_view *parent) {
-    return dlock_view_number(proc, child->parent, parent) == LIVES && parent->start <= child->start;
+    return dlock_view_pid(proc, child->parent, parent) == LIVES && parent->start <= child->start;
 }
 
 /// Whether this process may see the descriptors of another one, and send it signals.
@@ -137,7 +137,7 @@ static bool search_job(int proc, const char *number, void *context) {
 /// An orphan is still in the group of its job. The leader of that group may have ended, as in a pipeline.
 static bool is_in_group_of_other_job(int proc, const struct survey *survey, pid_t group) {
     struct job_search search = {.shell = survey->sharers->script.number, .group = group};
-    if (dlock_view_number(proc, group, &search.member) == LIVES) {
+    if (dlock_view_pid(proc, group, &search.member) == LIVES) {
         search.is_found = search.member.parent == search.shell;
     } else {
         dlock_each_number("/proc", search_job, &search);

@@ -105,7 +105,7 @@ bool dlock_environment_has(int proc, const char *number, const char *text) {
     return has_found;
 }
 
-enum sight dlock_view_number(int proc, pid_t number, struct process_view *view) {
+enum sight dlock_view_pid(int proc, pid_t number, struct process_view *view) {
     return dlock_view(proc, dlock_digits(number).text, view);
 }
 

@@ -51,7 +51,7 @@ struct process_view {
 enum sight dlock_view(int proc, const char *number, struct process_view *view);
 
 /// Looks at the process with this number.
-enum sight dlock_view_number(int proc, pid_t number, struct process_view *view);
+enum sight dlock_view_pid(int proc, pid_t number, struct process_view *view);
 
 int dlock_proc_open(void);
 

@@ -23,7 +23,7 @@ static const int64_t longest_stop = 200 * 1000 * 1000;
 
 /// Whether the parent of a process is in the group.
 static bool has_parent_in_group(int proc, struct work work, const struct process_view *view, struct process_view *parent) {
-    return dlock_view_number(proc, view->parent, parent) == LIVES && parent->group == work.group.number;
+    return dlock_view_pid(proc, view->parent, parent) == LIVES && parent->group == work.group.number;
 }
 
 /// Adds a member of the group after its ancestors in the group, which can have higher numbers.

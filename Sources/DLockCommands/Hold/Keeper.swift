@@ -7,7 +7,7 @@ struct Keeper {
     private let arguments: HoldArguments
     private let signals: SignalSource
     private let handle: HoldHandle
-    private let requester: Requester
+    private let requester: CommandRequester
 
     init(_ arguments: HoldArguments, signals: SignalSource) throws {
         self.arguments = arguments
@@ -16,7 +16,7 @@ struct Keeper {
         let script = try handle.prepare(random: .system)
         try arguments.warn(of: handle, script)
         let label = arguments.request.label ?? script.name
-        requester = try Requester(arguments.request) { holder in
+        requester = try CommandRequester(arguments.request) { holder in
             holder.processID = script.processID
             holder.label = label.isEmpty ? nil : label
             holder.holdMark = script.mark

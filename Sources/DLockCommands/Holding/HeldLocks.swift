@@ -3,7 +3,7 @@ import DistributedLocks
 /// The locks of a request, from their grant until their release.
 struct HeldLocks: Sendable {
     let leases: LeaseGroup
-    let requester: Requester
+    let requester: CommandRequester
     let limits: HoldLimits
     /// The signals that end a wait for the store; `nil` if none does.
     let signals: SignalSource?
@@ -53,7 +53,7 @@ struct HeldLocks: Sendable {
     ) async -> Value {
         guard leases.validUntil != nil else { return await work() }
         let notice = Task {
-            try await requester.clock.sleep(for: Requester.silentWait)
+            try await requester.clock.sleep(for: CommandRequester.silentWait)
             // The guard has ended with the command.
             if let lockReturn { requester.heir.appoint(lockReturn) }
             let advice = signals == nil ? "" : "; a signal ends the wait"

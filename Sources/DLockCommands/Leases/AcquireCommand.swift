@@ -42,7 +42,7 @@ struct AcquireCommand: AsyncParsableCommand {
         let signals = try SignalSource.started()
         let request = try request
         // This process ends at once, and others would look for it in vain.
-        let requester = try Requester(request, detaches: true) { $0.processID = nil }
+        let requester = try CommandRequester(request, detaches: true) { $0.processID = nil }
         try request.warn()
         let service = requester.service
         let (leases, signal) = await signals.interrupting { try await acquire(requester) }
@@ -65,7 +65,7 @@ struct AcquireCommand: AsyncParsableCommand {
     }
 
     /// The leases, in the order of the command line.
-    private func acquire(_ requester: Requester) async throws -> [DetachedLease] {
+    private func acquire(_ requester: CommandRequester) async throws -> [DetachedLease] {
         defer { requester.heir.dismiss() }
         let leases = try await wait(requester).detach(ttl: ttl)
         if requester.request.pool.isGiven { return leases }
@@ -73,7 +73,7 @@ struct AcquireCommand: AsyncParsableCommand {
     }
 
     /// Queues again if an outage outlasts the ordinary lease of one lock while another is awaited.
-    private func wait(_ requester: Requester) async throws -> LeaseGroup {
+    private func wait(_ requester: CommandRequester) async throws -> LeaseGroup {
         if requester.request.pool.isGiven { return try await requester.acquire() }
         let start = requester.clock.now
         var waited = Duration.zero

@@ -22,7 +22,7 @@ struct CommandRunner {
 
     let invocation: Invocation
     let signals: SignalSource
-    let requester: Requester
+    let requester: CommandRequester
     /// The leases of `--lease`, which stay held.
     let borrowed: [DetachedLease]
     /// Identifies this run under `--lease`.
@@ -46,7 +46,7 @@ struct CommandRunner {
         try invocation.warn()
         borrowed = invocation.leases.map { $0.lasting(request.ttl ?? $0.ttl) }
         if !borrowed.isEmpty { try request.checkStoreOfLease() }
-        requester = try Requester(request) { $0.label = invocation.holderLabel }
+        requester = try CommandRequester(request) { $0.label = invocation.holderLabel }
         passwordVariables = try request.passwordVariables
         candidacy = invocation.verb == .lead ? Candidacy(for: request.name, .inherited) : nil
         let lock = requester.service.lock(request.name)

@@ -124,7 +124,7 @@ final class ServeSession: Sendable {
         task?.cancel()
     }
 
-    private func open(_ id: Int64, _ acquire: AcquireRequest) {
+    private func open(_ id: Int64, _ acquire: ServeAcquireRequest) {
         guard admit(id) else { return }
         let turn = turns.add(id, acquire.request)
         let request = ServedRequest(id: id, acquire: acquire, turn: turn, start: service.clock.now, session: self)

@@ -3,7 +3,7 @@ import DistributedLocks
 /// One `acquire`, from its wait to its release.
 struct ServedRequest {
     let id: Int64
-    let acquire: AcquireRequest
+    let acquire: ServeAcquireRequest
     /// `nil` for a group or a pool.
     let turn: RequestTurns.Turn?
     /// When its line was read. The timeout counts from then.

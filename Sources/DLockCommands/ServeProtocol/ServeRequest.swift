@@ -2,7 +2,7 @@ import DistributedLocks
 
 /// One line from the owner of `dlock serve`.
 enum ServeRequest: Sendable {
-    case acquire(id: Int64, AcquireRequest)
+    case acquire(id: Int64, ServeAcquireRequest)
     case once(id: Int64, OnceRequest)
     case lead(id: Int64, ExclusiveRequest)
     case status(id: Int64, LockName)
@@ -54,7 +54,7 @@ enum ServeRequest: Sendable {
             return id
         }
         switch operation {
-        case .acquire: return try .acquire(id: open(), AcquireRequest(&fields))
+        case .acquire: return try .acquire(id: open(), ServeAcquireRequest(&fields))
         case .once: return try .once(id: open(), OnceRequest(&fields))
         case .lead: return try .lead(id: open(), ExclusiveRequest(&fields))
         case .status: return try .status(id: open(), fields.singleName())

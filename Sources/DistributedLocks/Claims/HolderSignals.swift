@@ -10,7 +10,7 @@
         contention = noticingWaiters ? ContentionSignal() : nil
     }
 
-    init(_ source: some SignalSource) {
+    init(_ source: some GrantSignalSource) {
         loss = source.lossSignal
         contention = source.contentionSignal
     }

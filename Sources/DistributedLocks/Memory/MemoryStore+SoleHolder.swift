@@ -3,7 +3,7 @@ import Synchronization
 extension MemoryStore {
     /// The exclusive holder of a name whose claim does not expire. The name gets a queue only if anything but this
     /// holder's release happens to it.
-    final class SoleHolder: SignalSource {
+    final class SoleHolder: GrantSignalSource {
         let owner: OwnerID
         let requester: Requester
         let ttl: Duration

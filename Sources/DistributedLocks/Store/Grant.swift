@@ -37,7 +37,7 @@ public struct Grant: Sendable {
         signals = .given(lossSignal, contentionSignal)
     }
 
-    package init(claim: LockClaim, token: FencingToken, validity: Validity, signals source: any SignalSource) {
+    package init(claim: LockClaim, token: FencingToken, validity: Validity, signals source: any GrantSignalSource) {
         self.claim = claim
         self.token = token
         self.validity = validity

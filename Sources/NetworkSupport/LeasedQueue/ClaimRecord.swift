@@ -170,7 +170,7 @@ extension ClaimRecord {
     }
 }
 
-extension ClaimRecord: SignalSource {
+extension ClaimRecord: GrantSignalSource {
     package var lossSignal: LossSignal { signals.loss }
     package var contentionSignal: ContentionSignal { signals.contention }
     package func reportLoss(to listener: any LossListener) { signals.reportLoss(to: listener) }

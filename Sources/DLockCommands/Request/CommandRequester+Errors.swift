@@ -1,7 +1,7 @@
 import DistributedLocks
 
 /// What a command says when it does not get its locks.
-extension Requester {
+extension CommandRequester {
     /// Prints an error, unless the user expects it. Returns the exit code.
     func report(_ error: any Error) async -> Int32 {
         switch error {

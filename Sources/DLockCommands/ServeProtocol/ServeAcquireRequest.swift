@@ -1,7 +1,7 @@
 import DistributedLocks
 
 /// The fields of an `acquire`. The library checks what depends on the store.
-struct AcquireRequest: Sendable {
+struct ServeAcquireRequest: Sendable {
     private(set) var request: Request
     let holdAtMost: Duration?
     let clock: Double

@@ -1,7 +1,7 @@
 import Synchronization
 
 /// A store's record of a claim, which makes the signals of its grant on demand. Most locks never need them.
-package protocol SignalSource: AnyObject, Sendable {
+package protocol GrantSignalSource: AnyObject, Sendable {
     var lossSignal: LossSignal { get }
     var contentionSignal: ContentionSignal { get }
 
@@ -15,7 +15,7 @@ package protocol LossListener: AnyObject, Sendable {
     func lossReported(_ reason: LossReason)
 }
 
-/// The storage of a ``SignalSource``.
+/// The storage of a ``GrantSignalSource``.
 package struct LazySignals: ~Copyable, Sendable {
     /// Not private: Swift 6.3 then crashes in a debug build of another file that stores a `LazySignals`.
     package struct State {
@@ -59,7 +59,7 @@ package struct LazySignals: ~Copyable, Sendable {
 /// The signals of a grant.
 enum GrantSignals: Sendable {
     case given(LossSignal?, ContentionSignal?)
-    case onDemand(any SignalSource)
+    case onDemand(any GrantSignalSource)
 
     var loss: LossSignal? {
         switch self {

@@ -2,7 +2,7 @@ import DistributedLocks
 import Synchronization
 
 /// Carries out the ``Request`` of a command: opens its store, waits for its locks, and keeps the user informed.
-struct Requester: Sendable {
+struct CommandRequester: Sendable {
     /// How long the store may be silent before `dlock` says that it waits, and a signal can end the wait.
     static let silentWait = Duration.seconds(2)
 
