@@ -24,7 +24,7 @@ static bool reads_errors_of_caller(const struct sharers *sharers, pid_t process)
         return false;
     }
     for (int i = 0; i < sharers->caller_count; i++) {
-        if (has_pipe(sharers->callers[i].number, STDERR_FILENO, &input)) {
+        if (has_pipe(sharers->callers[i].pid, STDERR_FILENO, &input)) {
             return true;
         }
     }

@@ -26,7 +26,7 @@ static bool is_in_state(pid_t process, enum signal_state state, int signal_numbe
 
 /// A shell with job control leads a process group, and ignores TTOU so that it can take the terminal back from a job.
 static bool has_job_control(const struct process_view *view) {
-    return view->terminal != 0 && view->group == view->number && is_in_state(view->number, SIGNALS_IGNORED, SIGTTOU);
+    return view->terminal != 0 && view->group == view->pid && is_in_state(view->pid, SIGNALS_IGNORED, SIGTTOU);
 }
 
 /// A search for the terminal among the descriptors from which a shell reads commands.
@@ -54,7 +54,7 @@ static bool search_input(int folder, const char *number, void *context) {
 
 static bool reads_terminal(const struct process_view *view) {
     struct input_search search = {view->terminal, false};
-    dlock_each_number(dlock_process_path(view->number, "fd").text, search_input, &search);
+    dlock_each_number(dlock_process_path(view->pid, "fd").text, search_input, &search);
     return search.is_found;
 }
 
@@ -64,9 +64,9 @@ bool dlock_prompt_is_interactive(const struct process_view *view) {
     }
     // `set -m` gives a script job control, but it still dies of these. A blocked signal counts as survived, because an
     // interactive bash only blocks TERM while it forks.
-    if (!dlock_signal_state_survives(view->number, SIGTERM) || !dlock_signal_state_survives(view->number, SIGQUIT)) {
+    if (!dlock_signal_state_survives(view->pid, SIGTERM) || !dlock_signal_state_survives(view->pid, SIGQUIT)) {
         return false;
     }
     // `bash -ic LINE` and `timeout 1h ./job` show all other signs. Only their operands tell them from a prompt.
-    return reads_terminal(view) && !dlock_shell_has_operand(view->number);
+    return reads_terminal(view) && !dlock_shell_has_operand(view->pid);
 }

@@ -20,7 +20,7 @@ uint32_t dlock_record_count(struct work_record *record) {
 struct worker *dlock_record_find(struct work_record *record, const struct process_view *view) {
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];
-        if (atomic_load(&worker->number) == view->number && worker->start == view->start) {
+        if (atomic_load(&worker->number) == view->pid && worker->start == view->start) {
             return worker;
         }
     }
@@ -34,7 +34,7 @@ void dlock_record_add(struct work_record *record, const struct process_view *vie
         worker->start = view->start;
         worker->parent = view->parent;
         atomic_store(&worker->is_guard, view->is_guard);
-        atomic_store(&worker->number, view->number);
+        atomic_store(&worker->number, view->pid);
     }
 }
 

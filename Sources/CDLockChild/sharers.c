@@ -13,12 +13,12 @@
 #include "prompt.h"
 
 static bool is_same(const struct process_view *one, const struct process_view *other) {
-    return one->number == other->number && one->start == other->start;
+    return one->pid == other->pid && one->start == other->start;
 }
 
 /// Within one tick of the clock the numbers decide.
 static bool is_older(const struct process_view *one, const struct process_view *other) {
-    return one->start != other->start ? one->start < other->start : one->number < other->number;
+    return one->start != other->start ? one->start < other->start : one->pid < other->pid;
 }
 
 static bool find_parent(int proc, const struct process_view *child, struct process_view *parent) {
@@ -36,13 +36,13 @@ static bool is_within_reach(pid_t process) {
 }
 
 bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
-    if (!find_parent(proc, &sharers->front, &sharers->script) || !is_within_reach(sharers->script.number)) {
+    if (!find_parent(proc, &sharers->front, &sharers->script) || !is_within_reach(sharers->script.pid)) {
         return false;
     }
     struct process_view child = sharers->front;
     struct process_view parent;
     for (int i = 0; i < most_ancestors && !sharers->is_at_prompt && find_parent(proc, &child, &parent); i++) {
-        if (!dlock_process_has_lock(parent.number, sharers->handle.base + BYTE_PROBE)) {
+        if (!dlock_process_has_lock(parent.pid, sharers->handle.base + BYTE_PROBE)) {
             break;
         }
         sharers->script = parent;
@@ -52,7 +52,7 @@ bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
         child = parent;
     }
     // The first process of a namespace cannot be killed from inside.
-    return sharers->is_at_prompt || child.number != 1;
+    return sharers->is_at_prompt || child.pid != 1;
 }
 
 /// One look at all processes.
@@ -64,11 +64,11 @@ struct survey {
 
 static bool shares(const struct sharers *sharers, const struct process_view *view) {
     int64_t offset = sharers->handle.base + BYTE_WANTED;
-    if (dlock_descriptor_has_lock(view->number, sharers->descriptor, offset)) {
+    if (dlock_descriptor_has_lock(view->pid, sharers->descriptor, offset)) {
         return true;
     }
     // To read all descriptors of the machine's servers would delay the signals.
-    return view->start >= sharers->script.start && dlock_process_has_lock(view->number, offset);
+    return view->start >= sharers->script.start && dlock_process_has_lock(view->pid, offset);
 }
 
 /// Whether the script is an interactive shell, and has not replaced itself with work.
@@ -84,14 +84,14 @@ static bool is_known_to_have_shared(const struct survey *survey, const struct pr
             return true;
         }
     }
-    return view->parent == sharers->script.number && is_at_prompt(survey) && shares(sharers, &sharers->script);
+    return view->parent == sharers->script.pid && is_at_prompt(survey) && shares(sharers, &sharers->script);
 }
 
 static bool may_share(const struct survey *survey, const struct process_view *view) {
     if (shares(survey->sharers, view)) {
         return true;
     }
-    return is_known_to_have_shared(survey, view) && dlock_process_hides_descriptors(view->number);
+    return is_known_to_have_shared(survey, view) && dlock_process_hides_descriptors(view->pid);
 }
 
 /// Whether a process is, or descends from, a job of the interactive shell that has nothing to do with the hold.
@@ -136,7 +136,7 @@ static bool search_job(int proc, const char *number, void *context) {
 
 /// An orphan is still in the group of its job. The leader of that group may have ended, as in a pipeline.
 static bool is_in_group_of_other_job(int proc, const struct survey *survey, pid_t group) {
-    struct job_search search = {.shell = survey->sharers->script.number, .group = group};
+    struct job_search search = {.shell = survey->sharers->script.pid, .group = group};
     if (dlock_view_pid(proc, group, &search.member) == LIVES) {
         search.is_found = search.member.parent == search.shell;
     } else {

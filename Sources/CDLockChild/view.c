@@ -32,7 +32,7 @@ static enum sight parse(const char *text, struct process_view *view) {
     size_t length = (size_t)(rest - name - 1);
     view->is_guard = is_named(name + 1, length, GUARD_NAME);
     view->is_keeper = is_named(name + 1, length, KEEPER_NAME);
-    view->number = (pid_t)strtol(text, NULL, 10);
+    view->pid = (pid_t)strtol(text, NULL, 10);
     char *next = NULL;
     view->parent = (pid_t)strtol(rest + 3, &next, 10);
     view->group = (pid_t)strtol(next, &next, 10);

@@ -16,7 +16,7 @@ enum sight {
 
 /// A living process, as /proc shows it.
 struct process_view {
-    pid_t number;
+    pid_t pid;
     pid_t parent;
     pid_t group;
     pid_t session;

@@ -48,7 +48,7 @@ struct survey {
 /// Whether a process outside the group has been left behind by a command that was killed.
 static bool is_orphan(int proc, const char *number, const struct process_view *view, const char *mark) {
     return view->session == getsid(0) && !view->is_guard && dlock_environment_has(proc, number, mark) &&
-        (dlock_signal_was_ignored(SIGHUP) || dlock_signal_state_has(view->number, SIGNALS_IGNORED, SIGHUP) != dlock_answer_yes);
+        (dlock_signal_was_ignored(SIGHUP) || dlock_signal_state_has(view->pid, SIGNALS_IGNORED, SIGHUP) != dlock_answer_yes);
 }
 
 static bool survey_process(int proc, const char *number, void *context) {
@@ -59,7 +59,7 @@ static bool survey_process(int proc, const char *number, void *context) {
     if (dlock_view(proc, number, &view) != LIVES || dlock_record_find(record, &view) != NULL) {
         return true;
     }
-    bool is_member = (survey->has_group && view.group == group) || (survey->has_leader && view.number == group);
+    bool is_member = (survey->has_group && view.group == group) || (survey->has_leader && view.pid == group);
     if (is_member) {
         add_member(proc, survey->work, &view);
         survey->has_found = true;
