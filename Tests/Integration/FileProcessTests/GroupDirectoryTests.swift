@@ -24,7 +24,9 @@ import Testing
         return failure
     }
 
-    @Test(arguments: StoreConformance.checks) func `It conforms`(_ check: ConformanceCheck) async throws {
+    @Test(arguments: StoreConformance.checks) func `The file store conforms in a group's folder`(
+        _ check: ConformanceCheck
+    ) async throws {
         var fixture = StoreFixture { [room] in try room.store { $0.group = "41000" } }
         fixture.limit = waitTimeout
         try await check.run(on: fixture).cancelTestIfSkipped()
@@ -41,7 +43,7 @@ import Testing
     }
 
     @Test(arguments: ["parent", "private", "home", "read-only"])
-    func `A folder that must not be shared gets no command for itself`(_ kind: String) async throws {
+    func `The error for a folder that must not be shared advises a new folder instead`(_ kind: String) async throws {
         #expect(kind == "parent" ? chown(room.directory.path, 7, 7) == 0 : mkdir(room.path + "/locks", 0o700) == 0)
         if kind == "read-only" { #expect(chmod(room.path, 0o750) == 0) }
         if kind == "home" { #expect(chown(room.path, 7, 7) == 0) }

@@ -37,7 +37,7 @@ extension ClusterTests {
         for pod in pods.dropFirst() { try await pod.release() }
     }
 
-    @Test func `Jobs, pools, sequences and pipelines work`() async throws {
+    @Test func `Jobs, pools, sequences and pipelines work on Kubernetes`() async throws {
         let script = """
             for n in 1 2; do dlock run --slot v1 job echo job $n; done
             for n in 5 3; do dlock run --record --sequence $n --also db Deploy/1 echo deploy $n; done
@@ -52,7 +52,7 @@ extension ClusterTests {
         #expect(end.exitCode == 0 && end.output == "job 1\ndeploy 5\n1\n2\n0,1\ngpu: 2 resources taken\n", "\(end)")
     }
 
-    @Test func `Every promised member of the JSON is there`() async throws {
+    @Test func `Every promised member of the JSON output exists on Kubernetes`() async throws {
         let tool = try await pod(in: TestNamespace())
         var lines = try await tool.lockFields(in: "Kubernetes")
         lines.formUnion(try await tool.sequenceFields(in: "Kubernetes"))

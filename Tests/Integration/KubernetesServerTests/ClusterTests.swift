@@ -179,7 +179,7 @@ import Testing
         }
     }
 
-    @Test func `We and client-go exclude each other`() async throws {
+    @Test func `This library and client-go exclude each other`() async throws {
         let namespace = try await TestNamespace(verbs: [.get, .create, .update, .watch])
         try await namespace.with { locks, _ in
             let lock = try locks.lock("leader", options: LockOptions(ttl: .seconds(6)))

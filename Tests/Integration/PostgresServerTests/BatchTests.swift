@@ -88,7 +88,8 @@ import Testing
     }
 
     @Test(arguments: [1, 8])
-    func `Only what a holder relies on, or a long lease's release, waits for the disk`(_ size: Int) async throws {
+    func `A commit is synchronous only if a holder relies on it, or it releases a long lease`(_ size: Int) async throws
+    {
         let database = try await connect().1
         let (short, long) = (#","ms":60000"#, #","ms":600000"#)
         for (operation, more, expected) in [

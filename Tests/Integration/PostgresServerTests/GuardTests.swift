@@ -91,7 +91,7 @@ import Testing
     }
 
     @Test(arguments: ["'b', TOKEN", "'a', TOKEN + 1", "'a', NULL", "NULL, TOKEN"])
-    func `A guard refuses other arguments`(_ arguments: String) async throws {
+    func `A guard refuses a wrong or missing name or token`(_ arguments: String) async throws {
         let schema = try await TestSchema.new()
         try await schema.withServices { service, _ in
             let error = try await service.lock("a").withLock { lease in

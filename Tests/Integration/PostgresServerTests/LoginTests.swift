@@ -82,7 +82,7 @@ import Testing
     }
 
     @Test(arguments: [["ec", "-pkeyopt", "ec_paramgen_curve:P-521"], ["ed25519"], ["rsa-pss"]])
-    func `An unusual key works, or is named as the cause`(_ key: [String]) async throws {
+    func `An unusual TLS key works, or is named as the cause of the failure`(_ key: [String]) async throws {
         let tls = try await TestCertificates.make()
         let command = ["openssl", "req", "-x509", "-noenc", "-subj", "/CN=db", "-newkey"] + key
         try await blocking {

@@ -135,7 +135,10 @@ import Testing
     }
 
     @Test(arguments: [(false, "granted"), (true, "queued")])
-    func `The mark of version 3 counts after an upgrade`(isTruncated: Bool, _ result: String) async throws {
+    func `The table identity that schema version 3 reported still detects a truncation after an upgrade`(
+        isTruncated: Bool,
+        _ result: String
+    ) async throws {
         let schema = try await TestSchema.new()
         try await schema.installVersion3()
         let tables = try await schema.sql("SELECT dlock.tables()")[0]

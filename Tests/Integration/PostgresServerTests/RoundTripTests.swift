@@ -113,7 +113,7 @@ import Testing
         }
     }
 
-    @Test func `The installation has its own time`() async throws {
+    @Test func `The installation of the schema has a longer timeout than other requests`() async throws {
         try await withStore { store, proxy in
             let session = try await store.client.connect(.unlimited)
             let search = proxy.when(.holdReply) { $0.text.contains("has-subscriptions") }

@@ -12,7 +12,9 @@ import Testing
     /// The role `app` owns the database, so it controls `public` and every session's path. The superuser owns the
     /// locks.
     @Test(arguments: PostgresKind.allCases)
-    func `No shadow runs, whatever its owner calls and an administrator does`(_ kind: PostgresKind) async throws {
+    func `Objects that another role puts on the search path never run in place of the real ones`(_ kind: PostgresKind)
+        async throws
+    {
         try await TestPostgres.with(kind) { server in
             let oldSchemas = [server.newSchema(), server.newSchema()]
             try await oldSchemas[0].installVersion1(as: "admin")

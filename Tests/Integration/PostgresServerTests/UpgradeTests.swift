@@ -67,7 +67,7 @@ import Testing
         #expect(try await catalog(of: schema) == before)
     }
 
-    @Test func `Grants are kept, and do not allow an upgrade`() async throws {
+    @Test func `An upgrade keeps the privileges of a role, which do not allow an upgrade`() async throws {
         let schema = try await oldSchema()
         let role = schema.name
         try await schema.sql(

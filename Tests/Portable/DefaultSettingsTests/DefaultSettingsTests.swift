@@ -57,7 +57,7 @@ import Testing
         #expect(try await Bank().deposit(locks) == 2)
     }
 
-    @Test func `The short form holds the lock, with or without its lease`() async throws {
+    @Test func `withLock by name holds the lock, whether or not its body takes the lease`() async throws {
         let locks = locks
         let name = try await locks.withLock("a") { lease in lease.name.text }
         let holders = try await locks.withLock("a", options: LockOptions(label: "me")) {
@@ -69,7 +69,7 @@ import Testing
         await lease.release()
     }
 
-    @Test func `Other bodies of 4e0df35 need no change`() async throws {
+    @Test func `Bodies in the current task that compiled with 4e0df35 need no change`() async throws {
         let (account, catalog, bank) = (Account(), try locks.readWriteLock("catalog"), Bank())
         try await locks.lock("b").withLockInCurrentTask { _ in account.saves += try await bank.deposit(locks) }
         try await catalog.withReadLockInCurrentTask { _ in account.saves += 1 }

@@ -23,7 +23,7 @@ import Testing
 
     private static func transaction(_ work: () async -> Void) async { await work() }
 
-    @Test func `With @concurrent a body can pass such a value as a receiver, an argument, or in a closure`()
+    @Test func `A @concurrent body can use a non-Sendable value as a receiver, an argument, or in a closure`()
         async throws
     {
         let lock = try LockService(MemoryStore()).lock("a")

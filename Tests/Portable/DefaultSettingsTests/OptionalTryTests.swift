@@ -77,11 +77,11 @@ import Testing
 
         private let locks = LockService(MemoryStore())
 
-        @Test func `In an actor, each form runs such a body on that actor`() async throws {
+        @Test func `In an actor, each form runs a body after try? on that actor`() async throws {
             #expect(try await Cache().refreshInEachForm(locks) == 10)
         }
 
-        @MainActor @Test func `On the main actor, too`() async throws {
+        @MainActor @Test func `On the main actor, a body after try? runs on that actor`() async throws {
             let screen = Screen()
             try await screen.draw(under: locks.lock("a"))
             #expect(screen.draws == 1)

@@ -36,7 +36,9 @@ import TestSupport
             }
         }
 
-        @Test func `A file may have numbers, and what it leaves out stays as the program says`() throws {
+        @Test func `A configuration file may have numbers, and settings that it omits keep the program's values`()
+            throws
+        {
             let provider = InMemoryProvider(values: [
                 "store": "memory:", "ttl": 45, "releaseTimeout": 1.5, "tokenOffset": 9,
             ])
@@ -60,7 +62,9 @@ import TestSupport
                 (["DLOCK_STORE": "redis://127.0.0.1", "DLOCK_TTL": "5ms"], "takes leases from 100 ms"),
             ] as [([String: String], String)]
         )
-        func `A mistake is refused at the start`(_ variables: [String: String], _ words: String) async {
+        func `A bad setting is refused when the service is created`(_ variables: [String: String], _ words: String)
+            async
+        {
             await expectError("invalid", saying: words) { try LockService(reader: environment(variables)) }
         }
 

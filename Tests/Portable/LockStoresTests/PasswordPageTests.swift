@@ -20,7 +20,7 @@ import Testing
         #expect(configuration.credentials?.password == "")
     }
 
-    @Test func `The code of the page is that of this test`() throws {
+    @Test func `The code of the TLS page matches this test`() throws {
         let page = try String(contentsOfFile: PackageRoot.path + "/docs/operating/tls.md", encoding: .utf8)
         let source = try String(contentsOfFile: #filePath, encoding: .utf8)
         let code = page.split(separator: "\n").drop { $0 != "```swift" }.dropFirst().prefix { $0 != "```" }

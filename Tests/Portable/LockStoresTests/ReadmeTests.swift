@@ -27,14 +27,14 @@ import UnixSignals
         }  // released: on return, on throw, on cancellation
     }
 
-    @Test func `The program takes its lock, and releases it`() async throws {
+    @Test func `The README's program takes its lock, and releases it`() async throws {
         let locks = try LockService(url: "memory:")
         try await takeLock(locks)
         #expect(try await locks.status(of: "orders/42").isIdle)
         await locks.close()
     }
 
-    @Test func `The code of the page is that of these tests`() throws {
+    @Test func `The code of the README matches these tests`() throws {
         let page = try String(contentsOfFile: PackageRoot.path + "/README.md", encoding: .utf8)
         let source = try String(contentsOfFile: #filePath, encoding: .utf8)
         let blocks = page.components(separatedBy: "```").filter { $0.hasPrefix("swift\n") }

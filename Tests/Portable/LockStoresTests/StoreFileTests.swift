@@ -21,17 +21,18 @@ import Testing
         ("# The store of this machine.\n\n  redis://db1\n#redis://db2\nredis://db1\n", "redis://db1"),
         ("/var/lock/app\n", "/var/lock/app"),
     ])
-    func `The line that is no comment names the store`(_ contents: String, _ store: String) throws {
+    func `The store file names the store in its line that is not a comment`(_ contents: String, _ store: String) throws
+    {
         #expect(try read(contents) == store)
     }
 
-    @Test func `Without the file there is no default store`() throws {
+    @Test func `Without the store file there is no default store`() throws {
         #expect(try StoreFile(path: folder.path + "/none").read() == nil)
         #expect(try StoreFile(path: folder.path + "/none/store").read() == nil)
     }
 
     @Test(arguments: ["link", "link/store", "chain", "plain/store"])
-    func `A file that cannot be reached is an error`(_ name: String) throws {
+    func `A store file that cannot be reached is an error`(_ name: String) throws {
         try FileManager.default.createSymbolicLink(atPath: folder.file("link"), withDestinationPath: "gone")
         try FileManager.default.createSymbolicLink(atPath: folder.file("chain"), withDestinationPath: "link")
         try folder.write("redis://db1", to: "plain")

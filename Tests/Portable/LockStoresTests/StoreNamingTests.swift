@@ -21,7 +21,7 @@ import Testing
         return try Line(store: argument).find({ $0 == "DLOCK_STORE" ? variable : nil }, StoreFile(path: path))
     }
 
-    @Test func `The option counts first, then the variable, then the file of the machine, then the default folder`()
+    @Test func `The store is taken from the option, then the variable, then the store file, then the default`()
         throws
     {
         let all = try find("redis://a", "redis://b", "redis://c")

@@ -7,7 +7,7 @@ import Testing
 @Suite struct StoreTraitTests {
     private let registry = StoreRegistry([.file, .memory], disabledStores: StoreTrait.all)
 
-    @Test func `What a build knows of a disabled store is what that store says`() {
+    @Test func `The description of a disabled store matches that of the real store`() {
         let servers = StoreRegistry.standard.kinds.filter { !registry.kinds.map(\.name).contains($0.name) }
         #expect(servers.map(\.name) == StoreTrait.all.map(\.storeName))
         #expect(servers.map(\.schemes) == StoreTrait.all.map(\.schemes))

@@ -13,7 +13,7 @@ import Testing
         #expect(!text.contains("S3cr3t"))
     }
 
-    @Test func `The user and the timeout are checked`() async {
+    @Test func `A password closure needs a positive timeout, and on ZooKeeper a user`() async {
         await expectError("invalid", saying: "needs a user") {
             try LockService(url: "zookeeper://db.invalid") { "token" }
         }

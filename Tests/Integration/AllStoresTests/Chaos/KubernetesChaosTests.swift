@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct KubernetesChaosTests {
-    @Test func `An API server and its etcd`() async throws {
+    @Test func `No promise breaks under chaos on a Kubernetes API server and its etcd`() async throws {
         var options = ChaosOptions()
         (options.processes, options.ttl, options.duration) = (5, .seconds(4), max(options.duration, .seconds(25)))
         let (namespace, names) = (try await TestNamespace(), options.allNames)

@@ -8,7 +8,7 @@ import Testing
 /// Many processes on a real server, some of them through PgBouncer, and a guarded counter: see `scripts/chaos`.
 @Suite(.serialized) struct PostgresChaosTests {
     @Test(arguments: sized([.system], soak: PostgresKind.allCases))
-    func `A server and a pooler`(_ kind: PostgresKind) async throws {
+    func `No promise breaks under chaos on a PostgreSQL server and its pooler`(_ kind: PostgresKind) async throws {
         let options = ChaosOptions()
         try await TestPostgres.with(kind) { server in
             let schema = server.schema

@@ -28,7 +28,9 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `A lock lasts as long as its block, and the child as long as its owner`(_ store: TestedStore) async throws {
+    func `A client's lock lasts as long as its block, and dlock serve as long as its owner`(_ store: TestedStore)
+        async throws
+    {
         try await ClientScene.with(store) { scene in
             for holder in try await scene.holders() {
                 let child = try await holder.child()

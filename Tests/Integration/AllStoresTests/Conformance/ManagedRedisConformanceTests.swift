@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test(arguments: StoreConformance.checks)
-    func `conforms on Lua 5.4`(_ check: ConformanceCheck) async throws {
+    func `The Redis store conforms on a server with Lua 5.4`(_ check: ConformanceCheck) async throws {
         let lua = try await blocking { try Self.lua54.get() }
         try await LoopbackServers.with(count: 1, { FakeRedis(FakeOptions(lua: lua)) }) {
             try await run(check, at: $0.addresses)

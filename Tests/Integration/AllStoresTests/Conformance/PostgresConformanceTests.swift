@@ -19,8 +19,10 @@ import Testing
     }
 
     @Test(arguments: sized([.system], soak: PostgresKind.allCases), StoreConformance.checks)
-    func `conforms through PgBouncer in transaction mode`(_ kind: PostgresKind, _ check: ConformanceCheck) async throws
-    {
+    func `The PostgreSQL store conforms through PgBouncer in transaction mode`(
+        _ kind: PostgresKind,
+        _ check: ConformanceCheck
+    ) async throws {
         try await withSchema(kind, for: check) { schema, clock in
             try await TestPooler.with(schema.server, settings: TestPooler.rotation) {
                 try await run(check, schema, through: $0, clock)

@@ -27,7 +27,7 @@ import Testing
     }
 
     @Test(arguments: Scenario.distantServer.stores)
-    func `Every kind of lock is held and handed over`(_ store: TestedStore) async throws {
+    func `Every kind of lock is held and handed over on a distant server`(_ store: TestedStore) async throws {
         try await withClients(2, of: store) { distant, near in
             for kind in LockKind.allCases where kind != .detached || near.capabilities.detachesLeases {
                 let line = KindLine(kind)
@@ -88,7 +88,7 @@ import Testing
 
     /// No reply can arrive before the wait ends. The timeouts outlast the test, so only the deadline can end it.
     @Test(arguments: Scenario.distantServer.stores, [false, true])
-    func `A wait that ends before the answer says that it was too short`(
+    func `A wait that ends before the server's reply reports that its timeout was too short`(
         _ store: TestedStore,
         isConnected: Bool
     ) async throws {

@@ -26,7 +26,7 @@ import Testing
     }
 
     @Test(arguments: Scenario.severalAddresses.stores, BadServer.allCases)
-    func `A name whose first address is no good works by the second`(_ store: TestedStore, _ bad: BadServer)
+    func `A host name whose first address is bad connects through the second`(_ store: TestedStore, _ bad: BadServer)
         async throws
     {
         // HTTP has no greeting, so only TLS shows that an address is good.
@@ -41,7 +41,9 @@ import Testing
     }
 
     @Test(arguments: Scenario.severalHosts.stores, BadServer.allCases)
-    func `A URL whose first host is no good works by the second`(_ store: TestedStore, _ bad: BadServer) async throws {
+    func `A URL whose first host is bad connects through the second`(_ store: TestedStore, _ bad: BadServer)
+        async throws
+    {
         try await store.withServer { target in
             let port = try Descriptors.freePort()
             let client = patientClient(of: "127.0.0.2:\(port),127.0.0.1:\(target.port)")
@@ -53,7 +55,8 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `A name is looked up again for the next connection, and the lock stays held`(_ store: TestedStore) async throws
+    func `A host name is resolved again for the next connection, and the lock stays held`(_ store: TestedStore)
+        async throws
     {
         try await store.withServer { target in
             let old = try StreamProxy(to: target.port)
@@ -117,7 +120,7 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `A request that does not wait fails at once, and one without a timeout after connect-wait`(
+    func `Without a server a try fails at once, and a wait without a timeout fails after connect-wait`(
         _ store: TestedStore
     )
         async throws
@@ -142,7 +145,7 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `A server of another kind is an error at once`(_ store: TestedStore) async throws {
+    func `A server that speaks another protocol is an error at once`(_ store: TestedStore) async throws {
         let words: [TestedStore: String] = [
             .redis: "not Redis protocol", .zookeeper: "not the protocol of ZooKeeper", .postgres: "PostgreSQL",
             .kubernetes: "[code 400]",

@@ -15,7 +15,10 @@ import Workload
     private static let lease = Duration.seconds(1)
 
     @Test(arguments: Scenario.brokenNetwork.stores, seeds)
-    func `Bodies exclude each other, every call ends, and both clients go on`(_ store: TestedStore, _ seed: UInt64)
+    func `On a broken network bodies exclude each other, every call ends, and both clients go on`(
+        _ store: TestedStore,
+        _ seed: UInt64
+    )
         async throws
     {
         let client = ClientOptions(lease: Self.lease, requestTimeout: .milliseconds(800))
@@ -47,7 +50,9 @@ import Workload
     }
 
     @Test(arguments: Scenario.brokenNetwork.stores)
-    func `Holders of one lock exclude each other, tokens grow, and nothing is left`(_ store: TestedStore) async throws {
+    func `On a broken network holders exclude each other, tokens grow, and nothing is left`(_ store: TestedStore)
+        async throws
+    {
         let client = ClientOptions(lease: Self.lease, requestTimeout: .milliseconds(800))
         for seed in Self.seeds.dropLast() {
             try await store.withScene(client: client) { try await $0.contendOnBrokenNetwork(seed: seed) }

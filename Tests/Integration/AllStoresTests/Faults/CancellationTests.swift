@@ -11,7 +11,10 @@ import Testing
     private typealias Place = (store: TestedStore, moment: RequestMoment)
 
     @Test(arguments: moments)
-    func `While it connects`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+    func `A request that is cancelled while it connects leaves nothing behind`(
+        _ store: TestedStore,
+        _ moment: RequestMoment
+    ) async throws {
         try await store.withScene(isConnected: false) { scene in
             try await scene.cancel(moment, at: .login) { try await scene.lock.acquire() }.expectCancelled()
             try await scene.expectHealthy()
@@ -19,7 +22,10 @@ import Testing
     }
 
     @Test(arguments: moments, [true, false])
-    private func `A request that waits, or does not`(_ place: Place, isTaken: Bool) async throws {
+    private func `A cancelled acquire or try leaves no claim, whether the lock is free or held`(
+        _ place: Place,
+        isTaken: Bool
+    ) async throws {
         try await place.store.withScene { scene in
             let holder = isTaken ? try await scene.otherLock.acquire() : nil
             try await scene.cancel(place.moment, at: .acquire) { try await scene.lock.acquire() }.expectCancelled()
@@ -33,7 +39,7 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `Waiters in the queue have left it when they end`(_ store: TestedStore) async throws {
+    func `Cancelled waiters have left the queue when their tasks end`(_ store: TestedStore) async throws {
         try await store.withServer { target in
             var configuration = LockConfiguration()
             configuration.cleanupTimeout = waitTimeout
@@ -51,7 +57,10 @@ import Testing
     }
 
     @Test(arguments: moments)
-    func `A waiter, while its heartbeat is under way`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+    func `A waiter that is cancelled during its heartbeat leaves the queue`(
+        _ store: TestedStore,
+        _ moment: RequestMoment
+    ) async throws {
         try await store.withScene(client: ClientOptions(lease: .seconds(6))) { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue()
@@ -66,7 +75,10 @@ import Testing
     }
 
     @Test(arguments: moments)
-    func `A waiter, while it leaves the queue after its timeout`(_ store: TestedStore, _ moment: RequestMoment)
+    func `A waiter that is cancelled while it withdraws after its timeout still leaves the queue`(
+        _ store: TestedStore,
+        _ moment: RequestMoment
+    )
         async throws
     {
         try await store.withScene { scene in
@@ -82,7 +94,8 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `A waiter that has not heard of its turn`(_ store: TestedStore) async throws {
+    func `A waiter that is cancelled before its grant arrives does not keep the lock`(_ store: TestedStore) async throws
+    {
         try await store.withScene { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue(timeout: nil)
@@ -98,7 +111,9 @@ import Testing
     }
 
     @Test(arguments: moments)
-    func `A holder, during a renewal`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+    func `A holder that is cancelled during a renewal releases its lock`(_ store: TestedStore, _ moment: RequestMoment)
+        async throws
+    {
         try await store.withScene(client: ClientOptions(lease: .seconds(6))) { scene in
             let began = Latch<Void>()
             let ended = Latch<Void>()
@@ -125,7 +140,9 @@ import Testing
     }
 
     @Test(arguments: moments)
-    func `A release goes on all the same`(_ store: TestedStore, _ moment: RequestMoment) async throws {
+    func `A release completes although its task is cancelled`(_ store: TestedStore, _ moment: RequestMoment)
+        async throws
+    {
         try await store.withScene { try await $0.expectReleaseDespiteCancellation(moment) }
     }
 

@@ -9,7 +9,7 @@ import Testing
     private static let stores = Scenario.closing.stores
 
     @Test(arguments: stores, ClosedLayer.allCases)
-    func `Holders lose their locks, waits end, and the next one has the lock at once`(
+    func `Closing ends holds and waits, and the next client gets the lock at once`(
         _ store: TestedStore,
         _ layer: ClosedLayer
     ) async throws {

@@ -22,7 +22,10 @@ import Testing
     }
 
     @Test(arguments: faults, LostReply.allCases)
-    func `A request survives each fault`(_ place: (store: TestedStore, fault: NetworkFault), _ step: LostReply)
+    func `A request survives a connection that is cut or stalls around it`(
+        _ place: (store: TestedStore, fault: NetworkFault),
+        _ step: LostReply
+    )
         async throws
     {
         try await withScene(place.store, place.fault) { try await $0.survive(place.fault, in: step) }
@@ -116,7 +119,7 @@ import Testing
     }
 
     @Test(arguments: stores)
-    func `A waiter without a connection gets the lock when it is back`(_ store: TestedStore) async throws {
+    func `A disconnected waiter gets the lock when it has reconnected`(_ store: TestedStore) async throws {
         try await store.withScene { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.lock.queue()

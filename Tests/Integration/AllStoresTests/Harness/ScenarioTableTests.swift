@@ -9,7 +9,7 @@ import Testing
         scenario.obstacle(on: store).map { "no: \($0)" } ?? "yes"
     }
 
-    @Test func `The table in the documentation is the one that the tests follow`() throws {
+    @Test func `The table of scenarios in architecture.md matches the tests`() throws {
         let page = try String(contentsOfFile: "\(PackageRoot.path)/docs/internals/architecture.md", encoding: .utf8)
         let rows = Scenario.allCases.map { scenario in
             "| " + ([scenario.rawValue] + TestedStore.servers.map { cell(scenario, $0) }).joined(separator: " | ")

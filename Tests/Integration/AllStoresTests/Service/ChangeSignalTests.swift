@@ -30,12 +30,12 @@ import Testing
         try await store.withURL { try await expectSignalsOfPermits(at: $0) }
     }
 
-    @Test func `So it does with the semaphore of kazoo`() async throws {
+    @Test func `The end of a permit raises a signal with kazoo's semaphore recipe`() async throws {
         let target = ZooKeeperUnderTest(server: try await SharedZooKeeper.server(), recipe: .kazooSemaphore)
         try await expectSignalsOfPermits(at: target.url(for: ClientOptions()))
     }
 
-    @Test func `On ZooKeeper a dropped signal takes its watch along, and no other`() async throws {
+    @Test func `On ZooKeeper a dropped signal removes its own watch, and no other`() async throws {
         try await TestedStore.zookeeper.withURL { url in
             let store = try ZooKeeperStore(url)
             try await closing(all: [LockService(store), try LockService(url: url)]) { services in
@@ -50,7 +50,7 @@ import Testing
         }
     }
 
-    @Test func `In a folder a dropped signal takes its watches along, and no other`() async throws {
+    @Test func `In a folder a dropped signal removes its own watches, and no other`() async throws {
         try await StoreRoom().withStores { store, other in
             let locks = LockService(other)
             let lease = try await locks.lock("held").acquire()

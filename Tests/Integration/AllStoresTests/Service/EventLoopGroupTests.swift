@@ -83,7 +83,9 @@ import ZooKeeperLocks
     }
 
     @Test(arguments: TopologyKind.allCases)
-    func `The same holds with sentinels and a cluster`(_ kind: TopologyKind) async throws {
+    func `With sentinels or a cluster, the application's event loop group can shut down after the store`(
+        _ kind: TopologyKind
+    ) async throws {
         try await kind.with { await expectCleanShutdown($0.url) }
     }
 

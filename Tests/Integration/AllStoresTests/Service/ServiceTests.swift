@@ -48,7 +48,9 @@ import Testing
     }
 
     @Test(arguments: TestedStore.withDetachedLeases)
-    func `Borrowers share a claim, which outlasts their store, and ends for all`(_ kind: TestedStore) async throws {
+    func `Borrowers of a detached lease share a claim that survives closing, and a release ends it for all`(
+        _ kind: TestedStore
+    ) async throws {
         try await kind.withURL { url in
             let (store, locks) = (
                 try StoreRegistry.standard.store(at: url).open(LockConfiguration().logger), try open(url)

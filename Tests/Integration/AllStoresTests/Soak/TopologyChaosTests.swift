@@ -9,7 +9,7 @@ struct TopologyChaosTests {
     private let kind = ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"].flatMap(ServerKind.init) ?? .system
     private let options = ChaosOptions()
 
-    @Test func `With sentinels`() async throws {
+    @Test func `No promise breaks under chaos on Redis with sentinels`() async throws {
         try await TestSentinels.with(kind) { group in
             let sentinel: @Sendable () -> TestRedisServer = { group.sentinels.randomElement() ?? group.sentinels[0] }
             let failover = ChaosFault("a failover by hand, beside the living primary") { _ in
@@ -20,7 +20,7 @@ struct TopologyChaosTests {
         }
     }
 
-    @Test func `With a cluster`() async throws {
+    @Test func `No promise breaks under chaos on a Redis cluster`() async throws {
         try await TestRedisCluster.with(kind) { cluster in
             var faults = [[], ["FORCE"], ["TAKEOVER"]].map { manner in
                 ChaosFault("a failover by hand\(manner.map { " (\($0))" }.joined())") { _ in

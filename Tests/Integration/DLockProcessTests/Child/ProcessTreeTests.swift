@@ -89,7 +89,7 @@ import Testing
     }
 
     @Test(arguments: Column.allCases)
-    func `The work cleans up under the lock, which is free afterwards`(_ column: Column) async throws {
+    func `A command's processes clean up under the lock, which is free afterwards`(_ column: Column) async throws {
         guard column == .failingRenewals else { return try await check(column, CommandLineTool()) }
         try await TestRedisServer.with { server in
             try await check(column, server.tool) {

@@ -63,7 +63,7 @@ import Testing
     }
 
     @Test(arguments: [SIGTERM, SIGKILL])
-    func `The next holder begins when all of them have ended`(_ signal: Int32) async throws {
+    func `The next holder begins only when all processes of the command have ended`(_ signal: Int32) async throws {
         let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.path("script"))
         #expect(await eventually { haveAllBegun })
         let workers = try numbers(of: Self.workers)
@@ -92,7 +92,7 @@ import Testing
     }
 
     @Test(arguments: [ChildOrder.terminate, .kill])
-    func `They end when the lock is lost`(_ order: ChildOrder) async throws {
+    func `All processes of a command end when the lock is lost`(_ order: ChildOrder) async throws {
         let (orders, holder) = AsyncStream.makeStream(of: ChildOrder.self)
         async let exit = supervise(["sh", ByteString(scratch.path("script"))], environment: .inherited, orders: orders)
         #expect(await eventually { haveAllBegun })

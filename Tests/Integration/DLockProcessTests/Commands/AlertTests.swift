@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test(arguments: TestedStore.allCases)
-    func `An overlap is silent, and an old holder is reported`(_ store: TestedStore) async throws {
+    func `--alert-after is silent about a young holder, and reports an old one`(_ store: TestedStore) async throws {
         try await store.with { tool in
             let holder = try await tool.hold("job", "--label", "stuck")
             try await expectAlert(tool, "--no-wait")
@@ -34,7 +34,9 @@ import Testing
     }
 
     @Test(arguments: ["--exclusive", "--one-of=a", "--permits=1", "--slot=v1"])
-    func `It also counts after a timeout, in a pool, and for a slot that still runs`(_ option: String) async throws {
+    func `--alert-after also applies after a timeout, in a pool, and to a slot that still runs`(_ option: String)
+        async throws
+    {
         let tool = CommandLineTool()
         let holder = try tool.start("run", option, "--label", "stuck", "job", "-c", "echo up; exec sleep 300")
         try await holder.waitForOutput("up")
@@ -44,7 +46,7 @@ import Testing
         #expect(try await skip(tool, after: "1ms", [option, "--no-wait"]).exitCode == 0)
     }
 
-    @Test func `In a pool, only the holders of its own resources count`() async throws {
+    @Test func `In a pool, --alert-after counts only the holders of the run's own resources`() async throws {
         let tool = CommandLineTool()
         let repair = try await tool.hold("job", "--one-of=b", "--label", "repair")
         let holder = try await tool.hold("job", "--one-of=a", "--label", "stuck")
@@ -52,13 +54,13 @@ import Testing
         for run in [repair, holder] { try await run.release() }
     }
 
-    @Test func `A run that never gives up is refused`() async throws {
+    @Test func `--alert-after without --no-wait or --wait is a usage error`() async throws {
         let finished = try await skip(CommandLineTool(), after: "1h", [])
         #expect(finished.exitCode == 64)
         #expect(finished.errors.contains("--alert-after needs --no-wait or --wait"))
     }
 
-    @Test func `A drain makes the holders of other resources count`() async throws {
+    @Test func `During a drain, --alert-after also counts the holders of other resources`() async throws {
         let tool = CommandLineTool()
         let holder = try await tool.hold("job", "--one-of=a", "--label", "stuck")
         let drain = try tool.start("run", "job", "true")
@@ -68,7 +70,7 @@ import Testing
         _ = try await drain.finished()
     }
 
-    @Test func `A waiter that keeps a free resource from the run is reported`() async throws {
+    @Test func `--alert-after reports a waiter that keeps a free resource from the run`() async throws {
         let tool = CommandLineTool()
         let holder = try await tool.hold("job", "--one-of=a")
         let waiter = try tool.start("run", "--one-of=a,b", "--count=2", "--label=big", "job", "true")

@@ -34,7 +34,9 @@ import Testing
         ("--once-each 1d", "hour, day, week or month"), ("--once-each day --slot a", "contradict each other"),
         ("--once-each day --shared", "needs an exclusive lock"), ("--once-each day --zone ''", "is not a time zone"),
     ])
-    func `A mistake is a usage error, and nothing runs`(_ options: String, _ text: String) async throws {
+    func `A mistake in --once-each or --zone is a usage error, and nothing runs`(_ options: String, _ text: String)
+        async throws
+    {
         let finished = try await CommandLineTool().shell("dlock run \(options) job -- echo ran")
         #expect(finished.exitCode == 64 && finished.output == "" && finished.errors.contains(text), "\(finished)")
     }

@@ -35,7 +35,7 @@ struct CleanerTests {
     }
 
     @Test(arguments: geteuid() == 0 ? [false, true] : [false])
-    func `Sequences, history, jobs, tokens and minimum holds stay`(isShared: Bool) async throws {
+    func `Sequences, history, jobs, tokens and minimum holds survive systemd-tmpfiles`(isShared: Bool) async throws {
         let tool = CommandLineTool(store: isShared ? "file://\(folder)?group=41000" : folder)
         if isShared { try #require(try await tool.shell("install -d -g 41000 -m 2770 \(folder)").exitCode == 0) }
         try await makePromises(tool)
@@ -45,7 +45,7 @@ struct CleanerTests {
         #expect(try await tool.status("pause").held)
     }
 
-    @Test func `The sweep protects the notes of earlier versions`() async throws {
+    @Test func `The sweep protects the notes of earlier versions from systemd-tmpfiles`() async throws {
         let tool = CommandLineTool(store: folder)
         try await makePromises(tool)
         try #require(try await tool.shell("cd \(folder) && chmod 600 tokens locks/*.note && rm swept").exitCode == 0)
@@ -54,7 +54,7 @@ struct CleanerTests {
         try await checkPromises(tool)
     }
 
-    @Test func `So does reading them`() async throws {
+    @Test func `Reading the notes of earlier versions protects them from systemd-tmpfiles`() async throws {
         let tool = CommandLineTool(store: folder)
         try await makePromises(tool)
         try #require(try await tool.shell("chmod 600 \(folder)/locks/*.note").exitCode == 0)

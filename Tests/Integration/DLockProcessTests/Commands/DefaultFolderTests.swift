@@ -72,7 +72,10 @@ struct DefaultFolderTests {
         (service, "/tmp/homes/app/.local/state/dlock"),
         ("\(emptyHomes); \(service) DLOCK_STORE=/tmp/dlock-41001", "/tmp/dlock-41001"),
     ])
-    func `A shell, a service with a home, and one that names its folder are not`(_ change: String, _ folder: String)
+    func `A shell, a service with a home, and a service that names its folder get no warning`(
+        _ change: String,
+        _ folder: String
+    )
         async throws
     {
         let finished = try await run(change, Self.job)

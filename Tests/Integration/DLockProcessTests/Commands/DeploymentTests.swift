@@ -45,7 +45,7 @@ import Testing
         }
     }
 
-    @Test func `A rollback keeps the number, and a reset replaces it`() async throws {
+    @Test func `A rollback keeps the highest sequence number, and a reset replaces it`() async throws {
         let script = """
             dlock run --sequence 9 --also db web false
             dlock run --sequence 3 --superseded-exit-code 7 web echo 3; echo $?

@@ -11,7 +11,7 @@ import Testing
         var store: String?
     }
 
-    @Test func `The exit code says fit, fit with warnings, or not fit`() async throws {
+    @Test func `The doctor's exit code says fit, fit with warnings, or not fit`() async throws {
         let folder = CommandLineTool()
         let fit = try await folder.run("doctor", "--store", folder.store)
         #expect(fit.exitCode == 0 && fit.errors == "" && fit.output.hasSuffix("The store is fit to hold locks.\n"))

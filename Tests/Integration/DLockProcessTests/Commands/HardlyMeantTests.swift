@@ -19,7 +19,9 @@ struct HardlyMeantTests {
     private static let nowhere = ["DLOCK_STORE": "", "DLOCK_TOKEN_OFFSET": "none"]
 
     @Test(arguments: [["run", "--once-per", "1d"], ["run", "--slot", "v42"], ["lead"]])
-    func `Without a store, work of several machines says who takes part`(_ verb: [String]) async throws {
+    func `Without a named store, jobs and elections say that only this machine takes part`(_ verb: [String])
+        async throws
+    {
         let (line, says) = (["job", "--", "true"], "only processes of this user on this machine take part")
         let told = try await tool.run(verb + line, environment: Self.nowhere)
         #expect(told.exitCode == 64 && told.errors.components(separatedBy: says).count == 2, "\(told.errors)")
@@ -29,7 +31,7 @@ struct HardlyMeantTests {
         #expect(!named.errors.contains(says))
     }
 
-    @Test func `An empty DLOCK_STORE is said, and a lock needs no store`() async throws {
+    @Test func `An empty DLOCK_STORE gets a warning, and a plain run gets no hint about other machines`() async throws {
         let plain = try await tool.run(["run", "job", "--", "true"], environment: Self.nowhere)
         #expect(
             plain.errors.hasPrefix("dlock: warning: DLOCK_STORE is empty; the locks are those of this machine, in /")
@@ -37,7 +39,7 @@ struct HardlyMeantTests {
         #expect(!plain.errors.contains("take part"))
     }
 
-    @Test func `A name or a folder with a line break is another one, and that is said`() async throws {
+    @Test func `A name or a folder that ends with a line break gets a warning`() async throws {
         let run = try await tool.run("run", "deploy\r", "--", "echo", "done")
         #expect(
             run.output == "done\n"
@@ -55,7 +57,7 @@ struct HardlyMeantTests {
         #expect(finished.exitCode == 64 && finished.errors.contains("the current folder no longer exists"))
     }
 
-    @Test func `The error for a lease without its store says how to name it`() async throws {
+    @Test func `The error for a lease without a store points to --store and DLOCK_STORE`() async throws {
         let lease = "lease1:\(String(repeating: "0", count: 32)):5:60000:x:deploy"
         for verb in ["check", "renew", "release"] {
             let finished = try await tool.start([verb, lease], environment: ["DLOCK_STORE": ""]).finished()
@@ -67,7 +69,7 @@ struct HardlyMeantTests {
         #expect(try await tool.run("run", "-q", "--slot=v1\r", "x", "true").errors.contains("ends with a line break"))
     }
 
-    @Test func `An exit code for a run that is never skipped gets a warning`() async throws {
+    @Test func `--already-done-exit-code gets a warning for a run that is never skipped`() async throws {
         let finished = try await tool.run("run", "--already-done-exit-code=0", "x", "true")
         #expect(finished.exitCode == 0 && finished.errors.contains("has no effect"), "\(finished)")
     }

@@ -15,7 +15,7 @@ import Testing
 
         """
 
-    @Test func `Each file is where its readers look for it`() async throws {
+    @Test func `The package installs each file at its standard path`() async throws {
         let finished = try await CommandLineTool().shell(Self.preparation + "cd $folder; find * -type f | sort")
         #expect(finished.errors == "")
         #expect(
@@ -34,7 +34,7 @@ import Testing
         )
     }
 
-    @Test func `The unit is valid, and runs a job under its lock`() async throws {
+    @Test func `The systemd unit is valid, and runs a job under its lock`() async throws {
         // A unit can only be checked if its program is there. Warnings about the system's own units do not count.
         let script = """
             unit="$folder/dlock@report.service"

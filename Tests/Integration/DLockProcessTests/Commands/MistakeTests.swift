@@ -22,7 +22,7 @@ import Testing
         }
     }
 
-    @Test func `A store without its option gets a hint, and the help names the file of the machine`() async throws {
+    @Test func `A store URL without --store gets a hint, and the help names the store file`() async throws {
         #expect(try await tool.run("list", "redis://db1").errors.contains("a store is named with --store"))
         #expect(try await !tool.run("status", "a", "b").errors.contains("a store is named"))
         #expect(try await tool.run("--help").output.contains("/etc/dlock/store"))
@@ -54,7 +54,9 @@ import Testing
     }
 
     @Test(arguments: ["env true", "env -c true"])
-    func `Any other program in place of the name gets one without --quiet`(_ words: String) async throws {
+    func `A program such as env in place of the lock's name gets a warning without --quiet`(_ words: String)
+        async throws
+    {
         let finished = try await tool.shell("dlock run -- \(words)")
         #expect(finished.errors.contains("\"env\" is taken as the name of the lock"), "\(finished)")
     }
@@ -69,7 +71,7 @@ import Testing
         "env -c true", "-- deploy -c true", "sh -- sh -c true", "-c true sh", "--label=--ttl deploy -- true",
         "--label --other deploy -- true", "--quiet -- env true", "--quiet -- env -c true",
     ])
-    func `Similar lines that are meant as written get none`(_ words: String) async throws {
+    func `Command lines that only resemble a shifted lock name get no warning`(_ words: String) async throws {
         let finished = try await tool.shell("dlock run \(words)")
         #expect(finished.exitCode == 0 && finished.errors == "", "\(finished)")
     }
@@ -81,7 +83,7 @@ import Testing
         }
     }
 
-    @Test func `A relative folder that exists may look like a connection string`() async throws {
+    @Test func `A relative folder that resembles a connection string is accepted only if it exists`() async throws {
         let script = "mkdir \"$DLOCK_STORE\" && cd \"$DLOCK_STORE\" && mkdir job@2 && for n in 2 3; do "
         let finished = try await tool.shell(script + "dlock run --store job@$n/locks x -- true; echo $?; done")
         #expect(finished.output == "0\n64\n", "\(finished)")
@@ -114,7 +116,9 @@ import Testing
         ("run --once a true", "--once-each PERIOD"), ("wait --timeout 5 a", "--wait limits"),
         ("release -f a", "needs --force"),
     ])
-    func `What other programs take is answered with the way of dlock`(_ line: String, _ says: String) async throws {
+    func `An option or verb of another tool gets a hint at dlock's equivalent`(_ line: String, _ says: String)
+        async throws
+    {
         let finished = try await tool.run(line.split(separator: " ").map(String.init))
         #expect(finished.exitCode == 64 && finished.errors.contains(says), "\(finished.errors)")
     }
@@ -126,7 +130,7 @@ import Testing
         #expect(try await tool.run("run", "job", "--", "arg1").errors == "dlock: arg1: command not found\n")
     }
 
-    @Test func `A name that looks like a file of flock gets a warning, unless flock locks it too`() async throws {
+    @Test func `A name that resembles a lock file of flock gets a warning, unless the command is flock`() async throws {
         let file = "/var/lock/backup.lock"
         let alone = try await tool.run("run", file, "true")
         #expect(alone.exitCode == 0 && alone.errors.contains("does not exclude flock(1)"))

@@ -38,7 +38,9 @@ import Testing
         }
     }
 
-    @Test func `A waiter here and a holder elsewhere are 1, and an unreachable store is 69`() async throws {
+    @Test func `status --held-here exits with 1 for a holder elsewhere, and with 69 for an unreachable store`()
+        async throws
+    {
         try await TestRedisServer.with { server in
             let (tool, id) = (server.tool, String(repeating: "a", count: 32))
             try await server.command(["SET", "x", "\(id) dlock 7 0 0 \(id) 1 another-machine -"])
@@ -60,7 +62,7 @@ import Testing
         "status a b", "status --json --format text a", "status --held-here --json a", "status --held-here --inside a",
         "list --format xml", "status --format prometheus a ''",
     ])
-    func `Options that do not fit are a usage error`(_ line: String) async throws {
+    func `Invalid or conflicting options of status and list are a usage error`(_ line: String) async throws {
         #expect(try await CommandLineTool().shell("dlock \(line)").exitCode == 64)
     }
 }

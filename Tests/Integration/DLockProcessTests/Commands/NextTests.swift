@@ -20,7 +20,7 @@ import Testing
     }
 
     @Test(arguments: TestedStore.withDetachedLeases)
-    func `They pass the waiters of a lock, in their own order`(_ store: TestedStore) async throws {
+    func `Runs with --next pass the waiters of a lock, and keep their own order`(_ store: TestedStore) async throws {
         try await store.with { tool in
             let holder = try await tool.hold("gpu", "--next", "--permits=1")
             let runs = try await queue(tool, "--permits=1")
@@ -31,7 +31,7 @@ import Testing
 
     /// The ordinary waiter has asked the holder to yield, and so is the first in the queue of the resource too.
     @Test(arguments: TestedStore.allCases)
-    func `They pass the waiters of a pool, and a drain sees them`(_ store: TestedStore) async throws {
+    func `Runs with --next pass the waiters of a pool, and a drain sees them`(_ store: TestedStore) async throws {
         try await store.with { tool in
             let script = "trap : USR1; echo up; until read line; do sleep 0.1; done"
             let holder = try tool.start("run", "--one-of=2", "--yield-signal=USR1", "gpu", "sh", "-c", script)
@@ -49,7 +49,7 @@ import Testing
         ("--exclusive", "outside a pool; use a pool of one resource for all jobs"),
         ("--one-of=0,1", "exactly one resource"),
     ])
-    func `What a store cannot do is refused`(option: String, reason: String) async throws {
+    func `--next is refused where the store cannot support it`(option: String, reason: String) async throws {
         let finished = try await CommandLineTool().run("run", "--next", option, "gpu", "echo", "ran")
         #expect(finished.exitCode != 0 && finished.output == "")
         #expect(finished.errors.contains(reason), "\(finished)")

@@ -137,7 +137,7 @@ import Testing
         try await waiter.release()
     }
 
-    @Test func `A nested request that cannot be served is told so`() async throws {
+    @Test func `A nested pool request that cannot be served is advised to use --count`() async throws {
         let job = try tool.startShell("exec dlock run --one-of 0,1 --count 2 gpu -- dlock run --one-of 0 gpu -- true")
         try await job.waitForErrors("request all resources at once, with --count")
         job.signal(SIGTERM)
@@ -145,7 +145,7 @@ import Testing
     }
 
     @Test(arguments: ["a\nb\n", "\u{FEFF}a\r\nb\r\n", "a,b,", "a,\nb,\n"])
-    func `Line ends separate resources too`(_ list: String) async throws {
+    func `Line ends separate the resources of --one-of, as commas do`(_ list: String) async throws {
         let finished = try await tool.run(
             "run",
             "--one-of",
@@ -160,7 +160,7 @@ import Testing
     }
 
     @Test(arguments: ["0 1", "0-3", "{0..3}", "0;1", "[0]", "$GPUS"])
-    func `Another notation stays one resource, with a warning`(_ list: String) async throws {
+    func `A --one-of list in another notation counts as one resource, with a warning`(_ list: String) async throws {
         let finished = try await tool.run("run", "--one-of", list, "gpu", "printenv", "DLOCK_RESOURCE")
         #expect(finished.output == list + "\n" && finished.errors.contains("as the name of one resource"))
     }
@@ -185,7 +185,7 @@ import Testing
         [""], ["0,,1"], ["0,0"], ["0", "--permits", "2"], ["0", "--also", "b"], ["0", "--slot", "v1"],
         ["0,1", "--count", "3"], ["0", "--count", "0"],
     ])
-    func `A bad list or combination is a usage error`(_ words: [String]) async throws {
+    func `A bad list or combination of options for --one-of is a usage error`(_ words: [String]) async throws {
         let finished = try await tool.run(["run", "--one-of"] + words + ["gpu", "--", "echo", "ran"])
         #expect(finished.exitCode == 64 && finished.output == "" && finished.errors.hasPrefix("dlock: --one-of"))
     }

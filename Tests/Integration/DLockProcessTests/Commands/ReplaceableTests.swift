@@ -69,7 +69,9 @@ import Testing
     }
 
     @Test(arguments: ["--permits=2", "--slot=v1", "--yield-signal=USR1", "--hold-at-least=1s"])
-    func `Options with which the wrong waiter could end the command are refused`(_ option: String) async throws {
+    func `--replaceable is refused with options that let the wrong waiter end the command`(_ option: String)
+        async throws
+    {
         let finished = try await start(CommandLineTool(), "true", option).finished()
         #expect(finished.exitCode == 64 && finished.errors.contains("--replaceable"), "\(finished)")
     }

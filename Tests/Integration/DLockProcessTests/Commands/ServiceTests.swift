@@ -8,7 +8,8 @@ import Testing
 @Suite(.timeLimit(.minutes(10))) struct ServiceTests {
     private let tool = CommandLineTool()
 
-    @Test func `What is addressed to dlock is addressed to the command`() async throws {
+    @Test func `LISTEN_PID and WATCHDOG_PID with the pid of dlock are changed to the pid of the command`() async throws
+    {
         let show = "sh -c 'echo $LISTEN_PID $WATCHDOG_PID ${LISTEN_PIDFDID-none} $$'"
         let own = "LISTEN_PID=$$ WATCHDOG_PID=$$ LISTEN_PIDFDID=7 exec dlock run x -- \(show)"
         let numbers = try await tool.shell(own).output.split(whereSeparator: \.isWhitespace)
@@ -18,7 +19,7 @@ import Testing
         #expect(other.output.hasPrefix("1 2 7 "))
     }
 
-    @Test func `A request to end that all processes of the service get comes once`() async throws {
+    @Test func `A TERM to all processes of a service reaches the command only once`() async throws {
         let script = """
             import os, signal, time
             counts = {signal.SIGTERM: 0, signal.SIGUSR1: 0}
@@ -40,7 +41,7 @@ import Testing
     }
 
     /// systemd does that when the first process of a service was killed.
-    @Test func `A killed dlock gives its lock back, though all other processes were asked to end`() async throws {
+    @Test func `The lock of a killed dlock is released although all other processes got TERM`() async throws {
         try await TestedStore.redis.with { tool in
             let script = "trap '' TERM; echo up; exec sleep 300"
             let service = try tool.start("run", "--ttl", "10m", "x", "--", "sh", "-c", script)
@@ -53,7 +54,8 @@ import Testing
         }
     }
 
-    @Test func `A reload on all machines leaves the candidates where they are`() async throws {
+    @Test func `A HUP to all candidates ends the leader's command, and all of them stay in the election`() async throws
+    {
         // In sessions of their own, without a terminal; they end even if this test fails.
         let lead = "timeout 600 dlock lead --restart always e -- sh -c 'echo leads; exec sleep 300'"
         // Unlike a shell, setsid does not add 128 to a signal.
@@ -86,7 +88,7 @@ import Testing
         }
     }
 
-    @Test func `A file that may not grow is an error of the store`() async throws {
+    @Test func `A file size limit is reported as an error of the store`() async throws {
         let finished = try await tool.shell("ulimit -c 0; ulimit -f 1; dlock run x -- true")
         #expect(finished.exitCode == 69)
         #expect(finished.errors.contains("File too large"), "\(finished.errors)")

@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func `Half of a reservation is pointed out`() async throws {
+    @Test func `A pool reservation that lacks its second lease is reported`() async throws {
         try await TestedStore.redis.with { tool in
             let whole = try await tool.run("acquire", "--one-of=0", "--ttl=1h", "gpu").output
             let half = String(whole.prefix { $0 != " " })

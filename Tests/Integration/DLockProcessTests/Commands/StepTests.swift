@@ -128,7 +128,9 @@ import Testing
         ("release", "missing expected argument"), ("release --if-held deploy", "is not a lease"),
         ("release --if-held --force x", "--if-held is for leases"), ("check \"$L x\"", "is not a lease"),
     ])
-    func `A mistake is a usage error that says what to do`(_ line: String, _ text: String) async throws {
+    func `A mistake with a lease argument is a usage error that says what to do`(_ line: String, _ text: String)
+        async throws
+    {
         let lease = "lease1:\(String(repeating: "a", count: 32)):7:1000:x:deploy"
         let finished = try await CommandLineTool().shell("dlock \(line)", environment: ["L": lease])
         #expect(finished.exitCode == 64 && finished.errors.contains(text), "\(finished)")

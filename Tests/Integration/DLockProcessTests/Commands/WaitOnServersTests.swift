@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test(arguments: TestedStore.servers, Hold.allCases)
-    func `It does not poll, and ends when the lock is free`(_ store: TestedStore, _ hold: Hold) async throws {
+    func `dlock wait does not poll, and ends when the lock is free`(_ store: TestedStore, _ hold: Hold) async throws {
         try await store.withScene(isConnected: false) { scene in
             let tool = try scene.target.tool(ClientOptions(hosts: scene.network.address))
             let start = ContinuousClock.now
@@ -62,7 +62,7 @@ import Testing
     }
 
     @Test(arguments: TestedStore.withDetachedLeases, [[], ["--shared"], ["--one-of", "a"]])
-    func `It notices a lease that has become shorter`(_ store: TestedStore, _ mode: [String]) async throws {
+    func `dlock wait notices a lease that has become shorter`(_ store: TestedStore, _ mode: [String]) async throws {
         try await store.with { tool in
             let lease = try await tool.run(["acquire", "--ttl", "10m"] + mode + ["x"]).output
             let waiter = try tool.start("wait", "x")

@@ -168,7 +168,7 @@ struct HoldTests {
         try await HoldScene.play(scene)
     }
 
-    @Test func `What cannot be protected is refused`() async throws {
+    @Test func `dlock hold refuses a descriptor, option or namespace that it cannot support`() async throws {
         let scene = #"""
             refuses() { exits 64 "${@:2}" 2>message; grep -q "$1" message; }
             refuses 'not open.*9>>FILE' dlock hold --fd 9 x

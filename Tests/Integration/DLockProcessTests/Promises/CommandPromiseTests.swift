@@ -10,14 +10,14 @@ import Testing
 
 /// What scripts rely on: see ``PromisedList``.
 @Suite(.timeLimit(.minutes(10))) struct CommandPromiseTests {
-    @Test func `Every command, flag, option and argument is there, and nothing more is needed`() async throws {
+    @Test func `Every promised command, flag, option and argument exists, and nothing more is required`() async throws {
         let dump = try await CommandLineTool().run("--experimental-dump-help")
         let command = try CommandDescription(dump.output)
         try PromisedList.arguments.expect(in: command.offered)
         try PromisedList.needs.expectNothingMore(than: command.needed)
     }
 
-    @Test func `Every exit code means what it meant`() async throws {
+    @Test func `Every promised exit code keeps its meaning`() async throws {
         let name = try LockName("x")
         let errors: KeyValuePairs = [
             "busy": LockError.busy(name, Contention()),
@@ -49,12 +49,12 @@ import Testing
         try PromisedList.exitCodes.expect(in: Set(lines))
     }
 
-    @Test func `Every scheme and option of a URL is read`() throws {
+    @Test func `Every promised scheme and option of a URL is read`() throws {
         let urls = try StoreURLs()
         try PromisedList.urls.expect(in: urls.all.union(try PromisedList.urls.lines()).filter(urls.isRead))
     }
 
-    @Test func `Every environment variable is read or given`() async throws {
+    @Test func `Every promised environment variable is read by dlock, or set for its command`() async throws {
         let tool = CommandLineTool()
         var lines = Set(StoreRegistry.standard.passwordVariables.map { "\($0) is read" })
         for (name, wrong) in ["DLOCK_STORE": "nonsense://x", "DLOCK_TOKEN_OFFSET": "nonsense"] {
@@ -75,7 +75,7 @@ import Testing
         try PromisedList.environment.expect(in: lines)
     }
 
-    @Test func `Every member of the JSON is there`() async throws {
+    @Test func `Every promised member of the JSON output exists`() async throws {
         var lines = try await Self.fields("a folder", CommandLineTool())
         for (name, store) in ["Redis": TestedStore.redis, "PostgreSQL": .postgres] {
             try await store.with { tool in
@@ -93,7 +93,7 @@ import Testing
     }
 
     @Test(.enabled(if: geteuid() == 0, "needs root"))
-    func `Every member of the JSON of a group's folder is there`() async throws {
+    func `Every promised member of the JSON output exists for a group's folder`() async throws {
         let scratch = Scratch()
         let folder = scratch.path("group")
         try #require(mkdir(folder, 0o700) == 0 && chown(folder, 0, 41_000) == 0 && chmod(folder, 0o2770) == 0)

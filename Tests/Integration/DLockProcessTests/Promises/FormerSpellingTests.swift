@@ -12,7 +12,7 @@ import Testing
         try #require((members[name] as? [Members])?.first)
     }
 
-    @Test func `since is in the JSON beside the times that it stood for`() async throws {
+    @Test func `The JSON member since equals held_since for a holder, and waiting_since for a waiter`() async throws {
         let tool = CommandLineTool()
         let holder = try await tool.hold("x")
         let waiter = try tool.start("run", "x", "--", "true")

@@ -64,7 +64,8 @@ import Testing
         }
     }
 
-    @Test func `Each right of the documentation is missed by its name, and the probes make no key`() async throws {
+    @Test func `The doctor names each documented ACL right that is missing, and its probes create no key`() async throws
+    {
         let rules = try DocumentedRights.recommended().split(separator: " ").map(String.init)
         let options = TestRedisServer.Options(arguments: Self.fit.arguments, password: "admin")
         try await TestRedisServer.with(.system, options) { server in

@@ -154,7 +154,7 @@ import Testing
         }
     }
 
-    @Test func `A database with several primaries is not fit, if it shows that`() async throws {
+    @Test func `A database that reports several primaries is not fit`() async throws {
         try await TestRedisServer.withPair { primary, replica in
             try await diagnose(primary, replying: "+crdt_config_version:1") {
                 $0.name == "INFO" && $0.text(1) == "crdt"

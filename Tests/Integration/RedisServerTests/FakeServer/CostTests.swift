@@ -86,7 +86,7 @@ import Testing
         #expect(scenario.redis.work.longestScript < 1_000)
     }
 
-    @Test func `A holder looks at its lock once a second, however often the key changes`() {
+    @Test func `A holder reads its lock once a second, however often the key changes`() {
         let scenario = Scenario(processes: 1, lasting: .seconds(8), troubles: [.requests, .operators])
         scenario.want(by: 0, at: .zero, for: .seconds(7), ttl: .seconds(60))
         for step in 0..<150 { scenario.send(["PEXPIRE", "a", "60000"], at: .milliseconds(1_000 + 20 * step)) }
@@ -140,7 +140,7 @@ import Testing
     }
 
     @Test(arguments: [Duration.seconds(3), .seconds(30), .seconds(7_200)])
-    func `The usual join and the usual hand-over do what the general ones do`(_ ttl: Duration) {
+    func `The fast paths for a join and a hand-over behave like the general paths`(_ ttl: Duration) {
         let usual = queue(ttl, changes: [])
         let general = queue(
             ttl,

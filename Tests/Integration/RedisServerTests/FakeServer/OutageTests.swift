@@ -160,7 +160,7 @@ import Testing
     }
 
     @Test(arguments: [false, true])
-    func `A server that refuses writes until a replica is back is waited for, but not without a limit`(
+    func `A write refusal for too few replicas is waited out only by requests with a wait limit`(
         _ isLimited: Bool
     ) throws {
         let scenario = Scenario(processes: 2, lasting: .seconds(60), troubles: [.requests, .refusals])
@@ -188,7 +188,7 @@ import Testing
         #expect(holder.token != nil)
     }
 
-    @Test func `A server without memory is no reason to let it evict locks`() {
+    @Test func `The out-of-memory error does not advise eviction`() {
         let refusal = RESPError(text: "OOM command not allowed when used memory > 'maxmemory'.")
         let error = refusal.lockError(store: "redis://s", doing: "a script")
         #expect("\(error)".contains("out of memory"))

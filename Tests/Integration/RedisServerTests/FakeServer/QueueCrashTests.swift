@@ -112,7 +112,7 @@ import Testing
         return scenario
     }
 
-    @Test func `Waiters that have died unnoticed cost one lease together, and the checker sees if each costs one`()
+    @Test func `Silently dead waiters cost one lease in total, and the checker detects one lease for each`()
         throws
     {
         let scenario = silentCrowd()

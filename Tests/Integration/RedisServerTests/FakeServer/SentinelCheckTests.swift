@@ -31,7 +31,7 @@ import Testing
         #expect(commands.value == 10 + 4)
     }
 
-    @Test func `The first poll needs nothing but the greeting`() {
+    @Test func `The first poll of the sentinels needs no commands beyond the handshake`() {
         let scenario = Scenario(processes: 1, lasting: .seconds(2), topology: .sentinel)
         scenario.want(by: 0, at: .zero)
         let commands = scenario.count(from: .zero, to: .milliseconds(900)) {

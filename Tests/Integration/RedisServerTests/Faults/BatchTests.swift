@@ -46,7 +46,8 @@ import Testing
     }
 
     @Test(arguments: ServerKind.allCases)
-    func `One script gives locks back, but not one that is awaited or another owner's`(_ kind: ServerKind) async throws
+    func `One script releases several locks, but not one that is awaited or another owner's`(_ kind: ServerKind)
+        async throws
     {
         try await RedisScene.with(kind, requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
             let group = try await scene.service.lock(all: ["a", "b", "c", "d"]).acquire()

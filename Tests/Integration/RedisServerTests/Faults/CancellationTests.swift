@@ -7,7 +7,10 @@ import Testing
 
 @Suite struct CancellationTests {
     @Test(arguments: RequestMoment.allCases, ["CLIENT", "SUBSCRIBE", "PUBLISH"])
-    func `A task is cancelled while it connects`(_ moment: RequestMoment, _ command: String) async throws {
+    func `A request that is cancelled during the Redis handshake leaves nothing behind`(
+        _ moment: RequestMoment,
+        _ command: String
+    ) async throws {
         try await RedisScene.with(isConnected: false) { scene in
             try await scene.cancel(moment, { $0.name == command }) { try await scene.lock.acquire() }.expectCancelled()
             try await scene.expectHealthy()
@@ -15,7 +18,10 @@ import Testing
     }
 
     @Test(arguments: RequestMoment.allCases, [true, false])
-    func `A request to the store itself is cancelled at once`(_ moment: RequestMoment, _ isTaken: Bool) async throws {
+    func `A direct acquire on the Redis store ends at once when it is cancelled`(
+        _ moment: RequestMoment,
+        _ isTaken: Bool
+    ) async throws {
         try await RedisScene.with { scene in
             let obstacle = isTaken ? try await scene.otherLock.acquire() : nil
             let request = try RedisScene.request()

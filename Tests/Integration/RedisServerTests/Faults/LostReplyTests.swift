@@ -6,7 +6,9 @@ import Testing
 @testable import ServerSupport
 
 @Suite struct LostReplyTests {
-    @Test func `The old token of a repeated acquire does not let other old tokens count on`() async throws {
+    @Test func `After a repeated acquire, a stale last token of another name still yields to the server's clock`()
+        async throws
+    {
         try await RedisScene.with { scene in
             let lease = try await NetworkFault.replyLost.strike(in: scene, { $0.runs(.acquire) }) {
                 try await scene.lock.acquire(timeout: waitTimeout)
@@ -19,7 +21,9 @@ import Testing
     }
 
     @Test(arguments: NetworkFault.basic)
-    func `A forced release survives the loss`(_ fault: NetworkFault) async throws {
+    func `A forced release that loses its request or reply fails as unreachable, and the lock stays usable`(
+        _ fault: NetworkFault
+    ) async throws {
         try await RedisScene.with(requestTimeout: fault.requestTimeout) { scene in
             let victim = try await scene.otherLock.acquire()
             let outcome = try await fault.strike(in: scene, { $0.runs(.force) }) {
@@ -38,7 +42,10 @@ import Testing
     }
 
     @Test(arguments: NetworkFault.basic, ["CLIENT", "SUBSCRIBE", "PUBLISH"])
-    func `The first connection is opened in spite of the loss`(_ fault: NetworkFault, _ command: String) async throws {
+    func `The first connection is opened although a request or reply of its handshake is lost`(
+        _ fault: NetworkFault,
+        _ command: String
+    ) async throws {
         try await RedisScene.with(requestTimeout: fault.requestTimeout, isConnected: false) { scene in
             let outcome = try await fault.strike(in: scene, { $0.name == command }) {
                 try await scene.lock.acquire(timeout: waitTimeout)
@@ -48,7 +55,7 @@ import Testing
     }
 
     @Test(arguments: NetworkFault.basic, ["HELLO", "SUBSCRIBE"])
-    func `Another connection is opened in spite of the loss while a lock is held`(
+    func `A holder reconnects although a request or reply of the handshake is lost`(
         _ fault: NetworkFault,
         _ command: String
     ) async throws {
@@ -63,7 +70,9 @@ import Testing
     }
 
     @Test(arguments: NetworkFault.basic, [true, false])
-    func `The watch on a held lock survives the loss`(_ fault: NetworkFault, _ isAnnounced: Bool) async throws {
+    func `The watch on a held lock survives a lost request or reply`(_ fault: NetworkFault, _ isAnnounced: Bool)
+        async throws
+    {
         try await RedisScene.with(requestTimeout: fault.requestTimeout, ttl: .seconds(12)) { scene in
             let lease = try await scene.lock.acquire()
             try await fault.strike(

@@ -100,7 +100,7 @@ import Testing
         }
     }
 
-    @Test func `A connection limit in other words is waited for`() async throws {
+    @Test func `A connection limit with a non-standard error text is waited out`() async throws {
         try await withScene([]) { scene, proxy in
             let rule = proxy.refuse("ERR max concurrent connections exceeded", times: 3) { $0.name == "HELLO" }
             _ = try await scene.take(StoreScene.request(), on: 0)

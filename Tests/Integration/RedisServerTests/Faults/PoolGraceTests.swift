@@ -12,7 +12,7 @@ import Testing
         #expect((contention?.ahead ?? 0) == 0, sourceLocation: place)
     }
 
-    @Test func `A pool names the restart grace, and no waiter`() async throws {
+    @Test func `A pool's refusal during the restart grace names the grace, and no waiter`() async throws {
         try await TestRedisServer.with { server in
             let store = try RedisStore(server.url + TestRedisServer.longTimeouts + "&restart-grace=1h")
             var configuration = LockConfiguration()

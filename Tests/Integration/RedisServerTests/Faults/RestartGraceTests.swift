@@ -253,7 +253,7 @@ import Testing
         "redis://db?restart-grace=0s", "redis://db?restart-grace=2d", "redis://db?restart-grace=soon",
         "redis+cluster://db?restart-grace=30s&prefix=%7Bapp",
     ])
-    func `A grace that cannot work is refused`(_ url: String) {
+    func `An unusable restart-grace in a URL is refused`(_ url: String) {
         let error = #expect(throws: LockError.self) { try RedisConfiguration(url: url) }
         #expect(error?.description.contains("restart-grace") == true)
     }

@@ -120,7 +120,7 @@ import Testing
     }
 
     @Test(arguments: [ProxyRule<ProxiedRedis>.Action.holdRequest, .holdReply])
-    func `A cancelled request gives its permit back, and its neighbours keep theirs`(
+    func `A cancelled request releases its permit, and the others of its batch keep theirs`(
         _ action: ProxyRule<ProxiedRedis>.Action
     ) async throws {
         try await with { scene in

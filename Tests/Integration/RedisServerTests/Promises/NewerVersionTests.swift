@@ -64,7 +64,7 @@ import Testing
         }
     }
 
-    @Test func `What is damaged, or of another program, is not taken for newer`() {
+    @Test func `A damaged or foreign value is not taken for that of a newer version`() {
         let foreign = [Holder(label: "another program's lock")]
         for text in [
             "\(Self.owner) lend 1 0 \(Self.client)", "\(Self.owner) LOANS 1 0 \(Self.client)", "a loans 1 0 b", "x",

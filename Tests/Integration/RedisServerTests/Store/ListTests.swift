@@ -68,7 +68,9 @@ import Testing
     }
 
     @Test(arguments: ServerKind.allCases)
-    func `Other keys share a script, and no value is fetched`(_ kind: ServerKind) async throws {
+    func `A list checks the keys of other programs in one script for each page, and fetches no value`(
+        _ kind: ServerKind
+    ) async throws {
         try await withOldLock(kind) { proxy, store in
             let listed = try await names(store)
             #expect(listed == [RedisScene.name])
@@ -79,7 +81,9 @@ import Testing
     }
 
     @Test(arguments: ["CROSSSLOT Keys in request don't hash to the same slot", "NOPERM No permissions to access a key"])
-    func `Where that script is refused, one byte of another value is fetched`(_ refusal: String) async throws {
+    func `If its script is refused, a list fetches only one byte of another program's value`(_ refusal: String)
+        async throws
+    {
         try await withOldLock(.system) { proxy, store in
             proxy.refuse(refusal) { $0.runs(.sift) }
             let listed = try await names(store)

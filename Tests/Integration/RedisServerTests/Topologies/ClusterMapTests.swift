@@ -19,7 +19,7 @@ import Testing
         try await closing(LockService.quiet(try RedisStore(RedisConfiguration(url: url), logger: .quiet)), body)
     }
 
-    @Test func `A map that is empty, or has a dead address, gives way to that of another node`() async throws {
+    @Test func `A slot map that is empty, or has a dead address, is replaced by that of another node`() async throws {
         try await TestRedisCluster.withPrimaries(2) { cluster in
             try await TestRedisServer.with(.system, .init(role: .node)) { removed in
                 try await withClient([removed.address, cluster.servers[0].address]) {

@@ -227,7 +227,8 @@ import Testing
         }
     }
 
-    @Test func `An old last token that comes with its slot is not counted on`() async throws {
+    @Test func `A stale last token of another name on the same cluster node yields to the server's clock`() async throws
+    {
         try await TestRedisCluster.with { cluster in
             try await cluster.withClients(1) { clients in
                 let node = try await cluster.primary(of: "job")

@@ -27,7 +27,7 @@ import Testing
         }
     }
 
-    @Test func `The waits for a failover follow the time that the greeting took`() async throws {
+    @Test func `The failover timeouts follow the round-trip time of the handshake`() async throws {
         try await TestRedisServer.with { server in
             try await RedisProxy.with(server) { proxy in
                 let clock = ManualClock()
@@ -50,7 +50,7 @@ import Testing
         }
     }
 
-    @Test func `A stalled greeting makes no wait longer than the request timeout`() {
+    @Test func `A stalled handshake makes no failover timeout longer than the request timeout`() {
         let times = FailoverTimes(requestTimeout: .seconds(5), roundTrip: .seconds(4))
         #expect(times.answer == .seconds(5) && times.repetition == .seconds(5))
     }

@@ -10,7 +10,9 @@ import Testing
 @Suite struct RepeatedReleaseTests {
     private static let ttl = Duration.seconds(600)
 
-    @Test func `They are repeated at the new primary, and a lock that is held stays`() async throws {
+    @Test func `Releases that reached only the former primary are repeated at the new one, and held locks stay`()
+        async throws
+    {
         try await TestRedisServer.withPair { primary, replica in
             try await closing(LockService.quiet(try RedisStore("redis://\(primary.address),\(replica.address)"))) {
                 client in

@@ -95,7 +95,9 @@ import Testing
         }
     }
 
-    @Test func `A name and its address agree, and an entry with port 0 does not count`() async throws {
+    @Test func `Sentinels that report a host name and its address agree, and a peer with port 0 is ignored`()
+        async throws
+    {
         try await TestRedisServer.with { server in
             let named = ["resolve-hostnames yes", "announce-hostnames yes", "monitor main localhost \(server.port) 2"]
             let former = "known-sentinel main 127.0.0.1 0 \(String(repeating: "a", count: 40))"

@@ -97,7 +97,7 @@ import Testing
         }
     }
 
-    @Test func `Mistakes in the URL are named`() async throws {
+    @Test func `Mistakes in a sentinel or cluster URL are named`() async throws {
         try await TestSentinels.with { group in
             let (sentinel, server) = (group.sentinels[0].address, group.servers[0].address)
             for (url, kind, words) in [
@@ -156,7 +156,7 @@ import Testing
         }
     }
 
-    @Test func `Connections to sentinels that have died unnoticed are replaced when the primary is looked for`()
+    @Test func `Silently dead connections to sentinels are replaced during the search for the primary`()
         async throws
     {
         try await TestSentinels.with { group in

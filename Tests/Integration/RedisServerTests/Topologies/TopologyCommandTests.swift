@@ -24,7 +24,9 @@ import Testing
         """
 
     @Test(arguments: TopologyKind.allCases)
-    func `The commands work, and name the server that has a lock`(_ kind: TopologyKind) async throws {
+    func `dlock commands work with sentinels and a cluster, and name the server that has a lock`(_ kind: TopologyKind)
+        async throws
+    {
         try await kind.with { servers in
             let primary = try await servers.primary(of: "job").address
             let shell = try PeerProcess([

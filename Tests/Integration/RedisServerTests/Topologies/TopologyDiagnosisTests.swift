@@ -29,7 +29,7 @@ import Testing
         return findings
     }
 
-    @Test func `The sentinels, the primary and its replicas are looked at`() async throws {
+    @Test func `The doctor checks the sentinels, the primary and its replicas`() async throws {
         try await TestSentinels.with { group in
             let fit = try await waitUntilFit(group)
             fit.expect(.ok, "sentinels", saying: "all 3")
@@ -169,7 +169,7 @@ import Testing
         }
     }
 
-    @Test func `Each primary of a cluster is looked at, and one that is down hides no other`() async throws {
+    @Test func `The doctor checks each primary of a cluster, and one that is down hides no other`() async throws {
         try await TestRedisCluster.with { cluster in
             let fit = try await waitUntilFit(cluster, except: ["warning replicas"])
             fit.expect(.warning, "replicas", saying: "has 1, and the URL requires 1")

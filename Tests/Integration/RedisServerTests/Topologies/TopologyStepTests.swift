@@ -20,7 +20,9 @@ import Testing
     }
 
     @Test(arguments: steps)
-    func `Both clients get their turns, one at a time and with growing tokens`(_ step: TopologyStep) async throws {
+    func `After a failure within a step, both clients get their turns, one at a time and with growing tokens`(
+        _ step: TopologyStep
+    ) async throws {
         try await step.play()
     }
 }

@@ -49,7 +49,7 @@ import Testing
         }
     }
 
-    @Test func `A client that only tries the lock removes them too, but no live waiter`() {
+    @Test func `A client that only tries the lock removes dead waiters, but no live one`() {
         for seed in Self.seeds {
             let simulation = queue(dead: 6, live: 6, seed: seed)
             for step in 1...20 {

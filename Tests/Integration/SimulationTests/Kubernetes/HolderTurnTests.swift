@@ -42,7 +42,7 @@ import Testing
         expectNoLoss(kind, holders: kind.isShared ? 4 : 1, FakeCluster.Webhook(delay: .seconds(3)))
     }
 
-    @Test func `Eight holders keep it through writes of 1 s`() {
+    @Test func `Eight holders keep the default lease through writes of 1 s`() {
         expectNoLoss(.permit, holders: 8, FakeCluster.Webhook(delay: .seconds(1)))
     }
 

@@ -29,7 +29,7 @@ import Testing
     }
 
     @Test(arguments: [(403, 8, true, 1), (403, 3, false, 1), (403, 15, true, 0), (401, 3, true, 0)])
-    func `A new client outlasts a starting server, but not a missing Role or a wrong token`(
+    func `A new client waits out the 403 of a starting server, but not a missing Role or a wrong token`(
         status: Int,
         seconds: Int,
         mayWait: Bool,
@@ -50,7 +50,7 @@ import Testing
         #expect(simulation.cluster.cuts.requests < 300)
     }
 
-    @Test func `A release outlasts 401`() {
+    @Test func `A release is retried through a period of 401 replies`() {
         let simulation = makeSimulation(for: 60)
         simulation.at(.zero, 0) { $0.want("a", waitLimit: nil, for: .seconds(5), ttl: .seconds(600)) }
         refuse(with: .failure(401, "Unauthorized"), in: 4..<40, simulation)

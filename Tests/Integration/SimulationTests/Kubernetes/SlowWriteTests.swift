@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    @Test func `A request that does not wait gets a new name`() {
+    @Test func `A try creates the Lease of a new name despite slow writes`() {
         let simulation = KubernetesSimulation(script: conditions(for: .seconds(20), isMutating: false))
         simulation.at(.zero, 0) { $0.want("a", waitLimit: .zero, for: .seconds(1)) }
         simulation.run()

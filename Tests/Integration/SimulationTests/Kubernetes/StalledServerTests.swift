@@ -46,7 +46,7 @@ import Testing
     }
 
     @Test(arguments: ScriptedHolds.Kind.allCases, Outage.allCases)
-    func `Waiters keep their order`(kind: ScriptedHolds.Kind, outage: Outage) {
+    func `Waiters keep their order through an outage of the API servers`(kind: ScriptedHolds.Kind, outage: Outage) {
         for seed in Self.seeds {
             // The release of a detached lease is retried only briefly.
             let release = Duration.seconds(kind == .detached ? 50 : 25)

@@ -46,7 +46,7 @@ import Testing
         simulation.after(time) { server.troubles.isLoading = false }
     }
 
-    @Test func `Waiters that do not return cost one pause`() {
+    @Test func `Waiters that die in an outage delay the next one by one pause in total`() {
         for seed in Self.seeds {
             let simulation = simulation(seed: seed)
             for number in 0...Self.waiters {
@@ -74,7 +74,7 @@ import Testing
     }
 
     @Test(.serialized, arguments: Outage.allCases)
-    func `Waiters keep their order`(through outage: Outage) {
+    func `Waiters keep their order through a Redis outage`(through outage: Outage) {
         for seed in Self.seeds {
             let simulation = simulation(seed: seed)
             let lease = simulation.conditions.leaseTime
@@ -162,7 +162,7 @@ extension OutageOrderTests {
     }
 
     @Test(.serialized, arguments: Outage.allCases)
-    func `Waiters of every kind keep their order`(through outage: Outage) {
+    func `Waiters of every kind keep their order through a Redis outage`(through outage: Outage) {
         for seed in Self.kindSeeds { expectOrderOfAllKinds(through: outage, seed: seed) }
     }
 

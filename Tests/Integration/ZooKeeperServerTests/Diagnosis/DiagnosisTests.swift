@@ -27,7 +27,9 @@ import Testing
         }
     }
 
-    @Test func `Ticks, bounds of sessions, limits and a stranger in the URL are found`() async throws {
+    @Test func `The doctor finds bad ticks, session bounds, connection limits and a foreign server in the URL`()
+        async throws
+    {
         var options = TestZooKeeperServer.Options(tickTime: 20_000, maxSessionTimeout: 25_000, maxConnections: 30)
         options.settings["minSessionTimeout"] = "1000"
         let other = try await SharedZooKeeper.server()
@@ -56,7 +58,7 @@ import Testing
         }
     }
 
-    @Test func `A server with TLS and the usual words says what it does not show`() async throws {
+    @Test func `With TLS and only srvr allowed, the doctor names what it cannot check`() async throws {
         let certificates = try await TestCertificates.make()
         var options = TestZooKeeperServer.Options(tls: .init(certificates: certificates, clients: .must))
         options.settings["4lw.commands.whitelist"] = "srvr"
@@ -72,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func `A server that is far away, open to the network, and has another time is found`() async throws {
+    @Test func `The doctor finds a server that is remote, open to the network, and has a wrong clock`() async throws {
         let server = try await SharedZooKeeper.server()
         try await server.inspector().create(path)
         // Loopback, by a name that does not show it.

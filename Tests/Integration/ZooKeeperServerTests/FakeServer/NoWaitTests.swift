@@ -48,17 +48,19 @@ import Testing
         return outcome
     }
 
-    @Test func `A lock that no client holds goes to one that asks, though another one is still leaving`() async throws {
+    @Test func `A try gets a lock that no client holds, although an earlier try is still leaving`() async throws {
         try #require(try await Self.outcome(when: { .delete(path: $0) })?.grant != nil)
     }
 
-    @Test func `A lock that turns out to be held is refused`() async throws {
+    @Test func `A try is refused when an earlier try turns out to hold the lock`() async throws {
         let outcome = try await Self.outcome { .setAccess(path: $0, access: [.open]) }
         let contention = try #require(outcome?.contention)
         #expect(contention.holders.first?.label == "asks")
     }
 
-    @Test func `A holder that did not want to wait shows after a while that it holds the lock`() async throws {
+    @Test func `A holder that only tried the lock later marks its node as held, so other tries fail at once`()
+        async throws
+    {
         try await Self.withStores { store, other, server in
             let request = try FakeStores.request("job", waitLimit: .none)
             try #require(try await store.acquire(request).grant != nil)
@@ -104,7 +106,9 @@ import Testing
         }
     }
 
-    @Test func `Any other waiter queues anew, or loses the lock at once`() async throws {
+    @Test func `A waiter that begins at once requeues or loses the lock if its node is deleted with the holder's`()
+        async throws
+    {
         try await Self.deleteTogether(beginsLater: false) { _, first, second in
             guard second.token.rawValue <= first.token.rawValue + 2 else { return }
             let loss = Latch<LossReason>()

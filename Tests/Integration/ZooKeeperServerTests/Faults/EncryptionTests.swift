@@ -30,7 +30,9 @@ import Testing
         }
     }
 
-    @Test func `The wrong port, and another server's certificate`() async throws {
+    @Test func `A mismatch between port and TLS, and a certificate for another name, are named in the error`()
+        async throws
+    {
         let certificates = try await TestCertificates.make(names: ["DNS:elsewhere.example"])
         try await TestZooKeeperServer.with(.init(tls: .init(certificates: certificates))) { server in
             let port = try await server.securePort()

@@ -9,7 +9,9 @@ import Testing
 @Suite(.timeLimit(.minutes(10))) struct ServerTroubleTests {
     /// Its transactions are behind those that its clients have seen, so that it does not even answer them.
     @Test(arguments: [true, false])
-    func `A server that comes back without its data`(_ isHeld: Bool) async throws {
+    func `A client recovers when its server comes back without its data, and a held lease is lost`(_ isHeld: Bool)
+        async throws
+    {
         try await ZooKeeperScene.with(.init(session: .seconds(6), hasOwnServer: true)) { scene in
             for _ in 0..<100 { await (try await scene.lock.acquire()).release() }
             let lease = isHeld ? try await scene.lock.acquire() : nil
@@ -22,7 +24,7 @@ import Testing
         }
     }
 
-    @Test func `A server that takes no more connections`() async throws {
+    @Test func `A server at its connection limit is unreachable, and is used when a connection is free`() async throws {
         try await TestZooKeeperServer.with(.init(maxConnections: 2)) { server in
             let root = SharedZooKeeper.freshPath()
             try await server.inspector().create(root)

@@ -8,7 +8,7 @@ import Testing
 
 /// Names that are not UTF-8.
 @Suite(.timeLimit(.minutes(10))) struct ByteNameTests {
-    @Test func `Where names are paths, one that is not UTF-8 is refused before anything is sent`() async throws {
+    @Test func `With path-mapping=nested, a name that is not UTF-8 is refused before anything is sent`() async throws {
         let server = try await SharedZooKeeper.server()
         let store = try ZooKeeperStore(
             "zookeeper://\(server.address)\(SharedZooKeeper.freshPath())?path-mapping=nested"

@@ -17,7 +17,7 @@ import Testing
         #expect(attempts.count == 3)
     }
 
-    @Test func `The claims that a try has left are in the way of no later one`() async throws {
+    @Test func `Claims that one attempt of a check leaves behind do not block the next attempt`() async throws {
         let (store, attempts) = (MemoryStore(), Recorder<Void>())
         let check = ConformanceCheck("toy.leaves", "the name of a check is free") { scene in
             try await scene.takeAtOnce(scene.claim(), "the name of the check is free")

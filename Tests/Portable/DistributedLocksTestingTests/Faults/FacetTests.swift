@@ -33,7 +33,7 @@ import Testing
         #expect(store.callCount(of: .release) == 2)
     }
 
-    @Test func `No release passes a connection that is cut off`() async throws {
+    @Test func `No release reaches the store while its connection is cut off`() async throws {
         let bare = FacetStore(clock: clock.leaseClock)
         let store = FaultyStore(bare)
         let lease = try await LockService(store).lock("a").acquire()

@@ -13,13 +13,13 @@ import Testing
         #expect(SimulatedRun(run.description) == run)
     }
 
-    @Test func `The text of a run has an order of its own`() {
+    @Test func `The text of a run lists its fields and troubles in a fixed order`() {
         let run = SimulatedRun(seed: 17, processes: 2, requests: 9, faults: 3, troubles: ["pauses", "cuts"])
         #expect(run.description == "seed=17 processes=2 requests=9 faults=3 troubles=cuts,pauses")
     }
 
     @Test(arguments: ["", "17", "seed=x", "processes=2", "seed=1 processes=", "seed=1 faults=x", "seed=1 colour=red"])
-    func `Other text is not read as a run`(_ text: String) {
+    func `Malformed text is not read as a run`(_ text: String) {
         #expect(SimulatedRun(text) == nil)
     }
 }

@@ -200,7 +200,7 @@ import Testing
         "elections", "fencing", "jobs", "pipelines", "pools", "readers-and-writers", "sequences", "servers",
         "several-locks", "urgent-work",
     ])
-    func `A guide has the code of these tests`(_ name: String) throws {
+    func `The code of each guide matches these tests`(_ name: String) throws {
         #expect(try DocumentedCode.compare("docs/guides/\(name).md", with: #filePath) > 2)
     }
 }

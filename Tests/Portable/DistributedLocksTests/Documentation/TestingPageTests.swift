@@ -43,7 +43,7 @@ import Testing
         await #expect(throws: LockError.lost(lock.name, .expired)) { try await work.value }
     }
 
-    @Test func `The code of the page is that of these tests`() throws {
+    @Test func `The code of the testing guide matches these tests`() throws {
         #expect(try DocumentedCode.compare("docs/guides/testing.md", with: #filePath) >= 18)
     }
 }

@@ -39,7 +39,7 @@ import Testing
         #expect(await leader.release() == .released)
     }
 
-    @Test func `A candidate ends during an outage, too`() async throws {
+    @Test func `A graceful shutdown ends a candidate while the store fails`() async throws {
         try store.keepInjecting(.refusal(.storeFailed(store: "s", reason: "full")), into: [.acquire])
         await testGracefulShutdown { trigger in
             let candidate = Task { try await locks.election("e").lead { _ in } }
@@ -75,7 +75,7 @@ import Testing
         #expect(store.callCount(of: .acquire) == 1)
     }
 
-    @Test func `The leaders end on graceful shutdown`() async throws {
+    @Test func `The sequence of leaders ends on graceful shutdown`() async throws {
         let (election, seen) = (try locks.election("e"), Recorder<String>())
         await testGracefulShutdown { trigger in
             let observer = Task {

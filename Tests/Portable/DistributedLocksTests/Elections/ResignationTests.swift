@@ -36,7 +36,7 @@ import Testing
         return (campaign, try #require(terms.all.first))
     }
 
-    @Test func `It cancels the body, whose lock is renewed until it returns`() async throws {
+    @Test func `Resigning from another task cancels the body, whose lock is renewed until it returns`() async throws {
         let (campaign, leadership) = try await lead { _ in try await slowWork() }
         await leadership.resign()
         await leadership.resign()
@@ -53,7 +53,7 @@ import Testing
         #expect(scene.warnings.isEmpty)
     }
 
-    @Test func `A task that the body has started is another task`() async throws {
+    @Test func `Resigning from a task that the body has started cancels the body, and keeps its lock`() async throws {
         let (campaign, _) = try await lead { leadership in
             await Task { await leadership.resign() }.value
             #expect(Task.isCancelled)
@@ -62,7 +62,7 @@ import Testing
         #expect(try await campaign.value == 2)
     }
 
-    @Test func `A cleanup that asks for the same name does not wait for itself`() async throws {
+    @Test func `After resigning, a cleanup that asks for the same name does not wait for itself`() async throws {
         let lock = try scene.lock(options: LockOptions(reentrant: true))
         let (campaign, _) = try await lead { leadership in
             await Task { await leadership.resign() }.value
@@ -72,7 +72,7 @@ import Testing
         #expect(try await campaign.value == 2)
     }
 
-    @Test func `The body's own task releases at once, and is not cancelled`() async throws {
+    @Test func `Resigning from the body's own task releases at once, and does not cancel the body`() async throws {
         let (campaign, _) = try await lead { leadership in
             await leadership.resign()
             #expect(!Task.isCancelled)
@@ -81,7 +81,7 @@ import Testing
         #expect(try await campaign.value == 2)
     }
 
-    @Test func `Closing after it does not take the lock from the body`() async throws {
+    @Test func `Closing after a resignation does not take the lock from the body`() async throws {
         let (campaign, leadership) = try await lead { _ in try await slowWork() }
         await leadership.resign()
         await scene.advance(until: Task { await scene.service.close() })
@@ -91,7 +91,7 @@ import Testing
         #expect(scene.store.released.count == 1)
     }
 
-    @Test func `During closing it does not take the lock from the body`() async throws {
+    @Test func `Resigning during closing does not take the lock from the body`() async throws {
         let (campaign, leadership) = try await lead { _ in try await slowWork() }
         await scene.advance(until: Task { await scene.service.close() })
         await leadership.resign()
@@ -101,7 +101,7 @@ import Testing
         await #expect(throws: LockError.closed(store: scene.store.label)) { try await campaign.value }
     }
 
-    @Test func `A campaign that is cancelled after it ends`() async throws {
+    @Test func `A campaign that is cancelled after a resignation ends without another term`() async throws {
         let (campaign, leadership) = try await lead { _ in try await slowWork() }
         await leadership.resign()
         campaign.cancel()
@@ -111,7 +111,7 @@ import Testing
         #expect(scene.store.released.count == 1)
     }
 
-    @Test func `It also cancels a re-entrant body in a task that outlives the leader's`() async throws {
+    @Test func `Resigning also cancels a re-entrant body in a task that outlives the leader's`() async throws {
         let lock = try scene.lock(options: LockOptions(reentrant: true))
         let hasJoined = Gate()
         let (campaign, leadership) = try await lead { _ in

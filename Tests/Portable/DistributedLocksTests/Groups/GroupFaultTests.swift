@@ -39,7 +39,7 @@ import Testing
     }
 
     @Test(arguments: [0, 1])
-    func `A lost answer in the middle leaves no claim that no lease stands for`(_ place: Int) async throws {
+    func `A lost reply while a group is acquired leaves no claim without a lease`(_ place: Int) async throws {
         try far.inject(place == 0 ? .lostReply : nil, place == 1 ? .lostReply : nil, into: .acquire)
         let group = try group()
         let leases = try await end(of: Task { try await group.acquire(timeout: .seconds(5)) }).get()

@@ -42,21 +42,23 @@ import Testing
         return try await other.history(of: "a").map(\.outcome)
     }
 
-    @Test(arguments: [0, 100]) func `Work that keeps its lock has its end recorded`(after seconds: Int) async throws {
+    @Test(arguments: [0, 100]) func `Work that keeps its lock during closing has its end recorded`(after seconds: Int)
+        async throws
+    {
         startWork()
         await beginClosing()
         await scene.clock.advance(by: .seconds(seconds))
         #expect(try await finishWork() == [.ended(code: 0)])
     }
 
-    @Test func `So has work on a resource`() async throws {
+    @Test func `Work on a pool's resource has its end recorded during closing`() async throws {
         let pool = try locks.pool("a", of: [0])
         Task { try await pool.withResource { _, lease in try await locks.record(lease) { await work() } } }
         await beginClosing()
         #expect(try await finishWork() == [.ended(code: 0)])
     }
 
-    @Test func `Work that is cancelled has failed`() async throws {
+    @Test func `Work that closing cancels is recorded as failed`() async throws {
         Task {
             try await locks.lock("a").withLock { lease in try await locks.record(lease) { try await step.value() } }
         }

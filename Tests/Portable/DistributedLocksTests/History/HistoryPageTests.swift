@@ -3,7 +3,7 @@ import Testing
 @testable import DistributedLocks
 
 @Suite struct HistoryPageTests {
-    @Test func `The mark of a replaced run follows the label, and takes its room from that`() throws {
+    @Test func `The mark of a replaced run follows the label, which is cut to make room`() throws {
         var record = HoldRecord(
             holder: Holder(label: String(repeating: "x", count: 500)),
             token: FencingToken(rawValue: 1),

@@ -43,7 +43,7 @@ import Testing
         #expect(try await history().last?.outcome == .interrupted)
     }
 
-    @Test func `The last ten are kept, with long texts and lost replies`() async throws {
+    @Test func `A history keeps the last ten records, also with long labels and lost replies`() async throws {
         let lock = try locks.lock("nightly", options: LockOptions(label: "a\tb\n" + String(repeating: "é", count: 500)))
         var tokens: [FencingToken] = []
         for round in 0..<25 {

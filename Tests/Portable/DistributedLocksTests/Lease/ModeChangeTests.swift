@@ -77,7 +77,7 @@ import Testing
         #expect(try await service.status(of: lock.name).isIdle)
     }
 
-    @Test func `A lost answer to a downgrade is asked for again in the background`() async throws {
+    @Test func `A downgrade whose request or reply is lost is retried in the background`() async throws {
         let lease = try await lock.write.acquire()
         try store.inject(.lostRequest, .lostReply, into: .changeMode)
         async let change: Void = lease.downgrade()

@@ -35,7 +35,9 @@ import Testing
     @Test(arguments: [
         StoreCapabilities.Lifetime.expiring(.seconds(1) ... .seconds(60)), .session(timeout: .seconds(12)),
     ])
-    func `It is given up when the store would free the lock by itself`(_ lifetime: StoreCapabilities.Lifetime)
+    func `A release before an exit is abandoned when the store would free the lock by itself`(
+        _ lifetime: StoreCapabilities.Lifetime
+    )
         async throws
     {
         let scene = ServiceScene(lifetime: lifetime)
@@ -99,7 +101,7 @@ import Testing
         await #expect(throws: error) { try await second.value }
     }
 
-    @Test func `An attempt that a server has turned down has released nothing`() async throws {
+    @Test func `A release attempt that the server refused does not count as having released the lock`() async throws {
         let (service, lease) = (scene.service, try await scene.lock().acquire().detach())
         failReleases(with: store.unreachable.caused(by: .server(code: "LOADING")), until: 1, then: .notFound)
         let release = Task { try await service.release(lease) }
@@ -122,7 +124,9 @@ import Testing
         #expect(try await clients[1].lock.once(in: "a", guarantee: guarantee) { _ in }.earlierRun?.end?.code == 0)
     }
 
-    @Test func `A mark of success is given up when the lease ends, and is not called missing`() async throws {
+    @Test func `Writing the mark of success stops when the lease ends, and the error says that it may be missing`()
+        async throws
+    {
         let scene = OnceScene()
         let client = scene.clients(1)[0]
         let (lock, line) = (try client.lock, client.line)

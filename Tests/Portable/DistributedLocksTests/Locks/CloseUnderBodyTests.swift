@@ -155,7 +155,7 @@ import Testing
         _ = await other.result
     }
 
-    @Test func `A lease that expires under a body is given back only when that has returned`() async throws {
+    @Test func `A lease that expires under a body is released only when the body has returned`() async throws {
         let scene = ServiceScene()
         scene.store.answerRenewals(.unknown(scene.store.unreachable))
         let body = await slowBody(on: scene.service)

@@ -22,7 +22,7 @@ import Testing
     }
 
     @Test(arguments: 0...7)
-    func `A wait ends at its deadline, and one that has passed takes only a free lock`(_ form: Int) async throws {
+    func `A wait ends at its deadline, and a past deadline takes only a free lock`(_ form: Int) async throws {
         try await wait(form, until: .now - .seconds(1))
         let lease = try await locks.lock("a").acquire()
         let late = await #expect(throws: LockError.self) { try await wait(form, until: .now - .seconds(1)) }

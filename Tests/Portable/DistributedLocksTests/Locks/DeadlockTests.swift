@@ -134,7 +134,7 @@ import Testing
     }
 
     /// As for a `dlock` that a command has left behind.
-    @Test func `A hold around the process counts as long as it lasts`() async throws {
+    @Test func `A lock of an enclosing process counts towards a deadlock only while it is held`() async throws {
         for isHeld in [true, false] {
             let holder = try await service.lock("a").acquire()
             let other = hold(["b"], thenWaitFor: "a", timeout: .seconds(60))

@@ -12,7 +12,8 @@ import Testing
     init() { locks = LockService(MemoryStore(clock: clock.leaseClock), configuration: .testing()) }
 
     @Test(arguments: [LockMode.exclusive, .shared, .permit(of: 2)], [["a"], ["a", "b"]])
-    func `They are served first, and in order`(mode: LockMode, names: [String]) async throws {
+    func `Requests that go next are served first, and in their own order`(mode: LockMode, names: [String]) async throws
+    {
         let holder = try await locks.lock("a").acquire()
         var waiters: [Task<FencingToken, any Error>] = []
         for goesNext in [false, true, false, true] {
@@ -45,7 +46,9 @@ import Testing
     }
 
     @Test(arguments: [nil, "fix", "a,b"] as [String?], [false, true])
-    func `A status shows it apart from the label and the sequence`(label: String?, hasSequence: Bool) async throws {
+    func `A status shows goesNext separately from the label and the sequence`(label: String?, hasSequence: Bool)
+        async throws
+    {
         let lock = try locks.lock("a", options: LockOptions(label: label, goesNext: true))
         let lease = try await hasSequence ? lock.acquire(sequence: 7) : lock.acquire()
         let status = try await locks.status(of: "a")
@@ -57,7 +60,7 @@ import Testing
         await lease.release()
     }
 
-    @Test func `The longest label is cut for the mark, and a longer one is refused`() async throws {
+    @Test func `goesNext cuts the longest label to fit its mark, and a longer label is refused`() async throws {
         var options = LockOptions(label: String(repeating: "é", count: 512), goesNext: true)
         let label = try await locks.lock("a", options: options).withLock { $0.holder.label }
         #expect(label == String(repeating: "é", count: 506))

@@ -148,7 +148,7 @@ import Testing
         #expect(clients.allSatisfy { $0.line.callCount(of: .forceRelease) == 0 })
     }
 
-    @Test func `The end of a record waits 5 s for a queue that stands still`() async throws {
+    @Test func `Recording the end of a hold gives up after 5 s if the lock of the history stays held`() async throws {
         let blocker = try await near.lock(all: ["nightly:dlock-history"]).acquire()
         let held = try await far.lock(all: ["nightly"]).acquire()
         let hasFailed = Latch<Bool>()

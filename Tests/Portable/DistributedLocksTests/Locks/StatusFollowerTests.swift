@@ -79,7 +79,7 @@ private final class SignallingStore: LockStore {
         for _ in 0..<Int(time / .milliseconds(10)) { await clock.advance(by: .milliseconds(10)) }
     }
 
-    @Test func `With signals it does not poll, and sees a release at once`() async throws {
+    @Test func `With signals a follower does not poll, and sees a release at once`() async throws {
         let (store, locks) = makeService()
         let lease = try await locks.lock("a").acquire()
         let (_, end) = waitUntilFree(locks)
@@ -90,14 +90,16 @@ private final class SignallingStore: LockStore {
         #expect(end.current == .seconds(10))
     }
 
-    @Test func `A free lock is read without a signal`() async throws {
+    @Test func `A follower reads a free lock without asking for a signal`() async throws {
         let (store, locks) = makeService()
         try await waitUntilFree(locks).task.value
         #expect(store.signalRequests == 0)
     }
 
     @Test(arguments: [SignallingStore.Signals.lacking, .declined, .denied])
-    private func `Without signals it polls more and more seldom`(_ signals: SignallingStore.Signals) async throws {
+    private func `Without signals a follower polls at growing intervals`(_ signals: SignallingStore.Signals)
+        async throws
+    {
         let (store, locks) = makeService(signals)
         let lease = try await locks.lock("a").acquire()
         let (_, end) = waitUntilFree(locks)
@@ -109,7 +111,7 @@ private final class SignallingStore: LockStore {
         #expect(end.current != nil)
     }
 
-    @Test func `A lost signal delays it for 30 s at most`() async throws {
+    @Test func `A lost signal delays a follower for at most 30 s`() async throws {
         let (_, locks) = makeService(.lost)
         let lease = try await locks.lock("a").acquire()
         let (_, end) = waitUntilFree(locks)
@@ -156,7 +158,8 @@ private final class SignallingStore: LockStore {
         await obstacle.release()
     }
 
-    @Test func `A wait ends at its limit, and only then a status that was forgotten is read`() async throws {
+    @Test func `A wait for a change ends at its limit, and the status stays cached until it is forgotten`() async throws
+    {
         let (store, locks) = makeService()
         let follower = StatusFollower(locks, polls: interval, throttle: .fixed(.seconds(60)))
         let subject = StatusSubject.claims(try LockName("a"))

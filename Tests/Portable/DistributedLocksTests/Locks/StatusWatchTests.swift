@@ -130,7 +130,9 @@ private final class WatchedStore: ChangeWatching {
         #expect(store.reads == before + 1)
     }
 
-    @Test func `After a watch has ended, each call reads until the next one, 30 s after its start`() async throws {
+    @Test func `After a watch has ended, each call reads until a new watch starts, 30 s after the former one`()
+        async throws
+    {
         let cache = try await warmCache()
         await clock.settle { clock.nextDeadline?.offset == .seconds(20) }
         clock.jump(by: .seconds(19))
@@ -146,7 +148,7 @@ private final class WatchedStore: ChangeWatching {
         #expect(await clock.settle { store.startedWatches == 2 })
     }
 
-    @Test func `Rare calls start no watch`() async throws {
+    @Test func `Rare calls of a follower start no watch`() async throws {
         let cache = StatusFollower(locks, polls: .fixed(.zero))
         for _ in 0..<3 {
             _ = try await cache.statuses(of: .participants(nil))
@@ -155,7 +157,7 @@ private final class WatchedStore: ChangeWatching {
         #expect(store.reads == 3 && store.startedWatches == 0)
     }
 
-    @Test func `The watch ends with its cache`() async throws {
+    @Test func `A watch ends when its follower is freed`() async throws {
         var cache: StatusFollower? = try await warmCache()
         withExtendedLifetime(cache) { #expect(store.openWatches == 1) }
         cache = nil

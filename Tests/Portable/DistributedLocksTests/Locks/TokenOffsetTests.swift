@@ -41,7 +41,7 @@ import Testing
         #expect(try await service.forceRelease(lease.name, from: .token(lease.fencingToken)).count == 1)
     }
 
-    @Test func `An offset that leaves no room ends nothing`() async throws {
+    @Test func `The largest token offset saturates the token, and does not trap`() async throws {
         var configuration = LockConfiguration.testing()
         configuration.tokenOffset = .max
         let service = LockService(MemoryStore(), configuration: configuration)

@@ -18,7 +18,7 @@ import Testing
         if case .granted(let grant) = try await store.acquire(request(number, name)) { grant } else { nil }
     }
 
-    @Test func `Only its owner releases it, and nothing remains`() async throws {
+    @Test func `Only its owner releases a sole holder, and nothing remains`() async throws {
         let held = try #require(try await grant(1))
         #expect(counts == [1, 0])
         #expect(try await store.release(request(2).claim) == .notFound)
@@ -27,7 +27,7 @@ import Testing
         #expect(counts == [0, 0])
     }
 
-    @Test func `It keeps its token and its signals when it gets a queue`() async throws {
+    @Test func `A sole holder keeps its token and its signals when its name gets a queue`() async throws {
         let held = try #require(try await grant(1))
         let other = try #require(try await grant(2, "b"))
         #expect(try await grant(3) == nil)
@@ -41,7 +41,7 @@ import Testing
         #expect(try #require(try await grant(3)).token > other.token)
     }
 
-    @Test func `Closing reports the loss to it`() async throws {
+    @Test func `Closing reports the loss to a sole holder`() async throws {
         let loss = Latch<LossReason>()
         try #require(try await grant(1)).lossSignal?.listen { loss.open($0) }
         await store.close()

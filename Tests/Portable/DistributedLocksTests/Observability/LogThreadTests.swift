@@ -95,7 +95,7 @@ import Testing
         #expect(lines.all == [[:], ["request": "42"]])
     }
 
-    @Test func `Closing waits for the line of a loss that has only just cancelled its body`() async throws {
+    @Test func `Closing waits for the log line of a loss that has only just cancelled its body`() async throws {
         var configuration = LockConfiguration()
         configuration.cleanupTimeout = .seconds(60)
         configuration.logger = logger { events.add($0) }

@@ -91,7 +91,7 @@ import Testing
         #expect(Self.isDue(try OnceSchedule(each: .day, zone: "Asia/Tokyo"), after: mark, at: Self.hours(30)))
     }
 
-    @Test func `The service's run in the last seconds of a period leaves the next one to once`() throws {
+    @Test func `A service's run at the very end of a period leaves the next period due for once`() throws {
         let schedule = try OnceSchedule(each: .day, zone: "UTC")
         var mark = try Self.mark(of: schedule.withoutLead, around: Self.hours(1))
         mark.run.began = UnixTime(microseconds: Self.hours(24).microseconds - 1)

@@ -34,7 +34,7 @@ import Testing
         #expect(OnceNote(note.bytes) == note)
     }
 
-    @Test func `Slots that had their run before are kept, the latest first, each once`() throws {
+    @Test func `A note keeps the slots of earlier runs, the latest first, each once`() throws {
         var note = OnceNote?.none
         for number in 1...20 {
             let run = Self.run(.named("v\(number)"), began: Int64(number) * 1_000_000 + 5)
@@ -63,7 +63,7 @@ import Testing
         #expect(String(decoding: note.bytes, as: UTF8.self).hasSuffix("\nearlier ffff58e15406:7"))
     }
 
-    @Test func `Lines that are not known are passed over, and what is not known is left out`() {
+    @Test func `Unknown lines of a note are skipped, and missing fields are not written`() {
         let text =
             "dlock-once 1\ncolour  blue\nslot  the 1st: 2026-11 \n\nbegan 7\npid\nearlier x a:b 5 :: 7:9223372036854775807 c:3\n"
         let note = OnceNote(Array(text.utf8))
@@ -74,7 +74,7 @@ import Testing
         #expect(String(decoding: bytes, as: UTF8.self) == "dlock-once 1\nslot  the 1st: 2026-11 \nbegan 7\nearlier c:3")
     }
 
-    @Test func `The longest texts fit, and stay in their lines`() throws {
+    @Test func `The longest texts fit into a note, and stay in their lines`() throws {
         let long = String(repeating: "a\n", count: 1_000)
         let holder = Holder(host: long, processID: .min, label: long)
         let slot = OnceSlot.named(String(repeating: "é", count: 128))
@@ -103,7 +103,7 @@ import Testing
         return OnceNote(Array(([lines[0]] + understood).joined(separator: "\n").utf8))?.run
     }
 
-    @Test func `The version before sees the run of a slot, be it under way, ended or one of many`() {
+    @Test func `The previous version sees the run of a slot, whether it is under way or has ended`() {
         var note = OnceNote(Self.run(.named("v2")), after: OnceNote(Self.run(.named("v1")), after: nil))
         for owner in [OwnerID(high: 1, low: 2), nil] {
             note.owner = owner
@@ -112,7 +112,7 @@ import Testing
         }
     }
 
-    @Test func `A slot that the version before has marked has had its run, without a known end`() throws {
+    @Test func `A slot that the previous version has marked counts as run, without a known end`() throws {
         let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         let folder = tests.appendingPathComponent("../../StoredData/712338d/files/locks")
         let table: [(String, OnceSchedule, OnceSlot)] = [

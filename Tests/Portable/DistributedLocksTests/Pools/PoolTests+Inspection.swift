@@ -99,7 +99,7 @@ extension PoolTests {
         ([["a", "b"], ["b", "a"]], 1, 1), ([["a", "lock"], ["lock", "a"]], 1, 1),
         ([["a", "lock"], ["lock", "a"], ["a", "b"]], 2, 0),
     ])
-    func `Of nested requests in a deadlock one gives up, and none without one`(
+    func `One of the nested requests in a deadlock gives up, and none does without a deadlock`(
         _ jobs: [[String]],
         _ size: Int,
         _ failures: Int

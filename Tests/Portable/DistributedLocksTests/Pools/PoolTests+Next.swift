@@ -43,7 +43,7 @@ extension PoolTests {
         await end(next)
     }
 
-    @Test func `A label that looks like the mark keeps its ticket ordinary`() {
+    @Test func `A label that equals the mark dlock-next does not make its ticket go next`() {
         let list = [ResourceName("0".utf8)]
         let text = PoolTicket(list: list, label: "dlock-next").text(limit: 256)
         #expect(PoolTicket(of: Holder(label: text)) == PoolTicket(list: list, label: "dlock_next"))

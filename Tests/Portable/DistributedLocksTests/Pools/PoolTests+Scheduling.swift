@@ -14,7 +14,10 @@ extension PoolTests {
     }
 
     @Test(arguments: 0..<12 as Range<UInt64>, [false, true])
-    func `After each arrival and departure, the pool is as the rule says`(seed: UInt64, isLarge: Bool) async throws {
+    func `After each arrival and departure, a request has what holders and earlier waiters leave over`(
+        seed: UInt64,
+        isLarge: Bool
+    ) async throws {
         // Beside many other entries, waiters follow the locks of their resources.
         let others =
             isLarge ? [try await request(Array(10..<22), count: 12, options: LockOptions(ttl: .seconds(3_600)))] : []
@@ -81,7 +84,7 @@ extension PoolTests {
 
     /// On several threads the counts vary: changes can share a read, and a step can outlast `advance`.
     @Test(.enabled(if: dlock_has_one_thread(), "needs DLOCK_ONE_THREAD"))
-    func `A hand-over and an idle minute cost the same requests at any size, and nothing further back`() async throws {
+    func `A hand-over and an idle minute cost the same at any pool size, and nothing for later waiters`() async throws {
         var costs: [[Int]] = []
         for size in [3, 60] {
             let (list, options) = (Array(0..<size), LockOptions(ttl: .seconds(3_600)))
@@ -108,7 +111,7 @@ extension PoolTests {
         #expect(seen[.first] == [19] && seen[.random, default: []].count > 3)
     }
 
-    @Test(arguments: [-1, 0, 3]) func `An impossible count is refused`(_ count: Int) async {
+    @Test(arguments: [-1, 0, 3]) func `An impossible count of resources is refused`(_ count: Int) async {
         await #expect(
             throws: LockError.invalid("the count must be between 1 and 2, the number of resources; it is \(count)")
         ) {
@@ -128,7 +131,9 @@ extension PoolTests {
     }
 
     @Test(arguments: [false, true])
-    func `A request for two gets its turn between drains, and a drain between its entries gets by`(isBetween: Bool)
+    func `A request for two resources is served between drains, and lets a drain between its entries pass`(
+        isBetween: Bool
+    )
         async throws
     {
         let (line, other) = client()

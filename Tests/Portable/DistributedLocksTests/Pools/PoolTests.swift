@@ -228,7 +228,7 @@ import Testing
         )
     }
 
-    @Test func `A bad list is refused with what to do`() {
+    @Test func `A bad list of resources is refused with advice`() {
         let lists: [([String], String)] = [
             ([], "1 to 4096"), (["a", "a"], "listed twice"), ([""], "cannot be"), (["a,b"], "no comma"),
             (["a\n"], "cannot be"), ([" a"], "cannot be"), ([String(repeating: "a", count: 129)], "1 to 128 bytes"),

@@ -93,7 +93,9 @@ import Testing
         await #expect(throws: LockError.denied(store: "s", reason: "r")) { try await tasks[2].value }
     }
 
-    @Test func `A run that has stepped aside in vain times out, and is not superseded`() async throws {
+    @Test func `A run that steps aside for a higher sequence that never starts times out, and is not superseded`()
+        async throws
+    {
         let tasks = [try await deploy(1), try await deploy(2, .newestOnly, timeout: .seconds(150))]
         _ = [try await deploy(1), try await deploy(3, timeout: .seconds(120))]
         await pass(200)
@@ -101,7 +103,7 @@ import Testing
         #expect(error?.isConflict == true && started.all == [1, 1])
     }
 
-    @Test func `The number of another name does not count`() async throws {
+    @Test func `The sequence number of another name supersedes no run`() async throws {
         _ = [try await deploy(1), try await deploy(2, .newestOnly), try await deploy(9, names: ["web", "nightly"])]
         await pass(300)
         #expect(started.all == [1, 2, 9])
@@ -109,7 +111,10 @@ import Testing
     }
 
     @Test(arguments: [FaultyStore.Operation.acquire, .note, .writeNote], [Fault.lostRequest, .lostReply])
-    func `The number is stored despite a fault`(_ operation: FaultyStore.Operation, _ fault: Fault) async throws {
+    func `The sequence number is stored despite a lost request or reply`(
+        _ operation: FaultyStore.Operation,
+        _ fault: Fault
+    ) async throws {
         try clients[0].line.inject(operation == .acquire ? nil : fault, fault, into: operation)
         let five = try await deploy(5)
         await pass(110)
@@ -141,7 +146,7 @@ import Testing
         #expect(try await lock.sequenceNote.read() == Array("dlock-sequence 1\n1\n".utf8))
     }
 
-    @Test func `A job shares the name, and a skipped run keeps no lock`() async throws {
+    @Test func `A job and a sequence share a name, and a superseded run keeps no lock`() async throws {
         let (lock, service) = (try clients[0].lock, clients[0].service)
         #expect(try await lock.once(in: "a") { _ in 1 } == .ran(1))
         try await lock.withLock(sequence: .max) { #expect($0.holder.sequence == .max) }

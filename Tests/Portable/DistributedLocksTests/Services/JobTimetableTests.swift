@@ -99,7 +99,8 @@ import Testing
             (.hour, 0, 30),
         ] as [(CalendarPeriod, Int, Int)]
     )
-    func `A bad time is refused before the store is asked`(_ period: CalendarPeriod, _ hour: Int, _ minute: Int) throws
+    func `A bad time of day is refused before the store is asked`(_ period: CalendarPeriod, _ hour: Int, _ minute: Int)
+        throws
     {
         let server = try JobServerScene().server()
         let error = #expect(throws: LockError.self) {

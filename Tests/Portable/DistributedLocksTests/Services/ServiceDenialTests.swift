@@ -91,7 +91,7 @@ import Testing
         #expect(await service.shutDown() == .returned)
     }
 
-    @Test func `A standby that has only queued counts as accepted`() async throws {
+    @Test func `A service outlasts a denial if the store has only queued its standby before`() async throws {
         let leader = try await scene.server("web-2").lock.acquire()
         let standby = try await start(.leader)
         #expect(server.locks.keeper.wasAccepted)
@@ -106,7 +106,7 @@ import Testing
         #expect(await successor.shutDown() == .returned)
     }
 
-    @Test func `A job that has never had the lock counts as accepted`() async throws {
+    @Test func `A job service outlasts a later denial although it has never held the lock`() async throws {
         try await scene.server("web-2").lock.once(per: .seconds(60)) { _ in }
         let job = try await start(.job)
         try deny()
@@ -125,7 +125,7 @@ import Testing
         #expect(await service.shutDown() == .returned)
     }
 
-    @Test func `The call lead still throws a denial at once`() async throws {
+    @Test func `lead throws a denial at once, even after the store has accepted the client`() async throws {
         try await server.lock.acquire().release()
         try deny()
         await #expect(throws: denial) { try await server.locks.election("job").lead { _ in } }

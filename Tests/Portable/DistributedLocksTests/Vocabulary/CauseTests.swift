@@ -17,7 +17,7 @@ import Testing
     }
 
     @Test(arguments: ["errno 1]", "[errno 1", "[errno x]", "[errno 99999999999]", "[code]", "[code a b]", "[", "[]"])
-    func `Other brackets are no cause`(_ reason: String) {
+    func `Malformed brackets in a reason are not read as a cause`(_ reason: String) {
         #expect(LockError.storeFailed(store: "s", reason: reason).cause == nil)
     }
 

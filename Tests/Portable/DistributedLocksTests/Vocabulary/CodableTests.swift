@@ -13,7 +13,7 @@ import Testing
         try JSONDecoder().decode(type, from: Data(text.utf8))
     }
 
-    @Test func `A token is its number, and a lease its text`() throws {
+    @Test func `A token is encoded as a number, and a detached lease as its text`() throws {
         #expect(try json(FencingToken(rawValue: .max)) == "18446744073709551615")
         #expect(try read("7") == FencingToken(rawValue: 7))
         let text = "lease1:00000000000000010000000000000001:7:1000:p4:a%20b"
@@ -22,7 +22,7 @@ import Testing
         #expect(throws: DecodingError.self) { try read("\"deploy\"", as: DetachedLease.self) }
     }
 
-    @Test func `A status keeps every value, under keys that stay`() throws {
+    @Test func `An encoded status keeps every value, under stable keys`() throws {
         let times = [1, 2].map { UnixTime(microseconds: $0) }
         var holder = LockStatus.Participant(
             holder: Holder(host: "web", processID: 3, label: "l", waitingSince: times[0], heldSince: times[1]),

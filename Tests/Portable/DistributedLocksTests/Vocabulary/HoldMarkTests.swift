@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test(arguments: ["dlock-hold", "dlock-hold ", "dlock-hold ,x", "dlock-hold 1; reboot", "my dlock-hold 1"])
-    func `Any other label is no mark, so no foreign text gets into the advised command`(label: String) {
+    func `A label that only resembles the mark of a hold is not decoded as one`(label: String) {
         #expect(Holder(label: label).decoded == Holder(label: label))
     }
 }

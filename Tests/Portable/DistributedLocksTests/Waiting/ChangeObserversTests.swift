@@ -19,7 +19,7 @@ import Testing
         #expect(isForgotten)
     }
 
-    @Test func `The other signals of its name are still raised`() {
+    @Test func `A dropped signal does not keep the other signals of its name from being raised`() {
         let key = Key()
         let kept = ChangeSignal()
         observers.add(kept, for: key)

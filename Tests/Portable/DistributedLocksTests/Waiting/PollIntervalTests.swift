@@ -2,7 +2,7 @@ import DistributedLocks
 import Testing
 
 @Suite struct PollIntervalTests {
-    @Test func `It grows up to its limit, stays there, and can begin again`() {
+    @Test func `A poll interval grows up to its limit, stays there, and can be reset`() {
         var interval = PollInterval(.milliseconds(20) ... .seconds(1))
         let pauses = (0..<100).map { _ in interval.next() }
         #expect(pauses.prefix(3) == [.milliseconds(20), .milliseconds(30), .milliseconds(45)])

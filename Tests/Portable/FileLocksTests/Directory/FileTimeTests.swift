@@ -14,7 +14,7 @@ import Testing
         return info.modified.microseconds
     }
 
-    @Test func `The time of a file is exact, unless it is absurd`() {
+    @Test func `The modification time of a file is exact, and an extreme one is clamped`() {
         #expect(modified(seconds: 1_800_000_000) == 1_800_000_000_000_005)
         #expect(modified(seconds: .max) == 1_000_000_000_000_000_005)
         #expect(modified(seconds: .min) == -999_999_999_999_999_995)

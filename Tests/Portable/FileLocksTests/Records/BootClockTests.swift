@@ -18,7 +18,7 @@ import Testing
         #expect(BootClock.number(ofBoot: ("0f8fad5b" + end).utf8) == 0)
     }
 
-    @Test func `This system names its boot`() {
+    @Test func `The system's boot clock has a boot ID`() {
         #expect(BootClock.system.now.boot != 0)
     }
 }

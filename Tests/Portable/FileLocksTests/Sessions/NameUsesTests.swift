@@ -20,7 +20,7 @@ import Testing
         #expect(uses.isSettled && uses.all.isEmpty)
     }
 
-    @Test func `A name that is held again at once stays watched, and is let go once`() throws {
+    @Test func `A name that is held again at once stays watched, and its watch ends only once`() throws {
         var uses = NameUses()
         let claim = try claim("x")
         uses.add(claim, isHeld: true)
@@ -36,7 +36,7 @@ import Testing
         #expect(uses.age() == ([], []))
     }
 
-    @Test func `What is held for less than a beat is never watched`() throws {
+    @Test func `A name that is held for less than a beat is never watched`() throws {
         var uses = NameUses()
         let claim = try claim("x")
         for _ in 0..<2 {

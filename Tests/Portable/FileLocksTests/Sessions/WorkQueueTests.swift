@@ -4,7 +4,7 @@ import Testing
 @testable import TestSupport
 
 @Suite struct WorkQueueTests {
-    @Test func `The work of a crowd is done in portions, between which other processes get at the file`() async throws {
+    @Test func `A large batch is done in portions, between which other processes can use the lock file`() async throws {
         let room = try StoreRoom()
         let store = try room.store()
         let held = try claim("x")

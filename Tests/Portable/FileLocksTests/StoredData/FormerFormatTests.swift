@@ -29,7 +29,7 @@ import Testing
         await later.close()
     }
 
-    @Test func `A slot with one changed bit does not count, and then the other one does`() throws {
+    @Test func `A slot of a lock file with one flipped bit is ignored, and the other slot is used`() throws {
         let bytes = TemporaryDirectory.contents(folder.room.path + "/locks/held.lock")
         let slots = [Array(bytes.prefix(4_096)), Array(bytes.suffix(4_096))]
         #expect(FormerLockFile(slots: slots)?.waiters.count == 2)

@@ -103,7 +103,7 @@ import Testing
         }
     }
 
-    @Test func `A claim without a process lasts for its time by the clock of the machine's run`() async throws {
+    @Test func `A stored claim without a process expires by the boot clock`() async throws {
         let kept = try kept
         let store = try store(at: kept, later: .zero)
         #expect(try await store.status(of: try LockName("kept")).holders.map(\.remaining) == [.seconds(10)])
@@ -127,7 +127,7 @@ import Testing
     }
 
     @Test(arguments: ["plain", "ring", "kept", "idle"])
-    func `The same queue is written byte for byte as it was`(_ name: String) throws {
+    func `A stored queue is written again byte for byte`(_ name: String) throws {
         let bytes = TemporaryDirectory.contents("\(folder.room.path)/locks/\(name).lock")
         let first = QueuePage(bytes: Array(bytes.prefix(QueuePage.size)))
         let control = try #require(first.control)

@@ -4,12 +4,15 @@ import Testing
 
 @Suite struct ServerFindingTests {
     @Test(arguments: [(249, Finding.Verdict.ok), (250, .warning), (999, .warning), (1_000, .unfit)])
-    func `A round trip gets a warning from a quarter of its limit`(_ milliseconds: Int, _ verdict: Finding.Verdict) {
+    func `A round trip of a quarter of its limit or more gets a warning`(
+        _ milliseconds: Int,
+        _ verdict: Finding.Verdict
+    ) {
         #expect(Finding.roundTrip(.milliseconds(milliseconds), limit: .seconds(1), remedy: "").verdict == verdict)
     }
 
     @Test(arguments: [(97, "3 s behind"), (99, "agrees"), (105, "agrees"), (111, "agrees"), (114, "4 s ahead")])
-    func `The time that a request takes is not held against a clock`(_ seconds: Int, _ words: String) {
+    func `The clock check allows for the time that its request took`(_ seconds: Int, _ words: String) {
         func time(_ seconds: Int) -> UnixTime { UnixTime(microseconds: Int64(seconds) * 1_000_000) }
         #expect(Finding.clock(time(seconds), asked: time(100), answered: time(110)).found.contains(words))
     }

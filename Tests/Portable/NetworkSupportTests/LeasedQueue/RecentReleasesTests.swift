@@ -5,7 +5,7 @@ import Testing
 @testable import NetworkSupport
 
 @Suite struct RecentReleasesTests {
-    @Test func `Releases are bounded in number and age, and the latest comes first`() throws {
+    @Test func `Recent releases are bounded in number and age, and the latest comes first`() throws {
         let start = ManualClock().now
         let name = try LockName("a")
         var recent = RecentReleases()

@@ -31,7 +31,9 @@ import Testing
     }
 
     @Test(arguments: [1, 2])
-    func `A request that has met no claim times out only among others of its client`(requests: Int) throws {
+    func `A request that saw no other claim reports a timeout only if its client has other requests`(requests: Int)
+        throws
+    {
         let end = LeaseClock.Instant(offset: .seconds(20))
         let effort = AcquireEffort(.until(end), now: .init(offset: .zero), requestTimeout: .seconds(5))
         let name = try LockName("a")
