@@ -49,8 +49,8 @@ import Testing
         await store.close()
     }
 
-    /// A `/tmp` of its own, with a copy of `dlock`: a package may lie in the real one, or where other users cannot
-    /// look.
+    /// Mounts a private `/tmp`, and copies `dlock` into it. The original may lie in the real `/tmp`, which the mount
+    /// hides, or in a folder that other users cannot read.
     private static let preparation = """
         exec 3<"$1"
         mount -t tmpfs -o mode=1777 tmpfs /tmp

@@ -5,6 +5,7 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
+/// A folder of the file store that the users of a Unix group share.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: geteuid() == 0, "needs root")) struct GroupDirectoryTests {
     private let room: StoreRoom
 

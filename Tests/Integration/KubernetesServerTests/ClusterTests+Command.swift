@@ -6,6 +6,7 @@ import Testing
 @testable import KubernetesLocks
 @testable import ServerSupport
 
+// Runs `dlock`, configured as in a pod, and the example manifests against a real Kubernetes API server.
 extension ClusterTests {
     /// With the files and variables of a pod.
     private func pod(in namespace: TestNamespace) -> CommandLineTool {

@@ -7,6 +7,7 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
+/// The SQL function `dlock.guard`, which ties a transaction of the application to a held lock.
 @Suite struct GuardTests {
     @Test(arguments: PostgresKind.allCases, ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
     func `A guard keeps its name, while renewals and other names continue`(_ kind: PostgresKind, _ isolation: String)

@@ -4,19 +4,26 @@
     import Foundation
 #endif
 
-/// What a ``Workload`` reports. Times are nanoseconds of a clock that all its processes share.
+/// One entry in the log of a randomized test, in which each ``Workload`` calls the lock API at random.
+///
+/// Workloads report what their calls did, and the test's driver reports the data losses that it causes. A
+/// ``BodyChecker`` reads the events of all processes, and reports each broken promise that no forced release or data
+/// loss explains. Times are nanoseconds of a clock that all processes share, so they can be compared. Where the exact
+/// instant of an event is unknown, the event has a range that contains it.
 package enum WorkloadEvent: Codable, Sendable {
-    /// A time in which a body ran under a name, cancelled or not, and the store had to keep its claim.
+    /// An interval in which a body (the closure that runs under a lock) ran, and the store had to keep its lock.
+    /// A cancelled body counts for as long as it runs.
     package struct Hold: Codable, Sendable {
         package var name: String
-        /// The word of a `LockMode`.
+        /// The lock mode, as `LockMode.word` spells it.
         package var mode: String
-        /// Bodies under one lease do not exclude each other.
+        /// The owner ID of the lease. Bodies under one lease do not exclude each other.
         package var owner: String
-        /// When the call began.
+        /// When the call that acquired the lock began.
         package var asked: Int64
         package var time: ClosedRange<Int64>
-        /// Whether the lease had ended for its user, as after a close. It cannot report a forced release then.
+        /// Whether the lease had already ended for its user, as after closing. Such a lease cannot report a forced
+        /// release, so the body may run on after one.
         package var hasEnded = false
 
         package init(_ name: String, mode: String, owner: String, asked: Int64, time: ClosedRange<Int64>) {
@@ -24,14 +31,17 @@ package enum WorkloadEvent: Codable, Sendable {
         }
     }
 
-    /// A request of the pool that was served.
+    /// A granted request for resources of the pool. The checker compares these to find a waiter that was overtaken.
     package struct PoolTurn: Codable, Sendable {
+        /// The resources that the request would accept.
         let list: [String]
+        /// The resources that the request got.
         let got: [String]
+        /// From the start of the call to the grant.
         let time: ClosedRange<Int64>
-        /// When it was known to wait.
+        /// When the request was first known to be queued; `nil` if it never reported that.
         let queued: Int64?
-        /// The token of its entry: the order in which the store has served it.
+        /// The fencing token of the request's entry in the pool, which gives the order of the grants.
         let entry: UInt64
 
         package init(list: [String], got: [String], time: ClosedRange<Int64>, queued: Int64?, entry: UInt64) {
@@ -39,29 +49,33 @@ package enum WorkloadEvent: Codable, Sendable {
         }
     }
 
+    /// The pool has granted a request.
     case served(PoolTurn)
-    /// Replaces an earlier report with the same id.
+    /// A body has held a lock. A later event with the same `id` replaces this one.
     case held(id: String, Hold)
-    /// A release may hit the holders of these names, at some point of this time. Replaces an earlier report, too.
+    /// A forced release may remove the holders of these names within the range, which ends at `.max` while the call is
+    /// under way. A later event with the same `id` replaces this one.
     case forced(id: String, names: [String], ClosedRange<Int64>)
-    /// A call on a healthy store has lost a name. Only a forced release explains that.
+    /// A call on a healthy store has lost its lock within the range. Only a forced release explains that.
     case lost(name: String, ClosedRange<Int64>)
-    /// Waiters were served in the wrong order. Only a forced release of one of these names explains that.
+    /// Waiters were served in the wrong order, as the text describes. Only a forced release of one of these names
+    /// explains that.
     case misordered(String, names: [String], ClosedRange<Int64>)
-    /// A job that runs at most once in a slot has started, at the end of this time.
+    /// A job has started that may run at most once in its slot (period). The range is from the call to the start.
     case ran(slot: String, ClosedRange<Int64>)
-    /// Work with a sequence number has started, at the end of this time.
+    /// Work with a sequence number has started at the end of the range. Only a rerun may follow a higher number.
     case started(number: UInt64, isRerun: Bool, ClosedRange<Int64>)
-    /// The servers may have lost locks and notes.
+    /// The servers may have lost locks and notes (the metadata that records jobs and sequence numbers).
     case dataLost(ClosedRange<Int64>)
-    /// The same, but a restart grace protects the holders.
+    /// The servers may have lost notes. Holders stay protected, since a restart grace delays new grants.
     case notesLost(ClosedRange<Int64>)
-    /// The servers may grant these locks a second time.
+    /// The servers have lost these locks, and may grant them while their holders still run.
     case locksLost([String], at: Int64)
-    /// A snapshot undoes the forced releases of this time.
+    /// A server has returned to a snapshot, which undoes the forced releases within the range.
     case rolledBack(ClosedRange<Int64>)
+    /// A call has ended with this outcome. The checker collects which outcomes each kind of call has reached.
     case ended(WorkloadCall.Kind, outcome: String)
-    /// A violation that one process can see alone.
+    /// A broken promise that one process has detected by itself.
     case violation(String)
 
     /// The event as one line of JSON.

@@ -29,7 +29,7 @@ import Testing
     func `A host name whose first address is bad connects through the second`(_ store: TestedStore, _ bad: BadServer)
         async throws
     {
-        // HTTP has no greeting, so only TLS shows that an address is good.
+        // HTTP has no handshake of its own, so only that of TLS shows that an address is good.
         try await store.withServer(store == .kubernetes ? .direct : ServerNeeds()) { target in
             let port = try Descriptors.freePort()
             let resolver = try FixedResolver("localhost", ("127.0.0.2", port), ("127.0.0.1", target.port))

@@ -4,6 +4,7 @@ import Testing
 
 @testable import ServerSupport
 
+/// Keeps the documented table of test scenarios and stores in step with `Scenario`.
 @Suite struct ScenarioTableTests {
     private func cell(_ scenario: Scenario, _ store: TestedStore) -> String {
         scenario.obstacle(on: store).map { "no: \($0)" } ?? "yes"

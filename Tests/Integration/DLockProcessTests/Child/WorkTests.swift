@@ -30,15 +30,15 @@ import Testing
     private let tool = CommandLineTool()
 
     init() {
-        // Each writes its number, and then becomes a program that does nothing for long. Read by a shell, not executed:
-        // a fork of this process for another test may have the file open for writing.
+        // Each process writes its pid to a file, and then sleeps. The scripts are read by a shell, not executed: a fork
+        // of this process for another test may have the file open for writing.
         let note = "\(scratch.path("note")) "
         let lines = [Self.left, Self.workers].flatMap(\.values).map { $0.replacing("NOTE ", with: "exec sh \(note)") }
         scratch.create("note", "#!/bin/sh\necho $$ > \(scratch.path("$1"))\nexec sleep 300\n")
         scratch.create("script", "#!/bin/sh\n" + lines.joined(separator: "\n") + "\nwait\n")
     }
 
-    private func numbers(of processes: [String: String]) throws -> [Int32] {
+    private func pids(of processes: [String: String]) throws -> [Int32] {
         try processes.keys.map { try #require(scratch.number($0), "\($0)") }
     }
 
@@ -56,9 +56,9 @@ import Testing
     /// Ends what has left the command, and expects that it still lived.
     private func expectLeftAlone() async throws {
         for (name, _) in Self.left {
-            let number = try #require(scratch.number(name))
-            #expect(!isGone(number), "\(name) had left the command")
-            sendSignal(SIGKILL, to: number)
+            let pid = try #require(scratch.number(name))
+            #expect(!isGone(pid), "\(name) had left the command")
+            sendSignal(SIGKILL, to: pid)
         }
     }
 
@@ -66,7 +66,7 @@ import Testing
     func `The next holder begins only when all processes of the command have ended`(_ signal: Int32) async throws {
         let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.path("script"))
         #expect(await eventually { haveAllBegun })
-        let workers = try numbers(of: Self.workers)
+        let workers = try pids(of: Self.workers)
         holder.signal(signal)
         try await expectEndedForNextHolder(workers)
         try await expectLeftAlone()
@@ -79,9 +79,9 @@ import Testing
     ) async throws {
         let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.path("script"))
         #expect(await eventually { haveAllBegun })
-        // Without its parent it looks like a daemon.
+        // Once its parent is dead, the worker with its own session cannot be told from a daemon.
         let session = try #require(scratch.number("session"))
-        let workers = try numbers(of: Self.workers).filter { $0 != session }
+        let workers = try pids(of: Self.workers).filter { $0 != session }
         for child in children(of: holder.processID) where await commandLine(of: child) != "lock-guard" {
             sendSignal(signal, to: child)
         }
@@ -98,12 +98,12 @@ import Testing
         #expect(await eventually { haveAllBegun })
         holder.yield(order)
         if order == .terminate {
-            let willing = try numbers(of: Self.workers.filter { $0.key != "stubborn" })
+            let willing = try pids(of: Self.workers.filter { $0.key != "stubborn" })
             #expect(await eventually { areGone(willing) })
             holder.yield(.kill)
         }
         _ = try await exit
-        let workers = try numbers(of: Self.workers)
+        let workers = try pids(of: Self.workers)
         #expect(areGone(workers))
         try await expectLeftAlone()
     }
@@ -135,7 +135,7 @@ import Testing
             holder.signal(signal)
             let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-A", "-o", "stat=,pid=,args=")
             let left = next.output.split(separator: "\n").filter { $0.contains(mark) && !$0.hasPrefix("Z") }
-            // The first dlock may still be about to end: it has given the lock back by then.
+            // The first dlock may still be running, since it releases the lock before it exits.
             #expect(left.allSatisfy { $0.contains(CommandLineTool.path) }, "round \(round): \(left)")
             _ = try await holder.finished()
         }
@@ -225,7 +225,8 @@ import Testing
         #expect(await eventually { isGone(member) })
     }
 
-    /// Nothing in it is what users look for when they look for `dlock`, or for a lock.
+    /// The command line of a process. That of the guard is `lock-guard`, so that users who search for `dlock` or for
+    /// the name of a lock do not find it.
     private func commandLine(of pid: Int32) async -> String {
         let output = try? await runProgram(["ps", "-o", "args=", "-p", "\(pid)"]).output
         return output?.trimmingCharacters(in: .whitespacesAndNewlines) ?? ""

@@ -12,9 +12,9 @@ import Testing
     {
         let show = "sh -c 'echo $LISTEN_PID $WATCHDOG_PID ${LISTEN_PIDFDID-none} $$'"
         let own = "LISTEN_PID=$$ WATCHDOG_PID=$$ LISTEN_PIDFDID=7 exec dlock run x -- \(show)"
-        let numbers = try await tool.shell(own).output.split(whereSeparator: \.isWhitespace)
-        #expect(numbers.count == 4 && numbers[2] == "none")
-        #expect(Set([numbers[0], numbers[1], numbers[3]]).count == 1, "\(numbers)")
+        let pids = try await tool.shell(own).output.split(whereSeparator: \.isWhitespace)
+        #expect(pids.count == 4 && pids[2] == "none")
+        #expect(Set([pids[0], pids[1], pids[3]]).count == 1, "\(pids)")
         let other = try await tool.shell("LISTEN_PID=1 WATCHDOG_PID=2 LISTEN_PIDFDID=7 exec dlock run x -- \(show)")
         #expect(other.output.hasPrefix("1 2 7 "))
     }
@@ -65,15 +65,15 @@ import Testing
         let candidate = try tool.startShell(script)
         try await tool.waitUntil("e", holders: 1, waiters: 1)
         let before = try await tool.status("e")
-        let numbers = (before.holders + before.waiters).compactMap(\.pid)
-        // The command of the leader does not handle it, and dies of it: the next one leads, and this one is a candidate
+        let pids = (before.holders + before.waiters).compactMap(\.pid)
+        // The leader's command does not handle HUP, and dies. The candidate then leads, and the former leader queues
         // again.
-        for number in numbers { sendSignal(SIGHUP, to: number) }
+        for pid in pids { sendSignal(SIGHUP, to: pid) }
         try await candidate.waitForOutput("leads\n")
         try await leader.waitForErrors("the command has failed with exit code 129; campaigning again")
         try await tool.waitUntil("e", holders: 1, waiters: 1)
-        #expect(try await tool.status("e").waiters.first?.pid == numbers.first)
-        for number in numbers { sendSignal(SIGTERM, to: number) }
+        #expect(try await tool.status("e").waiters.first?.pid == pids.first)
+        for pid in pids { sendSignal(SIGTERM, to: pid) }
         let ends = [try await leader.finished(), try await candidate.finished()]
         #expect(ends.map(\.exitCode) == [143, 143])
     }

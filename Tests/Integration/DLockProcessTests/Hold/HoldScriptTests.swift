@@ -2,7 +2,7 @@ import Testing
 
 @testable import ServerSupport
 
-/// A lost hold ends its script, whatever that looks like, and spares an interactive shell, whatever it is called.
+/// A lost hold ends its script, however that was started, and spares an interactive shell, whatever its name.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
 struct HoldScriptTests {
     /// As in a container, root lacks `CAP_SYS_PTRACE`: it can signal the processes of other users, but not read them.

@@ -93,7 +93,7 @@ import Testing
         let commands = scenario.count(from: .seconds(1), to: .seconds(4)) { scenario.commands(of: 0) }
         scenario.run()
         #expect(scenario.losses.isEmpty)
-        // Each look is two commands.
+        // Each read of the lock takes two commands.
         #expect((2...8).contains(commands.value))
     }
 

@@ -4,6 +4,7 @@ import Testing
 
 @testable import RedisFake
 
+/// How a client polls the sentinels for the current primary, on simulated servers.
 @Suite struct SentinelCheckTests {
     @Test func `A primary that the sentinels replace without a message is left within a second`() {
         let scenario = Scenario(processes: 1, lasting: .seconds(8), topology: .sentinel)

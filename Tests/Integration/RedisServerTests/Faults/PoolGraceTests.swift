@@ -5,6 +5,7 @@ import Testing
 
 @testable import ServerSupport
 
+/// A pool during the restart grace, in which a restarted Redis server grants nothing.
 @Suite struct PoolGraceTests {
     private func expectOnlyGrace(_ contention: Contention?, at place: SourceLocation = #_sourceLocation) {
         let isGrace = contention?.holders.map { $0.description.hasPrefix("the restart grace") }

@@ -36,7 +36,7 @@ import Testing
             _ = try await scene.take(request, on: 0)
             try await scene.server.command(["DEL", Self.fence])
             #expect(try await names(scene.stores[1]) == [RedisScene.name])
-            #expect(try await names(scene.stores[1]) == [RedisScene.name], "also by a look that is not thorough")
+            #expect(try await names(scene.stores[1]) == [RedisScene.name], "also by a scan that is not thorough")
             _ = try await scene.stores[0].release(request.claim)
             #expect(try await names(scene.stores[1]).isEmpty)
         }

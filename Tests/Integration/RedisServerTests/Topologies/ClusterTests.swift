@@ -7,6 +7,7 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
+/// The Redis store on a real Redis Cluster, through slot migrations and failovers.
 @Suite struct ClusterTests {
     private static let ttl = longLease
     private static let names = (0..<20).map { "job-\($0)" }

@@ -35,11 +35,11 @@ import Testing
                     url: "redis://\(proxy.address)\(TestRedisServer.longTimeouts)"
                 )
                 let store = try RedisStore(configuration, clock: clock.leaseClock, logger: .quiet)
-                let greeting = proxy.when(.holdReply) { $0.name == "HELLO" }
+                let handshake = proxy.when(.holdReply) { $0.name == "HELLO" }
                 async let status = store.status(of: LockName("job"))
-                try await greeting.happened()
+                try await handshake.happened()
                 clock.jump(by: .milliseconds(300))
-                greeting.letGo()
+                handshake.letGo()
                 _ = try await status
                 let connection = try #require(store.calls.router.target(for: 0)?.client.current)
                 await store.close()

@@ -28,7 +28,7 @@ import Testing
                 try await group.settle()
                 for other in try await group.replicas(of: second) where other !== first {
                     try await other.must("CONFIG", "SET", "replica-priority", "0")
-                    try await waitUntil("the news") {
+                    try await waitUntil("the new priority at a sentinel") {
                         let replicas = try await group.sentinels[0].command(["SENTINEL", "REPLICAS", "main"]).items
                         return replicas.contains { $0["slave-priority"] == "0" }
                     }

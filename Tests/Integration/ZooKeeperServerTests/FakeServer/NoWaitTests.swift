@@ -65,7 +65,7 @@ import Testing
             let request = try FakeStores.request("job", waitLimit: .none)
             try #require(try await store.acquire(request).grant != nil)
             try await waitUntil("a sign") { try await server.command { $0.requestCounts[.setACL] } == 1 }
-            // From then on others are refused without a second look.
+            // Once the node is marked as held, another try is refused at its first attempt.
             let creations = try await server.command { $0.requestCounts[.create2] ?? 0 }
             let refused = try await other.acquire(FakeStores.request("job", waitLimit: .none))
             try #require(refused.contention != nil)

@@ -1,6 +1,7 @@
 import DistributedLocksTesting
 import Testing
 
+/// The text that describes a simulated run, so that a failed run can be repeated.
 @Suite struct SimulatedRunTests {
     @Test(
         arguments: [

@@ -2,6 +2,7 @@ import Testing
 
 @testable import DistributedLocks
 
+/// The stored form of the history of a lock.
 @Suite struct HistoryPageTests {
     @Test func `The mark of a replaced run follows the label, which is cut to make room`() throws {
         var record = HoldRecord(

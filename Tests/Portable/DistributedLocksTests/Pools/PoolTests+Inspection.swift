@@ -3,6 +3,7 @@ import Testing
 
 @testable import DistributedLocks
 
+// How a pool appears in a status, and how it handles forced releases and deadlocks.
 extension PoolTests {
     @Test(arguments: ["gpu", "gpu:pool:0"])
     func `A drained or stuck pool shows all waiters with their own labels`(_ locked: String) async throws {

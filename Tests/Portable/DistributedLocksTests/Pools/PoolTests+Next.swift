@@ -3,6 +3,7 @@ import Testing
 
 @testable import DistributedLocks
 
+// Requests of a pool with `LockOptions.goesNext`, which pass the ordinary waiters.
 extension PoolTests {
     @Test func `A request that goes next takes a free resource that a larger request waits for`() async throws {
         let holder = try await request([0])

@@ -4,6 +4,7 @@ import Testing
 
 @testable import DistributedLocks
 
+// Which request of a pool gets which resource and when, and what that costs.
 extension PoolTests {
     private struct Job {
         let label: String

@@ -2,6 +2,7 @@ import Testing
 
 @testable import DistributedLocks
 
+/// `LockError.cause`: the errno or server code that an error's reason carries in brackets.
 @Suite struct CauseTests {
     @Test(arguments: [LockError.Cause.system(errno: 28), .server(code: "OOM"), .server(code: "-102")])
     func `An error has its cause, also inside a longer reason`(_ cause: LockError.Cause) {

@@ -2,6 +2,7 @@ import Testing
 
 @testable import DistributedLocks
 
+/// The mark that `dlock hold` stores in the label of its holder.
 @Suite struct HoldMarkTests {
     private let mark = HoldMark(offset: 1 << 61)
 

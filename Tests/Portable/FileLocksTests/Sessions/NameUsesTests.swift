@@ -3,6 +3,7 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
+/// How a session of the file store tracks the names that it uses, and decides which lock files to watch.
 @Suite struct NameUsesTests {
     @Test func `Only the files of names that are held for a whole beat are watched`() throws {
         var uses = NameUses()

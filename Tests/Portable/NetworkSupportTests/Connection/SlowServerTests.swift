@@ -3,8 +3,8 @@ import Testing
 
 /// Servers that gave way to another one, which then failed.
 @Suite struct SlowServerTests {
-    /// The first two servers gave way, and the third is being greeted.
-    private func greetingTheLastServer() -> PlanScript {
+    /// A plan whose first two servers were too slow and gave way, and whose third is in its handshake.
+    private func handshakingWithLastServer() -> PlanScript {
         var script = PlanScript.opening("10.0.0.1", "10.0.0.2", "10.0.0.3", greetsOneByOne: true)
         #expect(script.open(1) == ["greet 1"])
         #expect(script.wake() == ["open 2 10.0.0.2"])
@@ -14,8 +14,8 @@ import Testing
         return script
     }
 
-    /// The same in a later round, whose first attempt has this number.
-    private func greetLastServer(inRound round: Int, from first: Int, _ script: inout PlanScript) {
+    /// Advances a later round to the handshake with the third server. `first` is the number of its first attempt.
+    private func reachLastServer(inRound round: Int, from first: Int, _ script: inout PlanScript) {
         _ = script.wake()
         #expect(script.resolve("a", round: round, "10.0.0.1", "10.0.0.2", "10.0.0.3") == ["open \(first) 10.0.0.1"])
         _ = script.open(first)
@@ -27,12 +27,12 @@ import Testing
 
     /// Returns what follows when the last server fails.
     private func failRound(_ round: Int, from first: Int, _ script: inout PlanScript) -> [String] {
-        greetLastServer(inRound: round, from: first, &script)
+        reachLastServer(inRound: round, from: first, &script)
         return script.fail(first + 2)
     }
 
     @Test func `A slow server is retried when all others have failed, and does not give way again`() {
-        var script = greetingTheLastServer()
+        var script = handshakingWithLastServer()
         #expect(script.wait(1_000).isEmpty)
         #expect(script.fail(3) == ["open 4 10.0.0.1"])
         #expect(script.open(4) == ["greet 4"])
@@ -42,14 +42,14 @@ import Testing
     }
 
     @Test func `The round fails after one retry, with the reason of the server that answered`() {
-        var script = greetingTheLastServer()
+        var script = handshakingWithLastServer()
         #expect(script.fail(3) == ["open 4 10.0.0.1"])
         #expect(script.fail(4, .passing, "silent") == ["round failed: a:1 (10.0.0.3): gone"])
     }
 
     @Test func `Slow servers take turns, keep their order, and are not retried again for 20 timeouts`() {
         let noRetry = ["round failed: a:1 (10.0.0.3): gone"]
-        var script = greetingTheLastServer()
+        var script = handshakingWithLastServer()
         #expect(script.fail(3) == ["open 4 10.0.0.1"])
         _ = script.fail(4)
         #expect(failRound(2, from: 5, &script) == ["open 8 10.0.0.2"])
@@ -62,10 +62,10 @@ import Testing
     }
 
     @Test func `A new outage forgets the failed retries`() {
-        var script = greetingTheLastServer()
+        var script = handshakingWithLastServer()
         _ = script.fail(3)
         _ = script.fail(4)
-        greetLastServer(inRound: 2, from: 5, &script)
+        reachLastServer(inRound: 2, from: 5, &script)
         _ = script.greet(7)
         _ = script.fail(7)
         #expect(failRound(3, from: 8, &script) == ["open 11 10.0.0.1"])

@@ -2,6 +2,7 @@ import DistributedLocks
 import NetworkSupport
 import Testing
 
+/// The doctor's verdicts on the round trip and the clock of a server.
 @Suite struct ServerFindingTests {
     @Test(arguments: [(249, Finding.Verdict.ok), (250, .warning), (999, .warning), (1_000, .unfit)])
     func `A round trip of a quarter of its limit or more gets a warning`(

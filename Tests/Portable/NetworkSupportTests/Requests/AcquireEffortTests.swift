@@ -2,6 +2,7 @@ import DistributedLocks
 import NetworkSupport
 import Testing
 
+/// Whether a request that runs out of time is reported as a timeout of its wait.
 @Suite struct AcquireEffortTests {
     /// The wait lasts from second 10 to second 20.
     @Test(

@@ -14,8 +14,8 @@ package enum SimulationProperty: CaseIterable, Sendable {
 
 /// The tests that the simulation of every store has to pass.
 extension SeededSimulation {
-    /// No run of these seeds breaks a promise, and there are grants to look at. The first ten leave nothing in
-    /// memory.
+    /// Expects that no run of these seeds breaks a promise, and that the runs have enough grants to be meaningful. The
+    /// seeds below ten are also checked for memory leaks.
     package static func expectPromises(in seeds: Range<UInt64>) async {
         var grants = 0
         for seed in seeds {

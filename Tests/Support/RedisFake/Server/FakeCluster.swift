@@ -11,7 +11,7 @@ struct FakeCluster {
     var migration: (quarter: Int, to: Int)?
     /// For each quarter, the last connection that had been opened when the quarter came to its group.
     var arrivals = [0, 0, 0, 0]
-    /// The primaries of the quarters, as nodes believe that have not heard the news.
+    /// For each node with a stale slot map, the primaries of the quarters according to that map.
     var oldViews: [Int: [Int]] = [:]
     /// The nodes that call the cluster down.
     var down: Set<Int> = []

@@ -1,6 +1,6 @@
 import TestSupport
 
-/// What a server knows that is a sentinel.
+/// The state of a fake Redis server that acts as a sentinel.
 struct FakeSentinel {
     static let primaryName = "main"
 
@@ -13,7 +13,7 @@ struct FakeSentinel {
 }
 
 extension FakeInstance {
-    /// A sentinel learns which server is the primary, and tells its clients if that is news.
+    /// Updates this sentinel to the current primary, and notifies its clients if the primary has changed.
     func learnPrimary() {
         guard let former = sentinel?.primary, former != redis.heads[0] else { return }
         guard sentinel?.hasOperator == false else { return monitor(redis.heads[0]) }

@@ -69,7 +69,7 @@ struct TopologyChaos {
         simulation.after(simulation.faultDuration()) { cure(sentinel) }
     }
 
-    /// A sentinel first answers with what it knew, and hears the news then.
+    /// Ends the fault of a sentinel. The sentinel reports the primary that it knew, until it learns the current one.
     private func cure(_ sentinel: FakeInstance) {
         sentinel.isRunning = true
         sentinel.sentinel?.isTilted = false
@@ -106,7 +106,7 @@ struct TopologyChaos {
 
     private func confuse(_ node: FakeInstance) {
         let isDown = simulation.chance(40)
-        simulation.note("s\(node.index) \(isDown ? "calls the cluster down" : "hears no news")")
+        simulation.note("s\(node.index) \(isDown ? "calls the cluster down" : "keeps an old slot map")")
         redis.cluster.oldViews[node.index] = redis.view(of: node)
         if isDown { redis.cluster.down.insert(node.index) }
         simulation.after(simulation.faultDuration()) {

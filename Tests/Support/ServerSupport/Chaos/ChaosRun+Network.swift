@@ -44,7 +44,7 @@ extension ChaosRun {
 }
 
 extension ChaosReport {
-    /// Prints the report. No promise may be broken, and there have to be grants to look at.
+    /// Prints the report, and expects no broken promise and enough grants for the run to be meaningful.
     package func check() {
         print("\n\(self)\n")
         #expect(violations.isEmpty, "\(violations.prefix(20).joined(separator: "\n"))")

@@ -1,17 +1,18 @@
 package import DistributedLocks
 import TestSupport
 
+// Runs a contest for one lock between this library and processes of other libraries, which all write to one log.
 extension ContestLog {
     /// Lets tasks of this library contend with peers that have begun, and waits for the end of all.
     ///
-    /// The contest ends as soon as the log has what is looked for: it lasts as long as it has to on a busy machine.
+    /// Within `length`, the contest ends as soon as `isDone` holds, so it lasts longer only on a busy machine.
     ///
     /// - Parameters:
     ///   - locks: One for each task. The tasks are called `dlock-0`, `dlock-1`, and so on.
     ///   - peers: The processes of other libraries.
     ///   - length: How long the contest lasts at least, and at most.
     ///   - rest: How long a task rests between two turns, at most.
-    ///   - isDone: Whether the log has what is looked for, such as a turn for each participant.
+    ///   - isDone: Whether the log has what the test needs, such as a turn for each participant.
     /// - Throws: What the locks throw, of which nothing is expected, or if a peer fails.
     package func run(
         _ locks: [DistributedLock],

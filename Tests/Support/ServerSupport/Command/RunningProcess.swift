@@ -65,7 +65,7 @@ final class RunningProcess: Sendable {
         try await wait(for: "\(count) lines") { output.split(separator: "\n").count >= count }
     }
 
-    /// Sends it the line with which it gives its lock back, and expects that it ends well.
+    /// Sends the line that makes the process release its lock, and expects exit code 0.
     func release(sourceLocation: SourceLocation = #_sourceLocation) async throws {
         send()
         #expect(try await finished().exitCode == 0, sourceLocation: sourceLocation)

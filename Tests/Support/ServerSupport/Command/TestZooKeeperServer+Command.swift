@@ -1,3 +1,4 @@
+// Starts `dlock` and kazoo as processes that lock on a test server.
 extension TestZooKeeperServer {
     /// A command with its locks on this server.
     ///
@@ -17,7 +18,7 @@ extension TestZooKeeperServer {
         return CommandLineTool(store: "zookeeper://\(user)\(address)\(folder)?\(query)")
     }
 
-    /// Starts kazoo's lock, which waits for a folder's lock, writes `held`, and gives it back when it is sent a line.
+    /// Starts a kazoo client that waits for a folder's lock, prints `held`, and releases the lock when it reads a line.
     ///
     /// - Parameters:
     ///   - path: The folder.

@@ -5,7 +5,7 @@ import Testing
 
 /// Workers read a counter and write it back, under a lock that is released by force all the time.
 ///
-/// They never look at their leases, so only the guard protects the counter. Each commit also logs its token.
+/// The workers never check their leases, so only the guard protects the counter. Each commit also logs its token.
 struct GuardedCounter: Sendable {
     let schema: TestSchema
     private let tally = Shared((commits: 0, refusals: 0, isDone: false))

@@ -23,15 +23,15 @@ package final class NetworkNamespace: Sendable {
         defer { close(nothing) }
         let words = ["unshare", "--net", "sleep", "1000000"]
         guard let keeper = try? ChildProgram(words, output: nothing, errors: nothing) else { return nil }
-        let number = Int(keeper.pid)
-        let network = "10.\(200 + number >> 14 & 31).\(number >> 6 & 255)"
-        let place = number % 64 * 4
-        (self.keeper, cable, address) = (keeper, "dlock\(number)", "\(network).\(place + 1)")
+        let pid = Int(keeper.pid)
+        let network = "10.\(200 + pid >> 14 & 31).\(pid >> 6 & 255)"
+        let place = pid % 64 * 4
+        (self.keeper, cable, address) = (keeper, "dlock\(pid)", "\(network).\(place + 1)")
         ownAddress = "\(network).\(place + 2)"
         blockUntil { !keeper.isRunning || Self.isApart(keeper.pid) }
         guard keeper.isRunning else { return nil }
         do {
-            try run("link add \(cable) type veth peer name eth0 netns \(number)")
+            try run("link add \(cable) type veth peer name eth0 netns \(pid)")
             try run("address add \(address)/30 dev \(cable)")
             try run("link set \(cable) up")
             try runThere("address add \(ownAddress)/30 dev eth0")

@@ -18,10 +18,10 @@ enum ReservedPorts {
     /// - Throws: `TestFailure` if the common file cannot be opened.
     static func reserve(_ port: Int) throws -> Bool {
         try state.withLock { state in
-            // Never closed: that would give all locks of the process back.
+            // The file is never closed, since that would release all locks of this process on it.
             let file = try state.file ?? openFile()
             state.file = file
-            // For its own locks, a process is not refused.
+            // A process never conflicts with its own locks, so it tracks its ports in a set.
             guard state.ports.insert(port).inserted else { return false }
             var lock = flock()
             lock.l_type = Int16(F_WRLCK)

@@ -22,7 +22,7 @@ extension TestServer {
     /// What the server has written so far.
     package var log: String { folder.text("log") }
 
-    /// The number of its process; `nil` if it does not run.
+    /// The pid of the server; `nil` if the server is not running.
     package var pid: Int32? { process.child.withLock { $0?.pid } }
 
     /// Kills it (`SIGKILL`).

@@ -4,7 +4,7 @@ import Testing
 
 /// What tests with clients of other libraries ask of a scene.
 extension ZooKeeperScene {
-    /// Waits for the lock, and gives it back at once.
+    /// Waits for the lock, and releases it at once.
     ///
     /// - Parameters:
     ///   - service: The service of the waiter.

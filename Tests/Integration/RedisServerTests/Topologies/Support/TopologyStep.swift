@@ -152,7 +152,7 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         return victim
     }
 
-    /// Takes the lock, and gives it back. A lease that is lost on its way to the user does not count.
+    /// Acquires the lock, and releases it. A lease that is lost before the caller gets it does not count as a turn.
     private func turn(
         _ lock: DistributedLock,
         _ history: LockHistory,

@@ -141,7 +141,7 @@ struct TestRedisCluster: TestTopology {
     private func waitUntilAllKnow(_ key: String, isAt primary: TestRedisServer) async throws {
         let slot = try await slot(of: key)
         for node in servers where node.isAwake {
-            try await waitUntil("the news at \(node.address)", details: { logs }) {
+            try await waitUntil("the new slot map at \(node.address)", details: { logs }) {
                 try await node.slotMap.first { $0.slots.contains(slot) }?.port == primary.port
             }
         }
