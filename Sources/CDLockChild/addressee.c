@@ -14,7 +14,7 @@ static const char *const variables[] = {"LISTEN_PID=", "WATCHDOG_PID="};
 enum { variable_count = sizeof variables / sizeof variables[0] };
 
 /// Names the same process as LISTEN_PID in another way, which cannot be known before the child runs. It is optional.
-static const char second_address[] = "LISTEN_PIDFDID=";
+static const char pidfd_id_variable[] = "LISTEN_PIDFDID=";
 
 static bool begins_with(const char *text, const char *beginning) {
     return strncmp(text, beginning, strlen(beginning)) == 0;
@@ -45,17 +45,17 @@ int dlock_address_prepare(struct addressed_environment *environment, const char 
     if (environment->copy == NULL) {
         return ENOMEM;
     }
-    size_t place = 0;
+    size_t copied = 0;
     for (size_t i = 0; i < count; i++) {
         int variable = find_variable(entries[i]);
         if (variable >= 0) {
             strcpy(environment->texts[variable], variables[variable]);
-            environment->copy[place++] = environment->texts[variable];
-        } else if (!begins_with(entries[i], second_address)) {
-            environment->copy[place++] = entries[i];
+            environment->copy[copied++] = environment->texts[variable];
+        } else if (!begins_with(entries[i], pidfd_id_variable)) {
+            environment->copy[copied++] = entries[i];
         }
     }
-    environment->copy[place] = NULL;
+    environment->copy[copied] = NULL;
     environment->entries = environment->copy;
     return 0;
 }
@@ -64,8 +64,8 @@ void dlock_address_here(struct addressed_environment *environment) {
     if (environment->copy == NULL) {
         return;
     }
-    struct digits number = dlock_digits(getpid());
+    struct digits pid = dlock_digits(getpid());
     for (int i = 0; i < variable_count; i++) {
-        strcpy(environment->texts[i] + strlen(variables[i]), number.text);
+        strcpy(environment->texts[i] + strlen(variables[i]), pid.text);
     }
 }

@@ -31,7 +31,7 @@ enum parking {
 };
 
 static _Atomic enum parking parking = NOT_PARKED;
-static int parked = -1;
+static int parked_descriptor = -1;
 
 /// Opens a pipe or terminal anew. It does not wait for a reader, and does not become the terminal of this session.
 static int reopen(int descriptor) {
@@ -66,12 +66,12 @@ static enum parking park(pid_t script) {
     struct stat own = {0};
     fstat(STDERR_FILENO, &own);
     bool has_reader = S_ISFIFO(own.st_mode) || S_ISSOCK(own.st_mode) || isatty(STDERR_FILENO);
-    parked = has_reader ? make_reference() : -1;
-    if (parked >= 0) {
+    parked_descriptor = has_reader ? make_reference() : -1;
+    if (parked_descriptor >= 0) {
         return REFERENCE;
     }
-    parked = may_stay_open(&own, script) ? fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0) : -1;
-    if (parked < 0) {
+    parked_descriptor = may_stay_open(&own, script) ? fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0) : -1;
+    if (parked_descriptor < 0) {
         return DROPPED;
     }
     return has_reader ? AWAITED_COPY : COPY;
@@ -83,7 +83,7 @@ void dlock_error_stream_park(pid_t script, int null) {
 }
 
 int dlock_error_stream_descriptor(void) {
-    return parked;
+    return parked_descriptor;
 }
 
 bool dlock_error_stream_keeps_reader_waiting(void) {
@@ -97,12 +97,12 @@ void dlock_error_stream_drop(void) {
     atomic_store(&parking, DROPPED);
     // The number stays in use, since another thread may be about to copy it.
     int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-    dup2(null, parked);
+    dup2(null, parked_descriptor);
     close_end(&null);
 }
 
 static int open_reference(void) {
-    int stream = reopen(parked);
+    int stream = reopen(parked_descriptor);
     // After Ctrl-S a message waits for Ctrl-Q. A full pipe may never be read, so there it is dropped.
     if (stream >= 0 && isatty(stream)) {
         fcntl(stream, F_SETFL, 0);
@@ -118,7 +118,7 @@ int dlock_error_stream_open(void) {
         return open_reference();
     case AWAITED_COPY:
     case COPY:
-        return fcntl(parked, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+        return fcntl(parked_descriptor, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     case DROPPED:
         break;
     }

@@ -89,7 +89,7 @@ struct search {
 static bool search_in(int proc, const char *number, void *context) {
     struct search *search = context;
     struct process_view view;
-    enum sight sight = dlock_view(proc, number, &view);
+    enum liveness sight = dlock_view(proc, number, &view);
     search->has_seen_any = true;
     search->is_blind = search->is_blind || sight == CANNOT_SEE;
     search->has_found = sight == LIVES && view.group == search->group;

@@ -160,8 +160,8 @@ int64_t dlock_handle_find(int descriptor) {
     return find_lock(AT_FDCWD, dlock_descriptor_path(getpid(), "fdinfo/", descriptor).text, any_base);
 }
 
-bool dlock_descriptor_has_lock(pid_t process, int descriptor, int64_t offset) {
-    return find_lock(AT_FDCWD, dlock_descriptor_path(process, "fdinfo/", descriptor).text, offset) != 0;
+bool dlock_descriptor_has_lock(pid_t pid, int descriptor, int64_t offset) {
+    return find_lock(AT_FDCWD, dlock_descriptor_path(pid, "fdinfo/", descriptor).text, offset) != 0;
 }
 
 struct lock_search {
@@ -169,14 +169,14 @@ struct lock_search {
     bool has_found;
 };
 
-static bool search_descriptor(int folder, const char *number, void *context) {
+static bool search_descriptor(int folder, const char *fd_text, void *context) {
     struct lock_search *search = context;
-    search->has_found = find_lock(folder, number, search->offset) != 0;
+    search->has_found = find_lock(folder, fd_text, search->offset) != 0;
     return !search->has_found;
 }
 
-bool dlock_process_has_lock(pid_t process, int64_t offset) {
+bool dlock_process_has_lock(pid_t pid, int64_t offset) {
     struct lock_search search = {offset, false};
-    dlock_each_number(dlock_process_path(process, "fdinfo").text, search_descriptor, &search);
+    dlock_each_number(dlock_process_path(pid, "fdinfo").text, search_descriptor, &search);
     return search.has_found;
 }

@@ -57,9 +57,9 @@ void dlock_handle_end_binding(int descriptor);
 bool dlock_handle_has_release(int descriptor);
 
 /// Whether one descriptor of a process has the lock at this offset.
-bool dlock_descriptor_has_lock(pid_t process, int descriptor, int64_t offset);
+bool dlock_descriptor_has_lock(pid_t pid, int descriptor, int64_t offset);
 
 /// Whether any descriptor of a process has it.
-bool dlock_process_has_lock(pid_t process, int64_t offset);
+bool dlock_process_has_lock(pid_t pid, int64_t offset);
 
 #endif

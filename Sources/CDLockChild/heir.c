@@ -15,7 +15,7 @@
 #include "program.h"
 #include "system.h"
 
-struct return_program {
+struct release_program {
     const char *const *arguments;
     const char *const *environment;
 };
@@ -23,14 +23,14 @@ struct return_program {
 /// Waits for the death of the parent, and becomes the program that gives the locks back.
 ///
 /// Like the guard it closes every socket: a server must not believe that the parent lives.
-static void return_locks(int lifeline, const void *context) {
-    const struct return_program *program = context;
+static void release_locks_after_death(int lifeline, const void *context) {
+    const struct release_program *program = context;
     dlock_descriptors_close_streams();
     int kept[] = {lifeline, dlock_program_descriptor()};
     dlock_descriptors_keep_locks(kept, sizeof kept / sizeof kept[0]);
     dlock_guard_take_name();
-    char news;
-    if (read_message(lifeline, &news, sizeof news)) {
+    char byte;
+    if (read_message(lifeline, &byte, sizeof byte)) {
         return;
     }
     dlock_program_execute(program->arguments, program->environment);
@@ -41,11 +41,11 @@ int dlock_heir_start(const char *const *arguments, const char *const *environmen
     if (!dlock_program_is_known()) {
         return ENOSYS;
     }
-    struct return_program program = {arguments, environment};
-    return dlock_heir_fork(return_locks, &program, heir);
+    struct release_program program = {arguments, environment};
+    return dlock_heir_fork(release_locks_after_death, &program, heir);
 }
 
-int dlock_heir_fork(void (*life)(int lifeline, const void *context), const void *context, struct dlock_heir *heir) {
+int dlock_heir_fork(void (*body)(int lifeline, const void *context), const void *context, struct dlock_heir *heir) {
     struct pipe_ends lifeline;
     int error = open_pipe(&lifeline, false);
     if (error != 0) {
@@ -59,7 +59,7 @@ int dlock_heir_fork(void (*life)(int lifeline, const void *context), const void 
     if (heir->pid == 0) {
         close(lifeline.writing);
         setsid();
-        life(lifeline.reading, context);
+        body(lifeline.reading, context);
         _exit(0);
     }
     error = heir->pid < 0 ? errno : 0;

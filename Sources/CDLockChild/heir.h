@@ -7,6 +7,6 @@
 ///
 /// @param life what the process does before it exits; async-signal-safe. `lifeline` reaches its end when this process has died.
 /// @return 0, or an `errno` value.
-int dlock_heir_fork(void (*life)(int lifeline, const void *context), const void *context, struct dlock_heir *heir);
+int dlock_heir_fork(void (*body)(int lifeline, const void *context), const void *context, struct dlock_heir *heir);
 
 #endif

@@ -10,7 +10,7 @@
 #include "loggers.h"
 
 /// Does something to a living process of the record.
-typedef void (*worker_action)(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work);
+typedef void (*worker_action)(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work);
 
 /// Visits parents before their children, so that a script cannot start its next step. Returns whether any may live.
 static bool for_each_living(struct work_record *record, worker_action action) {
@@ -39,8 +39,8 @@ static bool for_each_living(struct work_record *record, worker_action action) {
     return has_found;
 }
 
-static void ask_once(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
-    (void)has_parent_at_work;
+static void ask_once(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work) {
+    (void)has_parent_in_work;
     struct worker *worker = &record->workers[index];
     if (atomic_load(&worker->is_logger)) {
         return;
@@ -54,24 +54,24 @@ static void ask_once(int proc, struct work_record *record, uint32_t index, bool 
 }
 
 /// The other new processes are the cleanup of their parents.
-static void ask_orphan(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
-    if (!has_parent_at_work) {
-        ask_once(proc, record, index, has_parent_at_work);
+static void ask_orphan(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work) {
+    if (!has_parent_in_work) {
+        ask_once(proc, record, index, has_parent_in_work);
     }
 }
 
 /// Keeps a process from starting another one. A stopped one stays the parent of its children, so that they can be found.
-static void halt(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
-    dlock_worker_signal(proc, &record->workers[index], has_parent_at_work ? SIGSTOP : SIGKILL);
+static void halt(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work) {
+    dlock_worker_signal(proc, &record->workers[index], has_parent_in_work ? SIGSTOP : SIGKILL);
 }
 
-static void kill_worker(int proc, struct work_record *record, uint32_t index, bool has_parent_at_work) {
-    (void)has_parent_at_work;
+static void kill_worker(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work) {
+    (void)has_parent_in_work;
     dlock_worker_signal(proc, &record->workers[index], SIGKILL);
 }
 
 /// Finds the work, and notes the loss. Returns whether that is news.
-static bool note_loss(const struct sharers *sharers, struct work_record *record) {
+static bool record_loss(const struct sharers *sharers, struct work_record *record) {
     // Twice, for children with lower numbers than their parents. A busy script has something new at every look.
     if (dlock_sharers_find(sharers, record).has_new_work) {
         dlock_sharers_find(sharers, record);
@@ -82,7 +82,7 @@ static bool note_loss(const struct sharers *sharers, struct work_record *record)
 }
 
 void dlock_held_work_terminate(const struct sharers *sharers, struct work_record *record) {
-    if (note_loss(sharers, record)) {
+    if (record_loss(sharers, record)) {
         dlock_loggers_spare(sharers, record);
         for_each_living(record, ask_once);
         atomic_store(&record->is_ending, true);
@@ -95,11 +95,11 @@ void dlock_held_work_ask_orphans(const struct sharers *sharers, struct work_reco
 }
 
 void dlock_held_work_kill(const struct sharers *sharers, struct work_record *record) {
-    note_loss(sharers, record);
-    int looks = 0;
+    record_loss(sharers, record);
+    int scans = 0;
     do {
         for_each_living(record, halt);
-    } while (dlock_sharers_find(sharers, record).has_new_work && ++looks < most_looks);
+    } while (dlock_sharers_find(sharers, record).has_new_work && ++scans < most_scans);
     for_each_living(record, kill_worker);
     atomic_store(&record->was_killed, true);
 }

@@ -9,18 +9,18 @@
 
 #include "numbers.h"
 
-static bool find_pipe(pid_t process, int descriptor, struct stat *pipe) {
-    return stat(dlock_descriptor_path(process, "fd/", descriptor).text, pipe) == 0 && S_ISFIFO(pipe->st_mode);
+static bool find_pipe(pid_t pid, int descriptor, struct stat *pipe) {
+    return stat(dlock_descriptor_path(pid, "fd/", descriptor).text, pipe) == 0 && S_ISFIFO(pipe->st_mode);
 }
 
-static bool has_pipe(pid_t process, int descriptor, const struct stat *wanted) {
+static bool has_pipe(pid_t pid, int descriptor, const struct stat *wanted) {
     struct stat pipe;
-    return find_pipe(process, descriptor, &pipe) && pipe.st_dev == wanted->st_dev && pipe.st_ino == wanted->st_ino;
+    return find_pipe(pid, descriptor, &pipe) && pipe.st_dev == wanted->st_dev && pipe.st_ino == wanted->st_ino;
 }
 
-static bool reads_errors_of_caller(const struct sharers *sharers, pid_t process) {
+static bool reads_errors_of_caller(const struct sharers *sharers, pid_t pid) {
     struct stat input;
-    if (!find_pipe(process, STDIN_FILENO, &input)) {
+    if (!find_pipe(pid, STDIN_FILENO, &input)) {
         return false;
     }
     for (int i = 0; i < sharers->caller_count; i++) {
@@ -35,7 +35,7 @@ static bool reads_errors_of_caller(const struct sharers *sharers, pid_t process)
 static bool is_child_of_logger(struct work_record *record, uint32_t index) {
     for (uint32_t i = 0; i < index; i++) {
         struct worker *earlier = &record->workers[i];
-        if (atomic_load(&earlier->number) == record->workers[index].parent) {
+        if (atomic_load(&earlier->pid) == record->workers[index].parent) {
             return atomic_load(&earlier->is_logger);
         }
     }
@@ -45,7 +45,7 @@ static bool is_child_of_logger(struct work_record *record, uint32_t index) {
 void dlock_loggers_spare(const struct sharers *sharers, struct work_record *record) {
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];
-        if (is_child_of_logger(record, i) || reads_errors_of_caller(sharers, atomic_load(&worker->number))) {
+        if (is_child_of_logger(record, i) || reads_errors_of_caller(sharers, atomic_load(&worker->pid))) {
             atomic_store(&worker->is_logger, true);
         }
     }

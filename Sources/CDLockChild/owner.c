@@ -17,21 +17,21 @@
 
 enum { pause_milliseconds = 100, no_timeout = -1 };
 
-enum news { NO_NEWS, INPUT_CHANGED, OWNER_DIED };
+enum owner_event { NO_EVENT, INPUT_CHANGED, OWNER_DIED };
 
-struct dlock_owner dlock_owner_watch(pid_t number) {
+struct dlock_owner dlock_owner_watch(pid_t pid) {
     // This process must survive a KILL to the owner's group, to release the locks.
     if (!isatty(STDIN_FILENO)) {
         setsid();
     }
-    return (struct dlock_owner){number, dlock_process_open(number), number == getppid()};
+    return (struct dlock_owner){pid, dlock_process_open(pid), pid == getppid()};
 }
 
 void dlock_owner_name(struct dlock_owner owner, char *name, size_t size) {
     dlock_shell_script_name(owner.number, name, size);
 }
 
-static bool needs_probes(struct dlock_owner owner) {
+static bool needs_polling(struct dlock_owner owner) {
     return owner.descriptor < 0 && owner.number > 0;
 }
 
@@ -43,22 +43,22 @@ static bool is_gone(struct dlock_owner owner) {
     return kill(owner.number, 0) != 0 && errno == ESRCH;
 }
 
-static enum news await_news(struct dlock_owner owner, short input_events, int timeout) {
+static enum owner_event await_event(struct dlock_owner owner, short input_events, int timeout) {
     struct pollfd watched[] = {{STDIN_FILENO, input_events, 0}, {owner.descriptor, POLLIN, 0}};
     poll(watched, sizeof watched / sizeof watched[0], timeout);
-    if (watched[1].revents != 0 || (needs_probes(owner) && is_gone(owner))) {
+    if (watched[1].revents != 0 || (needs_polling(owner) && is_gone(owner))) {
         return OWNER_DIED;
     }
-    return watched[0].revents != 0 ? INPUT_CHANGED : NO_NEWS;
+    return watched[0].revents != 0 ? INPUT_CHANGED : NO_EVENT;
 }
 
 size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size) {
     for (;;) {
-        enum news news = await_news(owner, POLLIN, needs_probes(owner) ? pause_milliseconds : no_timeout);
-        if (news == OWNER_DIED) {
+        enum owner_event event = await_event(owner, POLLIN, needs_polling(owner) ? pause_milliseconds : no_timeout);
+        if (event == OWNER_DIED) {
             return 0;
         }
-        if (news == NO_NEWS) {
+        if (event == NO_EVENT) {
             continue;
         }
         ssize_t count = read(STDIN_FILENO, buffer, size);
@@ -73,7 +73,7 @@ size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size) {
 
 bool dlock_owner_pause(struct dlock_owner owner) {
     // poll(2) reports a hang-up in any case.
-    return await_news(owner, 0, pause_milliseconds) == NO_NEWS;
+    return await_event(owner, 0, pause_milliseconds) == NO_EVENT;
 }
 
 struct guarded_session {

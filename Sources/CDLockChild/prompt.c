@@ -20,8 +20,8 @@ enum { first_saved_descriptor = 10, last_saved_descriptor = 254 };
 /// The device number of /dev/tty on Linux, which stands for the controlling terminal.
 enum { own_terminal_device = 0x500 };
 
-static bool is_in_state(pid_t process, enum signal_state state, int signal_number) {
-    return dlock_signal_state_has(process, state, signal_number) == dlock_answer_yes;
+static bool is_in_state(pid_t pid, enum signal_state state, int signal_number) {
+    return dlock_signal_state_has(pid, state, signal_number) == dlock_answer_yes;
 }
 
 /// A shell with job control leads a process group, and ignores TTOU so that it can take the terminal back from a job.
@@ -35,15 +35,15 @@ struct input_search {
     bool is_found;
 };
 
-static bool search_input(int folder, const char *number, void *context) {
+static bool search_input(int folder, const char *fd_text, void *context) {
     struct input_search *search = context;
-    long descriptor = strtol(number, NULL, 10);
+    long descriptor = strtol(fd_text, NULL, 10);
     bool may_be_saved = descriptor >= first_saved_descriptor && descriptor <= last_saved_descriptor;
     if (descriptor != STDIN_FILENO && !may_be_saved) {
         return true;
     }
     struct stat file;
-    if (fstatat(folder, number, &file, 0) != 0 || !S_ISCHR(file.st_mode)) {
+    if (fstatat(folder, fd_text, &file, 0) != 0 || !S_ISCHR(file.st_mode)) {
         return true;
     }
     // A script with `set -m` opens /dev/tty too, so that device counts only as standard input.

@@ -20,7 +20,7 @@ uint32_t dlock_record_count(struct work_record *record) {
 struct worker *dlock_record_find(struct work_record *record, const struct process_view *view) {
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];
-        if (atomic_load(&worker->number) == view->pid && worker->start == view->start) {
+        if (atomic_load(&worker->pid) == view->pid && worker->start == view->start) {
             return worker;
         }
     }
@@ -28,21 +28,21 @@ struct worker *dlock_record_find(struct work_record *record, const struct proces
 }
 
 void dlock_record_add(struct work_record *record, const struct process_view *view) {
-    uint32_t place = dlock_record_count(record) < most_workers ? atomic_fetch_add(&record->count, 1) : most_workers;
-    if (place < most_workers) {
-        struct worker *worker = &record->workers[place];
+    uint32_t index = dlock_record_count(record) < most_workers ? atomic_fetch_add(&record->count, 1) : most_workers;
+    if (index < most_workers) {
+        struct worker *worker = &record->workers[index];
         worker->start = view->start;
         worker->parent = view->parent;
         atomic_store(&worker->is_guard, view->is_guard);
-        atomic_store(&worker->number, view->pid);
+        atomic_store(&worker->pid, view->pid);
     }
 }
 
-bool dlock_record_has_living(int proc, struct work_record *record, pid_t number) {
+bool dlock_record_has_living(int proc, struct work_record *record, pid_t pid) {
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];
         struct process_view view;
-        if (atomic_load(&worker->number) == number && dlock_view_pid(proc, number, &view) == LIVES &&
+        if (atomic_load(&worker->pid) == pid && dlock_view_pid(proc, pid, &view) == LIVES &&
             view.start == worker->start) {
             return true;
         }
@@ -51,21 +51,21 @@ bool dlock_record_has_living(int proc, struct work_record *record, pid_t number)
 }
 
 bool dlock_worker_lives(int proc, struct worker *worker, struct process_view *view) {
-    pid_t number = atomic_load(&worker->number);
-    return number != 0 && dlock_view_pid(proc, number, view) == LIVES && view->start == worker->start;
+    pid_t pid = atomic_load(&worker->pid);
+    return pid != 0 && dlock_view_pid(proc, pid, view) == LIVES && view->start == worker->start;
 }
 
 bool dlock_worker_signal(int proc, struct worker *worker, int signal_number) {
-    pid_t number = atomic_load(&worker->number);
-    int descriptor = dlock_process_open(number);
+    pid_t pid = atomic_load(&worker->pid);
+    int pidfd = dlock_process_open(pid);
     // Looked at once more, now that the descriptor names the process that has the number.
     struct process_view view;
     bool was_sent = false;
     if (dlock_worker_lives(proc, worker, &view) && !view.is_guard) {
-        was_sent = dlock_process_signal(descriptor, number, signal_number) == 0;
+        was_sent = dlock_process_signal(pidfd, pid, signal_number) == 0;
     }
-    if (descriptor >= 0) {
-        close(descriptor);
+    if (pidfd >= 0) {
+        close(pidfd);
     }
     return was_sent;
 }
@@ -77,11 +77,11 @@ void dlock_worker_ask(int proc, struct worker *worker) {
 }
 
 /// Whether a process has started a guard that still lives.
-static bool has_guard(int proc, struct work_record *record, pid_t number) {
+static bool has_guard(int proc, struct work_record *record, pid_t pid) {
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];
         struct process_view view;
-        if (atomic_load(&worker->is_guard) && worker->parent == number && dlock_worker_lives(proc, worker, &view)) {
+        if (atomic_load(&worker->is_guard) && worker->parent == pid && dlock_worker_lives(proc, worker, &view)) {
             return true;
         }
     }
@@ -92,7 +92,7 @@ bool dlock_record_is_of_inner_dlock(int proc, struct work_record *record, uint32
     pid_t ancestor = record->workers[index].parent;
     for (uint32_t i = index; i > 0; i--) {
         struct worker *worker = &record->workers[i - 1];
-        if (atomic_load(&worker->number) != ancestor) {
+        if (atomic_load(&worker->pid) != ancestor) {
             continue;
         }
         if (has_guard(proc, record, ancestor)) {

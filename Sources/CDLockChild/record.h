@@ -10,14 +10,14 @@
 // The processes that have to end with a lock. All functions are async-signal-safe; `proc` is a descriptor of /proc.
 
 /// How often to look again while each look finds more: a command that forks faster than this is killed as far as it was seen.
-enum { most_looks = 100 };
+enum { most_scans = 100 };
 
 enum { not_asked = 0, was_asked = -1 };
 
 /// A process that belongs to the command.
 struct worker {
     /// 0 until the rest is known.
-    _Atomic int32_t number;
+    _Atomic int32_t pid;
     atomic_bool is_guard;
     /// Whether it was paused when the group was asked to end, and has not stopped again since.
     atomic_bool was_paused;
@@ -56,7 +56,7 @@ struct worker *dlock_record_find(struct work_record *record, const struct proces
 void dlock_record_add(struct work_record *record, const struct process_view *view);
 
 /// Whether the process with this number lives, and is in the record.
-bool dlock_record_has_living(int proc, struct work_record *record, pid_t number);
+bool dlock_record_has_living(int proc, struct work_record *record, pid_t pid);
 
 /// Whether a process of the record lives.
 bool dlock_worker_lives(int proc, struct worker *worker, struct process_view *view);

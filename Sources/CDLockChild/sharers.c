@@ -26,17 +26,17 @@ static bool find_parent(int proc, const struct process_view *child, struct proce
 }
 
 /// Whether this process may see the descriptors of another one, and send it signals.
-static bool is_within_reach(pid_t process) {
-    int folder = open(dlock_process_path(process, "fdinfo").text, O_RDONLY | O_CLOEXEC);
+static bool can_inspect_and_signal(pid_t pid) {
+    int folder = open(dlock_process_path(pid, "fdinfo").text, O_RDONLY | O_CLOEXEC);
     if (folder < 0) {
         return false;
     }
     close(folder);
-    return kill(process, 0) == 0;
+    return kill(pid, 0) == 0;
 }
 
 bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
-    if (!find_parent(proc, &sharers->front, &sharers->script) || !is_within_reach(sharers->script.pid)) {
+    if (!find_parent(proc, &sharers->front, &sharers->script) || !can_inspect_and_signal(sharers->script.pid)) {
         return false;
     }
     struct process_view child = sharers->front;
@@ -56,7 +56,7 @@ bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
 }
 
 /// One look at all processes.
-struct survey {
+struct scan {
     const struct sharers *sharers;
     struct work_record *record;
     struct sharers_found found;
@@ -72,37 +72,37 @@ static bool shares(const struct sharers *sharers, const struct process_view *vie
 }
 
 /// Whether the script is an interactive shell, and has not replaced itself with work.
-static bool is_at_prompt(const struct survey *survey) {
-    return survey->sharers->is_at_prompt && dlock_record_find(survey->record, &survey->sharers->script) == NULL;
+static bool is_at_prompt(const struct scan *scan) {
+    return scan->sharers->is_at_prompt && dlock_record_find(scan->record, &scan->sharers->script) == NULL;
 }
 
 /// Whether a process has had the descriptor, or must have inherited it from the interactive shell.
-static bool is_known_to_have_shared(const struct survey *survey, const struct process_view *view) {
-    const struct sharers *sharers = survey->sharers;
+static bool is_known_to_have_shared(const struct scan *scan, const struct process_view *view) {
+    const struct sharers *sharers = scan->sharers;
     for (int i = 0; i < sharers->caller_count; i++) {
         if (is_same(view, &sharers->callers[i])) {
             return true;
         }
     }
-    return view->parent == sharers->script.pid && is_at_prompt(survey) && shares(sharers, &sharers->script);
+    return view->parent == sharers->script.pid && is_at_prompt(scan) && shares(sharers, &sharers->script);
 }
 
-static bool may_share(const struct survey *survey, const struct process_view *view) {
-    if (shares(survey->sharers, view)) {
+static bool may_share(const struct scan *scan, const struct process_view *view) {
+    if (shares(scan->sharers, view)) {
         return true;
     }
-    return is_known_to_have_shared(survey, view) && dlock_process_hides_descriptors(view->pid);
+    return is_known_to_have_shared(scan, view) && dlock_process_hides_descriptors(view->pid);
 }
 
 /// Whether a process is, or descends from, a job of the interactive shell that has nothing to do with the hold.
-static bool is_of_other_job(int proc, const struct survey *survey, struct process_view view) {
-    const struct sharers *sharers = survey->sharers;
+static bool is_of_other_job(int proc, const struct scan *scan, struct process_view view) {
+    const struct sharers *sharers = scan->sharers;
     bool is_earlier = false;
     for (int i = 0; i < most_ancestors; i++) {
         if (is_same(&view, &sharers->job) || is_same(&view, &sharers->script)) {
             return false;
         }
-        if (dlock_record_find(survey->record, &view) != NULL) {
+        if (dlock_record_find(scan->record, &view) != NULL) {
             return false;
         }
         struct process_view parent;
@@ -110,7 +110,7 @@ static bool is_of_other_job(int proc, const struct survey *survey, struct proces
             break;
         }
         if (is_same(&parent, &sharers->script)) {
-            return is_older(&view, &sharers->front) || atomic_load(&survey->record->is_lost);
+            return is_older(&view, &sharers->front) || atomic_load(&scan->record->is_lost);
         }
         is_earlier = is_earlier || (is_older(&view, &sharers->front) && shares(sharers, &view));
         view = parent;
@@ -126,70 +126,70 @@ struct job_search {
     bool is_found;
 };
 
-static bool search_job(int proc, const char *number, void *context) {
+static bool search_job(int proc, const char *pid_text, void *context) {
     struct job_search *search = context;
     struct process_view *member = &search->member;
     search->is_found =
-        dlock_view(proc, number, member) == LIVES && member->parent == search->shell && member->group == search->group;
+        dlock_view(proc, pid_text, member) == LIVES && member->parent == search->shell && member->group == search->group;
     return !search->is_found;
 }
 
 /// An orphan is still in the group of its job. The leader of that group may have ended, as in a pipeline.
-static bool is_in_group_of_other_job(int proc, const struct survey *survey, pid_t group) {
-    struct job_search search = {.shell = survey->sharers->script.pid, .group = group};
+static bool is_in_group_of_other_job(int proc, const struct scan *scan, pid_t group) {
+    struct job_search search = {.shell = scan->sharers->script.pid, .group = group};
     if (dlock_view_pid(proc, group, &search.member) == LIVES) {
         search.is_found = search.member.parent == search.shell;
     } else {
         dlock_each_number("/proc", search_job, &search);
     }
-    return search.is_found && is_of_other_job(proc, survey, search.member);
+    return search.is_found && is_of_other_job(proc, scan, search.member);
 }
 
-static bool is_bystander(int proc, const struct survey *survey, const struct process_view *view) {
-    const struct sharers *sharers = survey->sharers;
+static bool is_bystander(int proc, const struct scan *scan, const struct process_view *view) {
+    const struct sharers *sharers = scan->sharers;
     if (view->is_keeper || (is_older(view, &sharers->front) && dlock_prompt_is_interactive(view))) {
         return true;
     }
-    if (!is_at_prompt(survey)) {
+    if (!is_at_prompt(scan)) {
         return false;
     }
-    if (is_of_other_job(proc, survey, *view)) {
+    if (is_of_other_job(proc, scan, *view)) {
         return true;
     }
-    return view->group != sharers->front.group && is_in_group_of_other_job(proc, survey, view->group);
+    return view->group != sharers->front.group && is_in_group_of_other_job(proc, scan, view->group);
 }
 
-static void consider(int proc, struct survey *survey, const struct process_view *view, int depth) {
-    if (dlock_record_find(survey->record, view) != NULL) {
+static void add_if_work(int proc, struct scan *scan, const struct process_view *view, int depth) {
+    if (dlock_record_find(scan->record, view) != NULL) {
         return;
     }
-    bool is_sharer = !view->is_guard && may_share(survey, view);
-    if (!is_sharer && !dlock_record_has_living(proc, survey->record, view->parent)) {
+    bool is_sharer = !view->is_guard && may_share(scan, view);
+    if (!is_sharer && !dlock_record_has_living(proc, scan->record, view->parent)) {
         return;
     }
-    if (is_bystander(proc, survey, view)) {
-        survey->found.has_bystander |= is_sharer;
+    if (is_bystander(proc, scan, view)) {
+        scan->found.has_bystander |= is_sharer;
         return;
     }
     // A parent can have a higher number than its child.
     struct process_view parent;
     if (depth < most_ancestors && find_parent(proc, view, &parent)) {
-        consider(proc, survey, &parent, depth + 1);
+        add_if_work(proc, scan, &parent, depth + 1);
     }
-    dlock_record_add(survey->record, view);
-    survey->found.has_new_work = true;
+    dlock_record_add(scan->record, view);
+    scan->found.has_new_work = true;
 }
 
-static bool survey_process(int proc, const char *number, void *context) {
+static bool scan_process(int proc, const char *pid_text, void *context) {
     struct process_view view;
-    if (dlock_view(proc, number, &view) == LIVES) {
-        consider(proc, context, &view, 0);
+    if (dlock_view(proc, pid_text, &view) == LIVES) {
+        add_if_work(proc, context, &view, 0);
     }
     return true;
 }
 
 struct sharers_found dlock_sharers_find(const struct sharers *sharers, struct work_record *record) {
-    struct survey survey = {sharers, record, {false, false}};
-    dlock_each_number("/proc", survey_process, &survey);
-    return survey.found;
+    struct scan scan = {sharers, record, {false, false}};
+    dlock_each_number("/proc", scan_process, &scan);
+    return scan.found;
 }

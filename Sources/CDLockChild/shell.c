@@ -81,10 +81,10 @@ static const char *find_operand(struct command_line *line, const char *word) {
     return word;
 }
 
-static void read_command_line(pid_t process, struct command_line *line) {
+static void read_command_line(pid_t pid, struct command_line *line) {
     memset(line, 0, sizeof *line);
     ssize_t count = 0;
-    int file = open(dlock_process_path(process, "cmdline").text, O_RDONLY | O_CLOEXEC);
+    int file = open(dlock_process_path(pid, "cmdline").text, O_RDONLY | O_CLOEXEC);
     if (file >= 0) {
         count = read(file, line->text, sizeof line->text - 1);
         close(file);
@@ -101,9 +101,9 @@ static void read_command_line(pid_t process, struct command_line *line) {
     line->operand = find_operand(line, word);
 }
 
-bool dlock_shell_has_operand(pid_t process) {
+bool dlock_shell_has_operand(pid_t pid) {
     struct command_line line;
-    read_command_line(process, &line);
+    read_command_line(pid, &line);
     bool is_only_argument = is_among(line.program, shells) && line.reads_input && !line.has_inline_script;
     return line.operand != NULL && !is_only_argument;
 }
@@ -112,9 +112,9 @@ static bool has_script_file(const struct command_line *line) {
     return is_among(line->program, shells) && line->operand != NULL && !line->has_inline_script && !line->reads_input;
 }
 
-void dlock_shell_script_name(pid_t process, char *name, size_t size) {
+void dlock_shell_script_name(pid_t pid, char *name, size_t size) {
     struct command_line line;
-    read_command_line(process, &line);
+    read_command_line(pid, &line);
     strncpy(name, has_script_file(&line) ? without_folders(line.operand) : line.program, size - 1);
     name[size - 1] = 0;
 }

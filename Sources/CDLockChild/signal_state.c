@@ -12,7 +12,7 @@
 #include "numbers.h"
 
 /// The lines of /proc/N/status: a name, and a mask in hexadecimal digits.
-static const char *const names[] = {
+static const char *const line_prefixes[] = {
     [SIGNALS_BLOCKED] = "\nSigBlk:",
     [SIGNALS_CAUGHT] = "\nSigCgt:",
     [SIGNALS_IGNORED] = "\nSigIgn:",
@@ -36,11 +36,11 @@ static void read_status(pid_t pid, struct status *status) {
 }
 
 static enum dlock_answer status_has(const struct status *status, enum signal_state state, int signal_number) {
-    const char *line = strstr(status->text, names[state]);
+    const char *line = strstr(status->text, line_prefixes[state]);
     if (line == NULL) {
         return dlock_answer_unknown;
     }
-    unsigned long long mask = strtoull(line + strlen(names[state]), NULL, 16);
+    unsigned long long mask = strtoull(line + strlen(line_prefixes[state]), NULL, 16);
     return (mask >> (signal_number - 1) & 1) != 0 ? dlock_answer_yes : dlock_answer_no;
 }
 

@@ -105,7 +105,7 @@ void dlock_child_signal(const struct dlock_child *child, bool is_reaped, int sig
     if (signal_number == SIGKILL) {
         dlock_work_kill(work);
     } else if (is_reaped) {
-        dlock_work_look(work);
+        dlock_work_scan(work);
         dlock_work_signal_rest(work, signal_number);
     } else if (dlock_group_signal(work.group, 0) == ESRCH) {
         kill(child->pid, signal_number);
@@ -115,7 +115,7 @@ void dlock_child_signal(const struct dlock_child *child, bool is_reaped, int sig
         dlock_guard_wake(&guard);
     } else {
         if (may_end(signal_number)) {
-            dlock_work_look(work);
+            dlock_work_scan(work);
         }
         dlock_group_signal(work.group, signal_number);
     }
@@ -151,11 +151,11 @@ void dlock_child_dismiss(struct dlock_child *child) {
 }
 
 void dlock_child_look(const struct dlock_child *child) {
-    dlock_work_look(work_of(child));
+    dlock_work_scan(work_of(child));
 }
 
 void dlock_child_look_for_orphans(const struct dlock_child *child, const char *mark) {
-    dlock_work_look_for_orphans(work_of(child), mark);
+    dlock_work_scan_for_orphans(work_of(child), mark);
 }
 
 bool dlock_guard_has_got(const struct dlock_child *child, int signal_number) {

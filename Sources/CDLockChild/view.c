@@ -23,7 +23,7 @@ static bool is_named(const char *name, size_t length, const char *wanted) {
 }
 
 /// Reads `pid (name) state ppid pgrp session tty tpgid flags … threads itrealvalue starttime …`; the name may contain anything.
-static enum sight parse(const char *text, struct process_view *view) {
+static enum liveness parse(const char *text, struct process_view *view) {
     const char *name = strchr(text, '(');
     const char *rest = strrchr(text, ')');
     if (name == NULL || rest == NULL || rest[1] != ' ' || rest[2] == 0) {
@@ -56,20 +56,20 @@ static enum sight parse(const char *text, struct process_view *view) {
 }
 
 /// Opens a file of a process for reading; -1 with `errno` set.
-static int open_file(int proc, const char *number, const char *name) {
+static int open_file(int proc, const char *pid_text, const char *name) {
     char path[32];
-    size_t length = strlen(number);
+    size_t length = strlen(pid_text);
     if (length > 12) {
         errno = ENOENT;
         return -1;
     }
-    strcpy(path, number);
+    strcpy(path, pid_text);
     strcpy(path + length, name);
     return openat(proc, path, O_RDONLY | O_CLOEXEC);
 }
 
-enum sight dlock_view(int proc, const char *number, struct process_view *view) {
-    int fd = open_file(proc, number, "/stat");
+enum liveness dlock_view(int proc, const char *pid_text, struct process_view *view) {
+    int fd = open_file(proc, pid_text, "/stat");
     if (fd < 0) {
         return errno == ENOENT || errno == ESRCH ? HAS_ENDED : CANNOT_SEE;
     }
@@ -84,8 +84,8 @@ enum sight dlock_view(int proc, const char *number, struct process_view *view) {
     return parse(text, view);
 }
 
-bool dlock_environment_has(int proc, const char *number, const char *text) {
-    int fd = open_file(proc, number, "/environ");
+bool dlock_environment_has(int proc, const char *pid_text, const char *text) {
+    int fd = open_file(proc, pid_text, "/environ");
     if (fd < 0) {
         return false;
     }
@@ -105,14 +105,14 @@ bool dlock_environment_has(int proc, const char *number, const char *text) {
     return has_found;
 }
 
-enum sight dlock_view_pid(int proc, pid_t number, struct process_view *view) {
-    return dlock_view(proc, dlock_digits(number).text, view);
+enum liveness dlock_view_pid(int proc, pid_t pid, struct process_view *view) {
+    return dlock_view(proc, dlock_digits(pid).text, view);
 }
 
-bool dlock_process_hides_descriptors(pid_t process) {
+bool dlock_process_hides_descriptors(pid_t pid) {
     // This link needs the same permission as the files in `fdinfo`. Some kernels list that folder without it.
     char start;
-    return readlink(dlock_process_path(process, "exe").text, &start, sizeof start) < 0;
+    return readlink(dlock_process_path(pid, "exe").text, &start, sizeof start) < 0;
 }
 
 int dlock_proc_open(void) {

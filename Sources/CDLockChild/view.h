@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 /// What a look at one process has shown.
-enum sight {
+enum liveness {
     /// There is no such process, or it has ended and is only not reaped yet.
     HAS_ENDED,
     LIVES,
@@ -48,22 +48,22 @@ struct process_view {
 /// @param proc a descriptor of /proc.
 /// @param number the number of the process, as text.
 /// @param view set if it lives.
-enum sight dlock_view(int proc, const char *number, struct process_view *view);
+enum liveness dlock_view(int proc, const char *pid_text, struct process_view *view);
 
 /// Looks at the process with this number.
-enum sight dlock_view_pid(int proc, pid_t number, struct process_view *view);
+enum liveness dlock_view_pid(int proc, pid_t pid, struct process_view *view);
 
 int dlock_proc_open(void);
 
 /// Whether /proc hides the descriptors of a process from this one, as it does after the `exec` of a privileged program.
 /// Async-signal-safe.
-bool dlock_process_hides_descriptors(pid_t process);
+bool dlock_process_hides_descriptors(pid_t pid);
 
 /// Whether a text is in the environment that a process was started with; `false` if that cannot be read. Async-signal-safe.
 ///
 /// @param proc a descriptor of /proc.
 /// @param number the number of the process, as text.
 /// @param text at most 64 characters.
-bool dlock_environment_has(int proc, const char *number, const char *text);
+bool dlock_environment_has(int proc, const char *pid_text, const char *text);
 
 #endif

@@ -36,64 +36,64 @@ static void add_member(int proc, struct work work, const struct process_view *vi
 }
 
 /// One look at all processes.
-struct survey {
+struct scan {
     struct work work;
     /// What the environment of an orphan has in it; NULL if none is looked for.
-    const char *mark;
+    const char *marker;
     bool has_group;
     bool has_leader;
     bool has_found;
 };
 
 /// Whether a process outside the group has been left behind by a command that was killed.
-static bool is_orphan(int proc, const char *number, const struct process_view *view, const char *mark) {
-    return view->session == getsid(0) && !view->is_guard && dlock_environment_has(proc, number, mark) &&
+static bool is_orphan(int proc, const char *pid_text, const struct process_view *view, const char *marker) {
+    return view->session == getsid(0) && !view->is_guard && dlock_environment_has(proc, pid_text, marker) &&
         (dlock_signal_was_ignored(SIGHUP) || dlock_signal_state_has(view->pid, SIGNALS_IGNORED, SIGHUP) != dlock_answer_yes);
 }
 
-static bool survey_process(int proc, const char *number, void *context) {
-    struct survey *survey = context;
-    struct work_record *record = survey->work.record;
-    pid_t group = survey->work.group.number;
+static bool scan_process(int proc, const char *pid_text, void *context) {
+    struct scan *scan = context;
+    struct work_record *record = scan->work.record;
+    pid_t group = scan->work.group.number;
     struct process_view view;
-    if (dlock_view(proc, number, &view) != LIVES || dlock_record_find(record, &view) != NULL) {
+    if (dlock_view(proc, pid_text, &view) != LIVES || dlock_record_find(record, &view) != NULL) {
         return true;
     }
-    bool is_member = (survey->has_group && view.group == group) || (survey->has_leader && view.pid == group);
+    bool is_member = (scan->has_group && view.group == group) || (scan->has_leader && view.pid == group);
     if (is_member) {
-        add_member(proc, survey->work, &view);
-        survey->has_found = true;
+        add_member(proc, scan->work, &view);
+        scan->has_found = true;
     } else if (dlock_record_has_living(proc, record, view.parent) ||
-        (survey->mark != NULL && is_orphan(proc, number, &view, survey->mark))) {
+        (scan->marker != NULL && is_orphan(proc, pid_text, &view, scan->marker))) {
         dlock_record_add(record, &view);
-        survey->has_found = true;
+        scan->has_found = true;
     }
     return true;
 }
 
 /// Adds the processes that are found now to the record. Returns whether there were new ones.
-static bool find_more(struct work work, const char *mark) {
+static bool scan_once(struct work work, const char *marker) {
     struct process_group group = work.group;
     // Without members the number of the group may belong to a stranger by now, as may that of the leader.
-    struct survey survey = {
+    struct scan scan = {
         .work = work,
-        .mark = mark,
+        .marker = marker,
         .has_group = dlock_group_signal(group, 0) != ESRCH,
         .has_leader = group.leader >= 0 && dlock_process_signal(group.leader, group.number, 0) == 0,
     };
-    dlock_each_number("/proc", survey_process, &survey);
-    return survey.has_found;
+    dlock_each_number("/proc", scan_process, &scan);
+    return scan.has_found;
 }
 
-void dlock_work_look(struct work work) {
+void dlock_work_scan(struct work work) {
     // A child can have a lower number than its parent, and comes before it in the list then.
-    for (int look = 0; look < most_looks && find_more(work, NULL); look++) {
+    for (int scans = 0; scans < most_scans && scan_once(work, NULL); scans++) {
     }
 }
 
-void dlock_work_look_for_orphans(struct work work, const char *mark) {
-    find_more(work, mark);
-    dlock_work_look(work);
+void dlock_work_scan_for_orphans(struct work work, const char *marker) {
+    scan_once(work, marker);
+    dlock_work_scan(work);
 }
 
 /// Whether a process of the record lives in the group.
@@ -189,7 +189,7 @@ bool dlock_work_ask_orphans(struct work work) {
         }
     }
     if (has_stopped) {
-        dlock_work_look(work);
+        dlock_work_scan(work);
         ask_stopped_orphans(proc, work);
     }
     close(proc);
@@ -220,7 +220,7 @@ bool dlock_work_continue_paused(struct work work) {
     return has_others;
 }
 
-static void note_paused_members(int proc, struct work work) {
+static void record_paused_members(int proc, struct work work) {
     for (uint32_t i = 0; i < dlock_record_count(work.record); i++) {
         struct worker *worker = &work.record->workers[i];
         struct process_view view;
@@ -253,8 +253,8 @@ static bool stop_next_members(int proc, struct work work) {
 /// Stops the group, parents before their children, and finds out who belongs to the command. The children of a member that does
 /// not stop in time keep running.
 static void stop_members(int proc, struct work work, int64_t kill_at) {
-    find_more(work, NULL);
-    note_paused_members(proc, work);
+    scan_once(work, NULL);
+    record_paused_members(proc, work);
     int64_t now = dlock_clock();
     // Most of the time that is left is for the cleanup.
     int64_t share = kill_at > now ? (kill_at - now) / 4 : 0;
@@ -262,11 +262,11 @@ static void stop_members(int proc, struct work work, int64_t kill_at) {
     do {
         if (stop_next_members(proc, work)) {
             poll(NULL, 0, 1);
-        } else if (!find_more(work, NULL)) {
+        } else if (!scan_once(work, NULL)) {
             return;
         }
     } while (dlock_clock() < limit);
-    dlock_work_look(work);
+    dlock_work_scan(work);
 }
 
 /// Continues the members of the group whose parent is a member too, children before their parents.
@@ -307,10 +307,10 @@ void dlock_work_kill(struct work work) {
         return;
     }
     dlock_group_signal(work.group, SIGSTOP);
-    int look = 0;
+    int scans = 0;
     do {
         signal_outside(work, SIGSTOP);
-    } while (find_more(work, NULL) && ++look < most_looks);
+    } while (scan_once(work, NULL) && ++scans < most_scans);
     signal_outside(work, SIGKILL);
     dlock_group_signal(work.group, SIGKILL);
 }
@@ -333,7 +333,7 @@ static bool has_ended(struct work work) {
         return dlock_held_work_has_ended(work.sharers, work.record);
     }
     if (dlock_record_count(work.record) > 0) {
-        dlock_work_look(work);
+        dlock_work_scan(work);
         dlock_work_ask_orphans(work);
         if (!have_ended_outside(work)) {
             return false;
@@ -349,8 +349,8 @@ void dlock_work_await_end(struct work work) {
             return;
         }
         // A look takes the longer the more processes the machine has: what lasts must not keep a processor busy.
-        int look = (int)((dlock_clock() - start) / 1000000) * (attempt < 100 ? 1 : 10);
+        int scan_milliseconds = (int)((dlock_clock() - start) / 1000000) * (attempt < 100 ? 1 : 10);
         int pause = attempt < 100 ? 1 : attempt < 1000 ? 10 : 50;
-        poll(NULL, 0, look > pause ? look : pause);
+        poll(NULL, 0, scan_milliseconds > pause ? scan_milliseconds : pause);
     }
 }

@@ -31,13 +31,13 @@ struct work {
 
 /// Finds out who belongs to the command now, and remembers it: afterwards a process may have lost its parent, and be found no
 /// more. To be called before a signal after which the command may end. Async-signal-safe.
-void dlock_work_look(struct work work);
+void dlock_work_scan(struct work work);
 
 /// Finds the orphans of a command that another process, or the terminal, has killed: those of the session of this process that have
 /// the environment of the command. Not those that ignore `SIGHUP`, as `nohup` has them do, unless this process was started so, too.
 ///
 /// @param mark a text that is in the environment of the command, and of no process but its descendants.
-void dlock_work_look_for_orphans(struct work work, const char *mark);
+void dlock_work_scan_for_orphans(struct work work, const char *marker);
 
 /// Asks the group to end, and continues it. It is stopped first, so that no process can start another one, and end, between the look
 /// and the signal. Async-signal-safe.

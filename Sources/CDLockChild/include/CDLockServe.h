@@ -17,7 +17,7 @@ struct dlock_owner {
 };
 
 /// Begins to watch the owner. Leaves its session, unless the input is a terminal.
-struct dlock_owner dlock_owner_watch(pid_t number);
+struct dlock_owner dlock_owner_watch(pid_t pid);
 
 /// Copies the name of the owner's script or program; an empty one if it is unknown.
 void dlock_owner_name(struct dlock_owner owner, char *name, size_t size);
