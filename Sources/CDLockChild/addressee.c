@@ -9,18 +9,25 @@
 #include "numbers.h"
 #include "process.h"
 
+// Rewrites systemd's `LISTEN_PID` and `WATCHDOG_PID` from the pid of `dlock` to that of its command, which would
+// otherwise ignore the sockets and the watchdog. A variable that names another process stays as it is.
+//
+// The command's pid is known only after the fork, when nothing may be allocated. So `dlock` copies the environment
+// before the fork, and the child only fills in its pid.
+
 static const char *const variables[] = {"LISTEN_PID=", "WATCHDOG_PID="};
 
 enum { variable_count = sizeof variables / sizeof variables[0] };
 
-/// Names the same process as LISTEN_PID in another way, which cannot be known before the child runs. It is optional.
+/// Identifies the same process as LISTEN_PID, by an ID that is not known before the child runs. The variable is
+/// optional, so it is dropped.
 static const char pidfd_id_variable[] = "LISTEN_PIDFDID=";
 
 static bool begins_with(const char *text, const char *beginning) {
     return strncmp(text, beginning, strlen(beginning)) == 0;
 }
 
-/// Which of the variables an entry is, if it has the number of this process; -1 if it is none.
+/// The index of an entry in `variables`, if its value is the pid with which `dlock` was started; otherwise -1.
 static int find_variable(const char *entry) {
     for (int i = 0; i < variable_count; i++) {
         if (begins_with(entry, variables[i])) {

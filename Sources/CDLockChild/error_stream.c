@@ -17,28 +17,36 @@
 #include "numbers.h"
 #include "pipes.h"
 
+// Lets the keeper of `dlock hold` and its guard report errors from the background, without keeping the reader of their
+// standard error waiting for end of file. In `$(dlock hold … 2>&1)` the script itself is that reader, and would hang.
+//
+// So standard error is "parked": moved off descriptor 2, and if possible kept only as an `O_PATH` reference that is
+// reopened for each message. Where a stream could block the script or prolong a hold, messages are dropped.
+
 /// How standard error is kept.
 enum parking {
-    /// This is no keeper, or it still waits for the lock.
+    /// Still on descriptor 2: this process is no keeper, or still waits for the lock.
     NOT_PARKED,
-    /// As a reference to a pipe or terminal.
+    /// As an `O_PATH` reference to a pipe or terminal, which does not count as a writer.
     REFERENCE,
-    /// As a copy of a pipe, socket or terminal, whose reader waits for it.
+    /// As an open copy of a pipe, socket or terminal. Its reader waits, so the copy is dropped when the script exits.
     AWAITED_COPY,
     /// As a copy for which no reader waits, such as one of a file.
     COPY,
+    /// Not at all: messages are discarded.
     DROPPED,
 };
 
 static _Atomic enum parking parking = NOT_PARKED;
 static int parked_descriptor = -1;
 
-/// Opens a pipe or terminal anew. It does not wait for a reader, and does not become the terminal of this session.
+/// Reopens a pipe or terminal, without waiting for a reader, and without making it the controlling terminal.
 static int reopen(int descriptor) {
     return dlock_descriptor_reopen(descriptor, O_WRONLY | O_NONBLOCK | O_NOCTTY);
 }
 
-/// -1 if standard error could not be opened again, as a socket or a pipe of another user.
+/// Returns an `O_PATH` reference to standard error; -1 if the stream cannot be reopened, like a socket or another
+/// user's pipe.
 static int make_reference(void) {
 #ifdef __linux__
     int trial = reopen(STDERR_FILENO);
@@ -50,7 +58,8 @@ static int make_reference(void) {
     return -1;
 }
 
-/// Whether a copy of standard error can stay open without keeping the script waiting, or a hold alive.
+/// Whether an open copy of standard error is harmless. A file is, unless it carries a hold, which the copy would keep
+/// alive. A pipe or socket is only if it is the script's own standard error, since the script may be reading any other.
 static bool may_stay_open(const struct stat *own, pid_t script) {
     if (!S_ISFIFO(own->st_mode) && !S_ISSOCK(own->st_mode)) {
         return dlock_handle_find(STDERR_FILENO) == 0;
@@ -95,7 +104,8 @@ void dlock_error_stream_drop(void) {
         return;
     }
     atomic_store(&parking, DROPPED);
-    // The number stays in use, since another thread may be about to copy it.
+    // Replace the descriptor instead of closing it: another thread may be about to copy it, and must not get an
+    // unrelated file.
     int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
     dup2(null, parked_descriptor);
     close_end(&null);
@@ -103,7 +113,8 @@ void dlock_error_stream_drop(void) {
 
 static int open_reference(void) {
     int stream = reopen(parked_descriptor);
-    // After Ctrl-S a message waits for Ctrl-Q. A full pipe may never be read, so there it is dropped.
+    // A write to a terminal blocks, so that after Ctrl-S the message waits for Ctrl-Q. A pipe stays non-blocking: a
+    // full one may never be read, so the message is dropped.
     if (stream >= 0 && isatty(stream)) {
         fcntl(stream, F_SETFL, 0);
     }

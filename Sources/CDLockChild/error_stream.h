@@ -4,25 +4,28 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-// The standard error of a keeper and its guard. Its reader may wait for its end, and may have the hold's descriptor meanwhile, as in
-// `$(dlock hold … 2>&1)`. So a pipe or terminal is kept only as a reference, which does not count as a writer, and is opened for each
-// message. A stream that cannot be opened again, such as a socket, stays open until the script has exited.
+// The standard error of the keeper of `dlock hold`, and of its guard, which both stay in the background. A reader of
+// that stream may wait for end of file while it has the hold's descriptor, as in `$(dlock hold … 2>&1)`. An open stream
+// would then deadlock the two.
 //
+// So a pipe or terminal is "parked": kept only as an `O_PATH` reference, which does not count as a writer, and opened
+// for each message. A stream that cannot be reopened, such as a socket, stays open at most until the script has exited.
 // CDLockHold.h declares `dlock_error_stream_open`.
 
-/// Remembers standard error, and replaces it with `null`. Call it after leaving the script's session.
+/// Parks standard error, and replaces descriptor 2 with `null`, a descriptor of /dev/null. Call it after leaving the
+/// script's session.
 void dlock_error_stream_park(pid_t script, int null);
 
 /// The descriptor that has to stay open for the functions below; -1 if there is none.
 int dlock_error_stream_descriptor(void);
 
-/// Whether a reader would wait for this process.
+/// Whether this process keeps the stream open, so that its reader cannot see end of file.
 bool dlock_error_stream_keeps_reader_waiting(void);
 
 /// Closes a stream that keeps its reader waiting. Later messages are dropped. Async-signal-safe.
 void dlock_error_stream_drop(void);
 
-/// Writes a short text, unless that would block. Async-signal-safe.
+/// Writes a short text, unless that would block. Only for a parked stream. Async-signal-safe.
 void dlock_error_stream_write(const char *text);
 
 #endif

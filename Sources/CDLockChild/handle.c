@@ -13,11 +13,20 @@
 
 #include "numbers.h"
 
+// Takes, tests and finds the byte-range locks through which the processes of `dlock hold --fd` communicate: the keeper,
+// which holds the real lock in the background, its guard, and `dlock release --fd`. The locks lie far beyond the end of
+// the script's file. Each belongs to an open file description, so the kernel drops it at the last close, and
+// /proc/PID/fdinfo shows it for every process that shares the description.
+//
+// A failed system call must never pass for a free byte, since the keeper would then release the lock under a running
+// script.
+
+/// The bases of all holds lie in `first_base..<2 * first_base`, at multiples of `bytes_of_hold`.
 static const int64_t first_base = (int64_t)1 << 61;
 
 enum { bytes_of_hold = 16 };
 
-/// Stands for ``BYTE_WANTED`` of any hold.
+/// Makes ``find_lock`` accept the ``BYTE_WANTED`` of any hold.
 enum { any_base = 0 };
 
 /// Limits the search through all locks of a file.
@@ -29,9 +38,11 @@ int64_t dlock_handle_base(uint64_t random) {
     return first_base + (int64_t)(random >> 8) * bytes_of_hold;
 }
 
-/// Returns 0 or an `errno` value; `EAGAIN` if the byte is locked through another description.
+/// Locks, unlocks or tests one byte. Returns 0 or an `errno` value; `EAGAIN` if the byte is locked through another
+/// description.
 static int operate(struct handle handle, enum handle_byte byte, enum operation operation, short type) {
-    // A wait also locks the unused next byte, so that others can tell the waiter from the owner of the byte.
+    // A wait also locks the unused next byte. By that length, ``is_releasing`` tells a keeper whose wait has ended from
+    // a script that still has the byte.
     off_t length = operation == WAIT || type == F_UNLCK ? 2 : 1;
     struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = handle.base + byte, .l_len = length};
 #ifdef __linux__
@@ -60,7 +71,7 @@ bool dlock_handle_is_locked(struct handle handle, enum handle_byte byte) {
 }
 
 static void lock_when_free(struct handle handle, enum handle_byte byte) {
-    // A failure, as for want of memory, must not count as the end of the work.
+    // Retry after a failure, such as a lack of memory: returning would signal that the script has ended.
     while (operate(handle, byte, WAIT, F_WRLCK) != 0) {
         poll(NULL, 0, 50);
     }
@@ -71,7 +82,7 @@ void dlock_handle_await(struct handle handle, enum handle_byte byte) {
     dlock_handle_unlock(handle, byte);
 }
 
-/// The bytes before those of all holds. Only ``BYTE_KEPT`` is used.
+/// A range below those of all holds. Its ``BYTE_KEPT`` is the mutex that lets one keeper at a time take a descriptor.
 static struct handle common_bytes(int descriptor) {
     return (struct handle){descriptor, first_base - bytes_of_hold};
 }
@@ -99,13 +110,16 @@ static struct flock find_range(int descriptor, int64_t start, int64_t end) {
     return (struct flock){.l_len = 0};
 }
 
+/// Whether a hold was granted, and its script has given up ``BYTE_WANTED``, but the keeper has not released the lock
+/// yet.
 static bool is_releasing(struct handle handle) {
     int64_t wanted = handle.base + BYTE_WANTED;
     // BYTE_GRANTED is read first, since a keeper locks it last.
     return dlock_handle_is_locked(handle, BYTE_GRANTED) && find_range(handle.descriptor, wanted, wanted + 1).l_len != 1;
 }
 
-/// The kernel names only one lock in a range, so the search continues on both sides of that hold.
+/// Whether any hold in `start..<end` is being released. The kernel reports only one lock in a range, so the search
+/// continues on both sides of that hold.
 static bool has_release_between(int descriptor, int64_t start, int64_t end, int *queries) {
     struct flock range = find_range(descriptor, start, end);
     if (range.l_len == 0 || ++*queries > most_queries) {
@@ -123,7 +137,8 @@ bool dlock_handle_has_release(int descriptor) {
     return has_release_between(descriptor, first_base, 2 * first_base, &queries);
 }
 
-/// Reads `lock:\t1: OFDLCK ADVISORY  WRITE -1 fe:00:12 FIRST LAST`; -1 unless the line is such a lock on one byte.
+/// Parses `lock:\t1: OFDLCK ADVISORY  WRITE -1 fe:00:12 FIRST LAST`. Returns the offset, or -1 unless the line is such
+/// a lock on one byte.
 static int64_t locked_offset(char *line) {
     if (strncmp(line, "lock:", sizeof "lock:" - 1) != 0 || strstr(line, " OFDLCK ") == NULL) {
         return -1;
@@ -134,7 +149,7 @@ static int64_t locked_offset(char *line) {
     return strcmp(first + 1, last + 1) == 0 ? strtoll(first + 1, NULL, 10) : -1;
 }
 
-/// Looks for a lock in a file of /proc/N/fdinfo. Returns its offset, or 0.
+/// Searches a file of /proc/PID/fdinfo for a lock at the offset `wanted`. Returns the offset, or 0.
 static int64_t find_lock(int folder, const char *path, int64_t wanted) {
     int file = openat(folder, path, O_RDONLY | O_CLOEXEC);
     if (file < 0) {

@@ -15,14 +15,22 @@
 #include "program.h"
 #include "system.h"
 
+// An "heir" is a forked process that releases the locks of `dlock` if `dlock` dies. The heir covers the time in which
+// `dlock` holds some locks and waits for others, when there is no command and so no guard yet. owner.c forks the guard
+// of `dlock serve` in the same way.
+//
+// The heir acts only at end of file on its "lifeline", a pipe whose writing end the parent holds. So a parent that
+// dismisses its heir must kill it before closing that pipe.
+
+/// How to run `dlock` again so that it releases the locks.
 struct release_program {
     const char *const *arguments;
     const char *const *environment;
 };
 
-/// Waits for the death of the parent, and becomes the program that gives the locks back.
+/// Runs in the heir: waits for the parent's death, and then executes `dlock` to release the locks.
 ///
-/// Like the guard it closes every socket: a server must not believe that the parent lives.
+/// Like the guard, the heir closes every socket, since an open connection would tell a server that the parent is alive.
 static void release_locks_after_death(int lifeline, const void *context) {
     const struct release_program *program = context;
     dlock_descriptors_close_streams();
@@ -51,7 +59,7 @@ int dlock_heir_fork(void (*body)(int lifeline, const void *context), const void 
     if (error != 0) {
         return error;
     }
-    // No handler of this program may run in the forked process.
+    // Block all signals across the fork, so that no handler of this program runs in the heir.
     sigset_t all, before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);

@@ -9,10 +9,18 @@
 
 #include "loggers.h"
 
-/// Does something to a living process of the record.
+// Ends the "work" under `dlock hold` after its lock is lost: the script that has the hold's descriptor, and the
+// processes that it has started. The keeper, which holds the lock in the background, runs this code. Its guard does if
+// the keeper is killed or stopped.
+//
+// Each process is signalled singly, parents first, and is "asked" (TERM, then CONT) at most once. The script is never
+// stopped, since its parent would take that for Ctrl-Z.
+
+/// Acts on a living process of the record. `has_parent_in_work` says whether its parent is alive and recorded too.
 typedef void (*worker_action)(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work);
 
-/// Visits parents before their children, so that a script cannot start its next step. Returns whether any may live.
+/// Calls `action` for each living process. Parents come first, so that a script cannot start its next step when a child
+/// dies. Returns whether any process may be alive.
 static bool for_each_living(struct work_record *record, worker_action action) {
     int proc = dlock_proc_open();
     if (proc < 0) {
@@ -25,7 +33,8 @@ static bool for_each_living(struct work_record *record, worker_action action) {
         if (!dlock_worker_lives(proc, worker, &view)) {
             continue;
         }
-        // These release other locks, and end by themselves. A guard changes its name for that.
+        // Skip nested guards and keepers: they release other locks, and exit by themselves. The flag remembers a guard,
+        // which loses its name when it executes `dlock release`.
         if (view.is_guard) {
             atomic_store(&worker->is_guard, true);
         }
@@ -39,6 +48,7 @@ static bool for_each_living(struct work_record *record, worker_action action) {
     return has_found;
 }
 
+/// Asks a process to end, unless it is a logger (loggers.h), belongs to a nested `dlock`, or was asked before.
 static void ask_once(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work) {
     (void)has_parent_in_work;
     struct worker *worker = &record->workers[index];
@@ -53,14 +63,15 @@ static void ask_once(int proc, struct work_record *record, uint32_t index, bool 
     }
 }
 
-/// The other new processes are the cleanup of their parents.
+/// Asks only orphans. A new process with a living parent is part of that parent's cleanup, and may finish.
 static void ask_orphan(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work) {
     if (!has_parent_in_work) {
         ask_once(proc, record, index, has_parent_in_work);
     }
 }
 
-/// Keeps a process from starting another one. A stopped one stays the parent of its children, so that they can be found.
+/// Keeps a process from forking. A stopped process stays the parent of its children, so the next scan finds them. A
+/// process without a parent in the work, such as the script, must not be stopped, and is killed at once.
 static void halt(int proc, struct work_record *record, uint32_t index, bool has_parent_in_work) {
     dlock_worker_signal(proc, &record->workers[index], has_parent_in_work ? SIGSTOP : SIGKILL);
 }
@@ -70,13 +81,14 @@ static void kill_worker(int proc, struct work_record *record, uint32_t index, bo
     dlock_worker_signal(proc, &record->workers[index], SIGKILL);
 }
 
-/// Finds the work, and notes the loss. Returns whether that is news.
+/// Records the work and the loss. Returns `false` if the loss was recorded before.
 static bool record_loss(const struct sharers *sharers, struct work_record *record) {
-    // Twice, for children with lower numbers than their parents. A busy script has something new at every look.
+    // A second scan finds children with lower pids than their parents. Scanning until nothing is new would delay the
+    // signal, since a busy script has new processes at every scan.
     if (dlock_sharers_find(sharers, record).has_new_work) {
         dlock_sharers_find(sharers, record);
     }
-    // `dlock release` in an exit trap must not wait for the keeper, which waits for the trap.
+    // `dlock release` waits for this byte. In an exit trap it would wait for the keeper, which waits for the trap.
     dlock_handle_unlock(sharers->handle, BYTE_KEPT);
     return !atomic_exchange(&record->is_lost, true);
 }
@@ -113,6 +125,7 @@ bool dlock_held_work_has_ended(const struct sharers *sharers, struct work_record
     if (has_living || found.has_new_work) {
         return false;
     }
-    // Only the byte tells of the processes of other users.
+    // A process of another user may have the descriptor, and only the locked byte reveals that. But the byte proves
+    // nothing while a bystander, such as an interactive shell, has the descriptor too.
     return found.has_bystander || !dlock_handle_is_locked(sharers->handle, BYTE_WANTED);
 }

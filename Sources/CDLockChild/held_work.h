@@ -6,20 +6,24 @@
 #include "record.h"
 #include "sharers.h"
 
-// How the work under `dlock hold` is ended; work.h has the same for a command. It has no process group of its own, so each process
-// gets its own signal. The script is never stopped: its parent, a shell or `su`, would take that for Ctrl-Z.
+// Ends the work under `dlock hold`: the script and the other processes that sharers.h finds. The keeper runs this code
+// when the lock is lost, and its guard does if the keeper is killed or stopped. work.h has the same for a command.
 //
-// All functions are async-signal-safe.
+// This work has no process group of its own, so each process gets its own signal. The script is never stopped: its
+// parent, a shell or `su`, would take that for Ctrl-Z. All functions are async-signal-safe.
 
-/// Asks all of it to end, unless that has been done. The command of an inner `dlock` is left to that `dlock`.
+/// Records the loss, and sends TERM to the work, unless the loss was recorded before. Spares loggers (loggers.h), and
+/// leaves the command of a nested `dlock` to that `dlock`.
 void dlock_held_work_terminate(const struct sharers *sharers, struct work_record *record);
 
-/// Asks those to end that were started since, and have lost their parent.
+/// Sends TERM to the processes that have started after the first TERM, and have lost their parent.
 void dlock_held_work_ask_orphans(const struct sharers *sharers, struct work_record *record);
 
+/// Records the loss, and kills the work.
 void dlock_held_work_kill(const struct sharers *sharers, struct work_record *record);
 
-/// Whether all of it has ended. Processes that are found only now get the signal that they have missed.
+/// Whether all of the work has ended. Without a loss, that is when the script's descriptor has been closed or released.
+/// After a loss, newly found processes get the signal that they have missed.
 bool dlock_held_work_has_ended(const struct sharers *sharers, struct work_record *record);
 
 #endif

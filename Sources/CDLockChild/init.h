@@ -1,10 +1,12 @@
 #ifndef DLOCK_INIT_H
 #define DLOCK_INIT_H
 
-/// If this process is the first of its process namespace (pid 1 of a container): forks, goes on in the forked process, and lives
-/// on as its `init`, which reaps every process that it inherits, passes signals on, and ends as the forked process does.
-///
-/// A process of its own, so that nothing that is reaped can be one that the rest of this program waits for.
+// Lets `dlock` be pid 1 of a container, where it has to reap orphans. A separate process does the reaping, so that it
+// can never reap a child that the rest of `dlock` waits for.
+
+/// Does nothing unless the caller is pid 1. Otherwise forks, and returns only in the child. The parent stays as `init`:
+/// it reaps every process that it inherits, forwards signals to the child, and exits with the child's exit code, or 128
+/// + its signal.
 ///
 /// @return 0, or an `errno` value.
 int dlock_init_if_first(void);

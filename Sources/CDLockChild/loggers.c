@@ -9,6 +9,11 @@
 
 #include "numbers.h"
 
+// Flags the "loggers" among the processes of a lost `dlock hold`: those whose standard input is the pipe on the
+// script's standard error, and their descendants. A logger must get no TERM, or the script's cleanup would die of
+// SIGPIPE at its first message. The keeper or its guard runs this code just before it sends TERM.
+
+/// Whether a descriptor of a process is a pipe. If so, `pipe` identifies it.
 static bool find_pipe(pid_t pid, int descriptor, struct stat *pipe) {
     return stat(dlock_descriptor_path(pid, "fd/", descriptor).text, pipe) == 0 && S_ISFIFO(pipe->st_mode);
 }
@@ -18,6 +23,7 @@ static bool has_pipe(pid_t pid, int descriptor, const struct stat *wanted) {
     return find_pipe(pid, descriptor, &pipe) && pipe.st_dev == wanted->st_dev && pipe.st_ino == wanted->st_ino;
 }
 
+/// Whether a process reads the standard error of a caller: the script, or a process between it and `dlock hold`.
 static bool reads_errors_of_caller(const struct sharers *sharers, pid_t pid) {
     struct stat input;
     if (!find_pipe(pid, STDIN_FILENO, &input)) {
@@ -31,7 +37,7 @@ static bool reads_errors_of_caller(const struct sharers *sharers, pid_t pid) {
     return false;
 }
 
-/// A parent comes before its children in the record.
+/// Searches only the earlier entries, since a parent comes before its children in the record.
 static bool is_child_of_logger(struct work_record *record, uint32_t index) {
     for (uint32_t i = 0; i < index; i++) {
         struct worker *earlier = &record->workers[i];

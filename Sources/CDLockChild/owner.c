@@ -15,12 +15,19 @@
 #include "pipes.h"
 #include "shell.h"
 
+// `dlock serve` holds locks for another process, its "owner", which sends requests to its standard input. This file
+// reads that input, and reports the end as soon as the input closes or the owner dies. The owner is watched through a
+// pidfd, or polled where there is none. `owner.number` is its pid.
+//
+// The file also has the guard of `dlock serve`: a forked process that keeps the file store's kernel locks until that
+// same end, if `dlock serve` is killed first.
+
 enum { pause_milliseconds = 100, no_timeout = -1 };
 
 enum owner_event { NO_EVENT, INPUT_CHANGED, OWNER_DIED };
 
 struct dlock_owner dlock_owner_watch(pid_t pid) {
-    // This process must survive a KILL to the owner's group, to release the locks.
+    // Leave the owner's session: this process must survive a KILL to the owner's group, to release the locks.
     if (!isatty(STDIN_FILENO)) {
         setsid();
     }
@@ -31,12 +38,13 @@ void dlock_owner_name(struct dlock_owner owner, char *name, size_t size) {
     dlock_shell_script_name(owner.number, name, size);
 }
 
+/// Whether the owner has a pid but no pidfd, so that poll(2) cannot report its death.
 static bool needs_polling(struct dlock_owner owner) {
     return owner.descriptor < 0 && owner.number > 0;
 }
 
 static bool is_gone(struct dlock_owner owner) {
-    // kill(2) also finds a zombie.
+    // Prefer getppid(2), which changes when the owner dies. kill(2) still succeeds for a zombie.
     if (owner.is_parent) {
         return getppid() != owner.number;
     }
@@ -72,22 +80,25 @@ size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size) {
 }
 
 bool dlock_owner_pause(struct dlock_owner owner) {
-    // poll(2) reports a hang-up in any case.
+    // Ask for no input events: poll(2) reports a hang-up in any case.
     return await_event(owner, 0, pause_milliseconds) == NO_EVENT;
 }
 
+/// A session of the file store, which lasts as long as its two descriptors are open.
 struct guarded_session {
     struct dlock_owner owner;
     int lock;
     int pipe;
 };
 
+/// Runs in the guard: keeps the session's descriptors open until `dlock serve` has died (end of file on `lifeline`),
+/// and then until the owner is done. Further requests are discarded.
 static void guard_session(int lifeline, const void *context) {
     const struct guarded_session *session = context;
-    // The end of the output tells the owner of the loss.
+    // End of file on the output tells the owner that `dlock serve` has died, so the guard must not keep it open.
     close(STDOUT_FILENO);
     close(STDERR_FILENO);
-    // Not the lock files: the parent may die in the middle of a change, with one of them locked.
+    // Close the lock files too: the parent may die in the middle of a change, with one of them locked.
     int kept[] = {lifeline, session->owner.descriptor, session->lock, session->pipe};
     dlock_descriptors_keep_only(kept, sizeof kept / sizeof kept[0]);
     dlock_guard_take_name();
@@ -98,6 +109,7 @@ static void guard_session(int lifeline, const void *context) {
 }
 
 int dlock_owner_guard(struct dlock_owner owner, int lock, int pipe, struct dlock_heir *guard) {
+    // The guard's parent is `dlock serve`, and not the owner.
     owner.is_parent = false;
     struct guarded_session session = {owner, lock, pipe};
     return dlock_heir_fork(guard_session, &session, guard);

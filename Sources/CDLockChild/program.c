@@ -19,8 +19,15 @@
 
 #include "signals.h"
 
+// Runs the executable of `dlock` again. The guard and the heir, which clean up after a killed `dlock`, are forks that
+// cannot run Swift code, so they execute `dlock` to release its locks.
+//
+// That may happen long after the start, so `dlock` opens its executable at startup: the descriptor stays valid if the
+// file is upgraded or removed. Without /proc, the absolute path is the fallback.
+
+/// An `O_PATH` descriptor of the executable, or -1.
 static int descriptor = -1;
-/// Absolute; only without a descriptor.
+/// The absolute path of the executable; set only if there is no descriptor.
 static const char *path;
 
 /// The absolute path of the executable, on the heap; NULL if it is not known.
@@ -55,6 +62,7 @@ int dlock_program_descriptor(void) {
 }
 
 void dlock_program_execute(const char *const *arguments, const char *const *environment) {
+    // The caller has closed the standard streams, so these opens fill descriptors 0 to 2.
     for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; stream++) {
         if (open("/dev/null", O_RDWR) < 0) {
             return;
@@ -69,7 +77,8 @@ void dlock_program_execute(const char *const *arguments, const char *const *envi
 #ifdef __linux__
     if (descriptor >= 0) {
         syscall(SYS_execveat, descriptor, "", arguments, environment, AT_EMPTY_PATH);
-        // For a program that an emulator runs (binfmt_misc), the kernel refuses a descriptor that closes on exec.
+        // If an emulator runs the program (binfmt_misc), the kernel refuses a descriptor that closes on exec. Retry
+        // without that flag.
         fcntl(descriptor, F_SETFD, 0);
         syscall(SYS_execveat, descriptor, "", arguments, environment, AT_EMPTY_PATH);
     }

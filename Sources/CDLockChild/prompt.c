@@ -13,8 +13,13 @@
 #include "shell.h"
 #include "signal_state.h"
 
-/// A shell saves its standard input among these descriptors while a command redirects it. 255 is not one of them: bash keeps the
-/// terminal there for job control, even if it reads a script.
+// Decides from /proc whether a process is an interactive shell. The keeper of `dlock hold` and its guard spare such a
+// shell when the lock is lost, and end any script. A script that is mistaken for a shell would run on without its lock,
+// so every sign is required: no subshell, job control, survival of TERM and QUIT, input from the terminal, and no
+// operand.
+
+/// A shell saves its standard input among these descriptors while a command redirects it. 255 is not one of them: bash
+/// keeps the terminal there for job control, even if it reads a script.
 enum { first_saved_descriptor = 10, last_saved_descriptor = 254 };
 
 /// The device number of /dev/tty on Linux, which stands for the controlling terminal.
@@ -62,8 +67,8 @@ bool dlock_prompt_is_interactive(const struct process_view *view) {
     if (view->is_fork || !has_job_control(view)) {
         return false;
     }
-    // `set -m` gives a script job control, but it still dies of these. A blocked signal counts as survived, because an
-    // interactive bash only blocks TERM while it forks.
+    // `set -m` gives a script job control, but the script still dies of TERM and QUIT. A blocked signal counts as
+    // survived, because an interactive bash only blocks TERM while it forks.
     if (!dlock_signal_state_survives(view->pid, SIGTERM) || !dlock_signal_state_survives(view->pid, SIGQUIT)) {
         return false;
     }

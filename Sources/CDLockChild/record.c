@@ -10,6 +10,12 @@
 
 #include "group.h"
 
+// The list of the processes that have to end before a lock is released. `dlock` (or the keeper of `dlock hold`) and its
+// guard process share the list in memory. Either may be killed or stopped at any moment, so the list only grows, and
+// has no mutex.
+//
+// An entry matches a process only if both the pid and the start time agree, so that no signal hits a reused pid.
+
 enum { most_workers = sizeof ((struct work_record *)0)->workers / sizeof(struct worker) };
 
 uint32_t dlock_record_count(struct work_record *record) {
@@ -34,6 +40,7 @@ void dlock_record_add(struct work_record *record, const struct process_view *vie
         worker->start = view->start;
         worker->parent = view->parent;
         atomic_store(&worker->is_guard, view->is_guard);
+        // The pid comes last, since it publishes the entry to the other process.
         atomic_store(&worker->pid, view->pid);
     }
 }
@@ -58,7 +65,7 @@ bool dlock_worker_lives(int proc, struct worker *worker, struct process_view *vi
 bool dlock_worker_signal(int proc, struct worker *worker, int signal_number) {
     pid_t pid = atomic_load(&worker->pid);
     int pidfd = dlock_process_open(pid);
-    // Looked at once more, now that the descriptor names the process that has the number.
+    // Check the start time after opening the pidfd. If it matches, the pidfd refers to the recorded process.
     struct process_view view;
     bool was_sent = false;
     if (dlock_worker_lives(proc, worker, &view) && !view.is_guard) {
@@ -76,7 +83,7 @@ void dlock_worker_ask(int proc, struct worker *worker) {
     dlock_worker_signal(proc, worker, SIGCONT);
 }
 
-/// Whether a process has started a guard that still lives.
+/// Whether a process has a living guard as its child, which shows that the process is a nested `dlock`.
 static bool has_guard(int proc, struct work_record *record, pid_t pid) {
     for (uint32_t i = 0; i < dlock_record_count(record); i++) {
         struct worker *worker = &record->workers[i];

@@ -12,15 +12,23 @@
 #include "numbers.h"
 #include "prompt.h"
 
+// Finds the processes that have to end if the lock of `dlock hold` is lost: the "sharers" of the script's descriptor,
+// and their descendants. A byte is locked through that descriptor, and /proc/PID/fdinfo shows the lock for exactly the
+// processes that share its open file description. The user's interactive shell and its unrelated jobs are "bystanders":
+// they may have the descriptor, but must survive.
+//
+// The keeper and its guard run this code. The "front" is the `dlock hold` process that the script has started.
+
 static bool is_same(const struct process_view *one, const struct process_view *other) {
     return one->pid == other->pid && one->start == other->start;
 }
 
-/// Within one tick of the clock the numbers decide.
+/// Start times count in clock ticks, so the pids break a tie.
 static bool is_older(const struct process_view *one, const struct process_view *other) {
     return one->start != other->start ? one->start < other->start : one->pid < other->pid;
 }
 
+/// Reads the parent of a process. A "parent" that is younger than the child has a reused pid, and is rejected.
 static bool find_parent(int proc, const struct process_view *child, struct process_view *parent) {
     return dlock_view_pid(proc, child->parent, parent) == LIVES && parent->start <= child->start;
 }
@@ -51,23 +59,26 @@ bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
         sharers->callers[sharers->caller_count++] = parent;
         child = parent;
     }
-    // The first process of a namespace cannot be killed from inside.
+    // `child` is the script here, if any ancestor has the descriptor. Pid 1 cannot be killed from inside its namespace,
+    // which is harmless only for an interactive shell, since that is spared anyway.
     return sharers->is_at_prompt || child.pid != 1;
 }
 
-/// One look at all processes.
+/// The state of one pass over /proc.
 struct scan {
     const struct sharers *sharers;
     struct work_record *record;
     struct sharers_found found;
 };
 
+/// Whether /proc shows the hold's locked byte for a descriptor of the process.
 static bool shares(const struct sharers *sharers, const struct process_view *view) {
     int64_t offset = sharers->handle.base + BYTE_WANTED;
     if (dlock_descriptor_has_lock(view->pid, sharers->descriptor, offset)) {
         return true;
     }
-    // To read all descriptors of the machine's servers would delay the signals.
+    // Search the other descriptors only in processes that are not older than the script. Reading all descriptors of the
+    // machine's servers would delay the signals.
     return view->start >= sharers->script.start && dlock_process_has_lock(view->pid, offset);
 }
 
@@ -87,6 +98,7 @@ static bool is_known_to_have_shared(const struct scan *scan, const struct proces
     return view->parent == sharers->script.pid && is_at_prompt(scan) && shares(sharers, &sharers->script);
 }
 
+/// Whether a process has the descriptor, or is presumed to have it while /proc hides its descriptors, as for `sudo`.
 static bool may_share(const struct scan *scan, const struct process_view *view) {
     if (shares(scan->sharers, view)) {
         return true;
@@ -94,7 +106,9 @@ static bool may_share(const struct scan *scan, const struct process_view *view) 
     return is_known_to_have_shared(scan, view) && dlock_process_hides_descriptors(view->pid);
 }
 
-/// Whether a process is, or descends from, a job of the interactive shell that has nothing to do with the hold.
+/// Whether a process is, or descends from, a job of the interactive shell that is unrelated to the hold: one from
+/// before the hold, or from after the loss. Where the ancestors do not lead to the shell, the process counts as such a
+/// job if it or an ancestor is a sharer from before the hold.
 static bool is_of_other_job(int proc, const struct scan *scan, struct process_view view) {
     const struct sharers *sharers = scan->sharers;
     bool is_earlier = false;
@@ -134,7 +148,8 @@ static bool search_job(int proc, const char *pid_text, void *context) {
     return !search->is_found;
 }
 
-/// An orphan is still in the group of its job. The leader of that group may have ended, as in a pipeline.
+/// Whether a process group is that of an unrelated job. An orphan cannot be traced through its parent, but is still in
+/// the group of its job. The leader of that group may have exited, as in a pipeline.
 static bool is_in_group_of_other_job(int proc, const struct scan *scan, pid_t group) {
     struct job_search search = {.shell = scan->sharers->script.pid, .group = group};
     if (dlock_view_pid(proc, group, &search.member) == LIVES) {
@@ -145,6 +160,7 @@ static bool is_in_group_of_other_job(int proc, const struct scan *scan, pid_t gr
     return search.is_found && is_of_other_job(proc, scan, search.member);
 }
 
+/// Whether a process is spared even if it has the descriptor, or a parent in the work.
 static bool is_bystander(int proc, const struct scan *scan, const struct process_view *view) {
     const struct sharers *sharers = scan->sharers;
     if (view->is_keeper || (is_older(view, &sharers->front) && dlock_prompt_is_interactive(view))) {
@@ -159,6 +175,7 @@ static bool is_bystander(int proc, const struct scan *scan, const struct process
     return view->group != sharers->front.group && is_in_group_of_other_job(proc, scan, view->group);
 }
 
+/// Records a process if it is a sharer or a child of recorded work, and no bystander.
 static void add_if_work(int proc, struct scan *scan, const struct process_view *view, int depth) {
     if (dlock_record_find(scan->record, view) != NULL) {
         return;
@@ -171,7 +188,7 @@ static void add_if_work(int proc, struct scan *scan, const struct process_view *
         scan->found.has_bystander |= is_sharer;
         return;
     }
-    // A parent can have a higher number than its child.
+    // The record needs parents first, but the scan has not reached a parent with a higher pid yet.
     struct process_view parent;
     if (depth < most_ancestors && find_parent(proc, view, &parent)) {
         add_if_work(proc, scan, &parent, depth + 1);

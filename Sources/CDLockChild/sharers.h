@@ -7,28 +7,33 @@
 #include "record.h"
 #include "view.h"
 
-// What belongs to the work under `dlock hold` is decided here and nowhere else: the processes that share the script's open file
-// description, and their descendants. A process that hides its descriptors counts as sharing it if it did so when the hold began, or is
-// a job of an interactive shell that does. These do not belong to the work:
+// Decides which processes are the "work" under `dlock hold`, and have to end if the lock is lost. The keeper, which
+// holds the lock in the background, and its guard both use this definition.
+//
+// The work is the "sharers", which have the script's open file description, and their descendants. A process whose
+// descriptors /proc hides counts as a sharer if it was one when the hold began, or is a job of an interactive shell
+// that is one. These "bystanders" are never work:
 //
 // * keepers, of this hold or of another one;
 // * an interactive shell that is older than the hold;
-// * if such a shell has the descriptor: its jobs from before the hold, except the one that took it, and those from after the loss.
+// * if such a shell has the descriptor: its jobs from before the hold, except the one that took the hold, and its jobs
+//   from after the loss.
 //
 // All functions are async-signal-safe.
 
-/// Limits each walk to the ancestors: numbers that are reused meanwhile could form a cycle.
+/// Limits each walk up the process tree: pids that are reused during the walk could form a cycle.
 enum { most_ancestors = 256 };
 
 /// What is known of a hold's processes when it begins.
 struct sharers {
-    /// The keeper's own description of the file.
+    /// The keeper's own open file description of the script's file.
     struct handle handle;
-    /// The number of the descriptor in the script.
+    /// The descriptor that the script has passed with `--fd`.
     int descriptor;
-    /// The `dlock hold` that the script has started.
+    /// The front: the `dlock hold` process that the script has started and waits for.
     struct process_view front;
-    /// Its outermost ancestor with the descriptor, or the nearest interactive one. Its parent, if none has the descriptor.
+    /// The front's outermost ancestor with the descriptor, or the nearest interactive one. The front's parent, if no
+    /// ancestor has the descriptor.
     struct process_view script;
     /// The child of the script that is the front, or an ancestor of it.
     struct process_view job;
@@ -40,17 +45,18 @@ struct sharers {
     int caller_count;
 };
 
-/// Finds the script and the other callers, while ``BYTE_PROBE`` is locked. Returns whether the script could be ended on a loss.
+/// Fills in the script and the other callers. Requires that `front` is set, and that ``BYTE_PROBE`` is locked through
+/// the script's descriptor. Returns whether the keeper could end the script on a loss.
 bool dlock_sharers_find_script(int proc, struct sharers *sharers);
 
-/// What a look at all processes has shown.
+/// The result of one scan of /proc.
 struct sharers_found {
     bool has_new_work;
-    /// Whether a process that is no work has the descriptor.
+    /// Whether a process that is not work has the descriptor.
     bool has_bystander;
 };
 
-/// Adds the work that runs now to the record, parents before their children.
+/// Scans /proc once, and adds the running work to the record, parents before their children.
 struct sharers_found dlock_sharers_find(const struct sharers *sharers, struct work_record *record);
 
 #endif

@@ -10,6 +10,12 @@
 
 #include "numbers.h"
 
+// Parses /proc/PID/cmdline by the option rules of the common shells, to find the first operand: the script file, or the
+// line after `-c`. The keeper of `dlock hold` and `dlock serve` use the script's name in the holder's label. The keeper
+// and its guard also use an operand to rule out that a process is an interactive shell.
+//
+// The guard runs after `fork` without `exec`, so nothing here allocates memory, and only the first 4 KiB are read.
+
 static const char *const shells[] = {
     "sh", "ash", "bash", "rbash", "dash", "ksh", "ksh93", "mksh", "yash", "zsh", "fish", NULL,
 };
@@ -18,7 +24,7 @@ static const char *const shells[] = {
 static const char *const long_flags[] = {"login", "noediting", "noprofile", "norc", "posix", "restricted", "verbose", NULL};
 static const char *const long_options_with_value[] = {"init-file", "rcfile", NULL};
 
-/// The beginning of a command line.
+/// The beginning of a command line. The words in `text` end with null characters, and the pointers point into it.
 struct command_line {
     char text[4096];
     const char *end;
@@ -51,7 +57,7 @@ static const char *next_word(const struct command_line *line, const char *word) 
     return next < line->end ? next : NULL;
 }
 
-/// Notes an option of a shell. Returns whether the next word is its value.
+/// Records an option of a shell. Returns whether the next word is its value, as after `-o`.
 static bool take_option(const char *word, struct command_line *line) {
     bool is_long = word[1] == '-';
     const char *name = word + (is_long ? 2 : 1);

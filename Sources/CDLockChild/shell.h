@@ -5,12 +5,15 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-// Reads the command line of a process as a shell would.
+// Parses the command line of another process as a shell would. The results name a lock's holder, and tell a script from
+// an interactive shell. A command line can only rule out that a process is interactive, and never prove it.
 
-/// Whether a word follows the options, such as a script or the line of `-c`. The arguments of `sh -s` do not count. Async-signal-safe.
+/// Whether a word follows the options, such as a script or the line of `-c`. The arguments of `sh -s` do not count.
+/// Async-signal-safe.
 bool dlock_shell_has_operand(pid_t pid);
 
-/// Copies the name of the script that a process runs, or else of its program, without folders.
+/// Copies the name of the script that a process runs, or else of its program, without folders. The name is empty if
+/// /proc does not show the command line.
 void dlock_shell_script_name(pid_t pid, char *name, size_t size);
 
 #endif

@@ -11,7 +11,11 @@
 
 #include "numbers.h"
 
-/// The lines of /proc/N/status: a name, and a mask in hexadecimal digits.
+// Reads the signal masks of another process from /proc/PID/status. `dlock` uses them to learn whether its command
+// handles or has received a signal. The scans of `dlock`, the keeper and the guard use them to recognize `nohup` and
+// interactive shells. A mask that cannot be read gives "unknown", which the `bool` functions report as `false`.
+
+/// How the lines of /proc/PID/status begin. A hexadecimal mask follows, whose lowest bit is signal 1.
 static const char *const line_prefixes[] = {
     [SIGNALS_BLOCKED] = "\nSigBlk:",
     [SIGNALS_CAUGHT] = "\nSigCgt:",
@@ -64,7 +68,7 @@ enum dlock_answer dlock_process_handles(pid_t pid, int signal_number) {
     if (is_caught != dlock_answer_no) {
         return is_caught;
     }
-    // It may be blocked for a moment, while the process installs its handler.
+    // The process may have blocked the signal for a moment, while it installs its handler.
     bool is_blocked = dlock_signal_state_has(pid, SIGNALS_BLOCKED, signal_number) == dlock_answer_yes;
     return is_blocked ? dlock_answer_unknown : dlock_answer_no;
 }

@@ -5,7 +5,9 @@
 
 #include "CDLockChild.h"
 
-/// What the system remembers of the signals of a process.
+// Reads from /proc how another process treats a signal. Without /proc the answer is "unknown", and never a guess.
+
+/// The signal masks that the kernel keeps for a process.
 enum signal_state {
     SIGNALS_BLOCKED,
     SIGNALS_CAUGHT,
@@ -14,10 +16,10 @@ enum signal_state {
     SIGNALS_PENDING,
 };
 
-/// Whether a signal of a process is in this state; unknown where the system does not say. Async-signal-safe.
+/// Whether a signal of a process is in this state; unknown if /proc does not show it. Async-signal-safe.
 enum dlock_answer dlock_signal_state_has(pid_t pid, enum signal_state state, int signal_number);
 
-/// Whether a process ignores, catches or blocks a signal. Async-signal-safe.
+/// Whether a process ignores, catches or blocks a signal; `false` if that is unknown. Async-signal-safe.
 bool dlock_signal_state_survives(pid_t pid, int signal_number);
 
 #endif

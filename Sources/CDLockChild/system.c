@@ -13,6 +13,9 @@
 
 #include "CDLockChild.h"
 
+// Thin wrappers of system calls: to reap a child, read the clock, and hand over the terminal. All processes of `dlock`
+// use them, including the forked guard, so they must stay async-signal-safe and depend on no other C file.
+
 void dlock_reap(pid_t pid) {
     while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
     }
@@ -21,6 +24,7 @@ void dlock_reap(pid_t pid) {
 int64_t dlock_clock(void) {
     struct timespec now;
 #ifdef __linux__
+    // Leases run out while the machine is suspended, so the clock has to count that time.
     clock_gettime(CLOCK_BOOTTIME, &now);
 #else
     clock_gettime(CLOCK_MONOTONIC, &now);
@@ -29,6 +33,7 @@ int64_t dlock_clock(void) {
 }
 
 int dlock_terminal_give(int terminal, pid_t group) {
+    // A caller in the background would get SIGTTOU from tcsetpgrp(3), unless the signal is blocked.
     sigset_t background_write, before;
     sigemptyset(&background_write);
     sigaddset(&background_write, SIGTTOU);

@@ -5,7 +5,11 @@
 
 #include "CDLockChild.h"
 
-/// The null character after the last argument. It is remembered, since the first title overwrites it.
+// Replaces the command line of this process by overwriting its `argv` strings, like setproctitle(3). Guards, and both
+// processes of `dlock hold`, do that so that `pgrep -f` and `pkill -f` do not match them by the arguments of `dlock`.
+// Nothing is written beyond the original arguments, so a longer title is truncated.
+
+/// The address of the null character after the last argument. Saved at the first call, which destroys the arguments.
 static char *end;
 
 void dlock_title_set(const char *title) {
@@ -14,7 +18,7 @@ void dlock_title_set(const char *title) {
     if (arguments == NULL || count == 0) {
         return;
     }
-    // The arguments lie one behind the other.
+    // The kernel has stored the arguments contiguously.
     char *first = arguments[0];
     if (end == NULL) {
         end = arguments[count - 1] + strlen(arguments[count - 1]);
@@ -25,6 +29,6 @@ void dlock_title_set(const char *title) {
         size_t length = strlen(title);
         memcpy(first, title, length < room ? length : room - 1);
     }
-    // Where the last character is not null, Linux takes the first string for the whole command line (setproctitle).
+    // If the last byte is not null, Linux shows only the first string, without the padding of null characters.
     *end = ' ';
 }

@@ -12,7 +12,12 @@
 
 #include "numbers.h"
 
-/// How many fields of /proc/N/stat lie between the flags and the number of threads.
+// Parses the files of one process in /proc, for the scans that find a lock's processes. A process counts as ended only
+// if it is gone or a zombie. Any other failure gives `CANNOT_SEE`, so that callers can tell it from an exit.
+//
+// The guard runs this code after `fork` without `exec`, so nothing here allocates memory.
+
+/// How many fields of /proc/PID/stat lie between the flags and the number of threads.
 enum { fields_before_threads = 10 };
 
 /// `PF_FORKNOEXEC` among the flags.
@@ -22,7 +27,8 @@ static bool is_named(const char *name, size_t length, const char *wanted) {
     return length == strlen(wanted) && memcmp(name, wanted, length) == 0;
 }
 
-/// Reads `pid (name) state ppid pgrp session tty tpgid flags … threads itrealvalue starttime …`; the name may contain anything.
+/// Parses `pid (name) state ppid pgrp session tty tpgid flags … threads itrealvalue starttime …`. The name may contain
+/// any character, so it ends at the last parenthesis.
 static enum liveness parse(const char *text, struct process_view *view) {
     const char *name = strchr(text, '(');
     const char *rest = strrchr(text, ')');
@@ -51,11 +57,11 @@ static enum liveness parse(const char *text, struct process_view *view) {
     }
     char state = rest[2];
     view->is_stopped = state == 'T' || state == 't';
-    // A process whose first thread has ended before the others looks like a zombie, and acts.
+    // A process whose main thread has exited is shown as a zombie, but its other threads still run.
     return state == 'X' || state == 'x' || (state == 'Z' && threads <= 1) ? HAS_ENDED : LIVES;
 }
 
-/// Opens a file of a process for reading; -1 with `errno` set.
+/// Opens a file of a process for reading; `name` begins with a slash. Returns -1 with `errno` set on failure.
 static int open_file(int proc, const char *pid_text, const char *name) {
     char path[32];
     size_t length = strlen(pid_text);
@@ -97,7 +103,7 @@ bool dlock_environment_has(int proc, const char *pid_text, const char *text) {
     while (!has_found && (count = read(fd, buffer + kept, sizeof buffer - kept)) > 0) {
         size_t end = kept + (size_t)count;
         has_found = memmem(buffer, end, text, length) != NULL;
-        // The text may go on in the next part.
+        // Keep the tail, since a match may span two reads.
         kept = end < length ? end : length - 1;
         memmove(buffer, buffer + end - kept, kept);
     }
@@ -110,7 +116,8 @@ enum liveness dlock_view_pid(int proc, pid_t pid, struct process_view *view) {
 }
 
 bool dlock_process_hides_descriptors(pid_t pid) {
-    // This link needs the same permission as the files in `fdinfo`. Some kernels list that folder without it.
+    // Reading this link needs the same permission as the files in `fdinfo`. Listing that folder would prove nothing,
+    // since some kernels allow it without the permission.
     char start;
     return readlink(dlock_process_path(pid, "exe").text, &start, sizeof start) < 0;
 }

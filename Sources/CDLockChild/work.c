@@ -17,16 +17,24 @@
 #include "signal_state.h"
 #include "view.h"
 
-/// How long to wait for the members of the group to stop, in nanoseconds: one may be stuck in the kernel. It is less than the
-/// delay after which the guard would send a second TERM.
+// Finds and ends the "work" of a locked command: the members of its process group, and their descendants in other
+// groups. The lock must last until all of them have ended. `dlock` runs this code, and so does its guard process if
+// `dlock` is killed or stopped; the two share the record of the processes found.
+//
+// A descendant can be traced only while its parent lives. So the group is stopped, and /proc is scanned, before TERM or
+// KILL is sent. To "ask" a process is to send it TERM and then CONT. The work of `dlock hold` has `sharers` and no
+// group, and is passed on to held_work.c.
+
+/// The longest wait for the members of the group to stop, in nanoseconds; one may be stuck in the kernel. Must be less
+/// than `terminate_delay` in guard.c, after which the guard would send a second TERM.
 static const int64_t longest_stop = 200 * 1000 * 1000;
 
-/// Whether the parent of a process is in the group.
+/// Whether the parent of a process is in the group. If so, `parent` has its state.
 static bool has_parent_in_group(int proc, struct work work, const struct process_view *view, struct process_view *parent) {
     return dlock_view_pid(proc, view->parent, parent) == LIVES && parent->group == work.group.number;
 }
 
-/// Adds a member of the group after its ancestors in the group, which can have higher numbers.
+/// Records a member of the group after its ancestors in the group, which can have higher pids.
 static void add_member(int proc, struct work work, const struct process_view *view) {
     struct process_view parent;
     if (has_parent_in_group(proc, work, view, &parent) && dlock_record_find(work.record, &parent) == NULL) {
@@ -35,17 +43,20 @@ static void add_member(int proc, struct work work, const struct process_view *vi
     dlock_record_add(work.record, view);
 }
 
-/// One look at all processes.
+/// The state of one pass over /proc.
 struct scan {
     struct work work;
-    /// What the environment of an orphan has in it; NULL if none is looked for.
+    /// The text by which an orphan's environment is recognized; NULL if the scan ignores orphans.
     const char *marker;
+    /// Whether the group still has members. If not, its ID may have been reused.
     bool has_group;
+    /// Whether the command's own process still exists, even in another group. If not, its pid may have been reused.
     bool has_leader;
     bool has_found;
 };
 
-/// Whether a process outside the group has been left behind by a command that was killed.
+/// Whether a process outside the group was left behind by a command that was killed. A process that ignores HUP is
+/// meant to survive (`nohup`), unless it has inherited that from `dlock`.
 static bool is_orphan(int proc, const char *pid_text, const struct process_view *view, const char *marker) {
     return view->session == getsid(0) && !view->is_guard && dlock_environment_has(proc, pid_text, marker) &&
         (dlock_signal_was_ignored(SIGHUP) || dlock_signal_state_has(view->pid, SIGNALS_IGNORED, SIGHUP) != dlock_answer_yes);
@@ -71,10 +82,9 @@ static bool scan_process(int proc, const char *pid_text, void *context) {
     return true;
 }
 
-/// Adds the processes that are found now to the record. Returns whether there were new ones.
+/// Passes over /proc once, and records the processes of the work. Returns whether there were new ones.
 static bool scan_once(struct work work, const char *marker) {
     struct process_group group = work.group;
-    // Without members the number of the group may belong to a stranger by now, as may that of the leader.
     struct scan scan = {
         .work = work,
         .marker = marker,
@@ -86,7 +96,7 @@ static bool scan_once(struct work work, const char *marker) {
 }
 
 void dlock_work_scan(struct work work) {
-    // A child can have a lower number than its parent, and comes before it in the list then.
+    // Repeat, since a pass misses a child that has a lower pid than its parent.
     for (int scans = 0; scans < most_scans && scan_once(work, NULL); scans++) {
     }
 }
@@ -96,12 +106,12 @@ void dlock_work_scan_for_orphans(struct work work, const char *marker) {
     dlock_work_scan(work);
 }
 
-/// Whether a process of the record lives in the group.
+/// Whether a recorded process is alive and in the group.
 static bool is_inside(int proc, struct work work, struct worker *worker, struct process_view *view) {
     return dlock_worker_lives(proc, worker, view) && view->group == work.group.number;
 }
 
-/// Whether a process of the record lives outside the group.
+/// Whether a recorded process is alive and outside the group.
 static bool is_outside(int proc, struct work work, struct worker *worker, struct process_view *view) {
     if (!dlock_worker_lives(proc, worker, view) || view->group == work.group.number) {
         return false;
@@ -110,12 +120,12 @@ static bool is_outside(int proc, struct work work, struct worker *worker, struct
         atomic_store(&worker->is_guard, true);
         return true;
     }
-    // A guard that has done its work executes another program, which gives the lock back.
+    // A nested guard loses its name when it executes `dlock release`, and then does not count as work.
     return !atomic_load(&worker->is_guard);
 }
 
-/// Sends a signal to all outside the group; to children before their parents, since the kernel continues a stopped process whose
-/// parent ends.
+/// Signals the recorded processes outside the group. Children come first, since the kernel may continue a stopped
+/// process when its parent exits.
 static void signal_outside(struct work work, int signal_number) {
     int proc = dlock_proc_open();
     for (uint32_t i = proc >= 0 ? dlock_record_count(work.record) : 0; i > 0; i--) {
@@ -151,7 +161,7 @@ void dlock_work_signal_rest(struct work work, int signal_number) {
     close(proc);
 }
 
-/// Asks the orphans that this process has stopped.
+/// Asks the orphans that this process has claimed and stopped in ``dlock_work_ask_orphans``.
 static void ask_stopped_orphans(int proc, struct work work) {
     pid_t self = getpid();
     for (uint32_t i = 0; i < dlock_record_count(work.record); i++) {
@@ -183,7 +193,8 @@ bool dlock_work_ask_orphans(struct work work) {
         if (dlock_record_has_living(proc, work.record, view.parent) || dlock_record_is_of_inner_dlock(proc, work.record, i)) {
             has_others = true;
         } else if (atomic_compare_exchange_strong(&worker->asker, &asker, getpid())) {
-            // Stopped and looked at before it may end, as in ``dlock_work_terminate``.
+            // The exchange lets only one of `dlock` and the guard send TERM. The orphan is stopped first, so that the
+            // scan below finds its children before it can exit.
             dlock_worker_signal(proc, worker, SIGSTOP);
             has_stopped = true;
         }
@@ -193,7 +204,7 @@ bool dlock_work_ask_orphans(struct work work) {
         ask_stopped_orphans(proc, work);
     }
     close(proc);
-    // The look may have found more.
+    // After a stop, the scan may have recorded more processes.
     return has_others || has_stopped;
 }
 
@@ -220,6 +231,7 @@ bool dlock_work_continue_paused(struct work work) {
     return has_others;
 }
 
+/// Flags the members that something else has stopped, for ``dlock_work_continue_paused``.
 static void record_paused_members(int proc, struct work work) {
     for (uint32_t i = 0; i < dlock_record_count(work.record); i++) {
         struct worker *worker = &work.record->workers[i];
@@ -250,13 +262,13 @@ static bool stop_next_members(int proc, struct work work) {
     return has_found;
 }
 
-/// Stops the group, parents before their children, and finds out who belongs to the command. The children of a member that does
-/// not stop in time keep running.
+/// Stops the group, and records the work. Parents are stopped first: runuser and su would stop themselves on seeing a
+/// stopped child, possibly after the CONT. The children of a member that does not stop in time keep running.
 static void stop_members(int proc, struct work work, int64_t kill_at) {
     scan_once(work, NULL);
     record_paused_members(proc, work);
     int64_t now = dlock_clock();
-    // Most of the time that is left is for the cleanup.
+    // Leave at least three quarters of the time until KILL for the command's cleanup.
     int64_t share = kill_at > now ? (kill_at - now) / 4 : 0;
     int64_t limit = now + (share < longest_stop ? share : longest_stop);
     do {
@@ -286,7 +298,7 @@ void dlock_work_terminate(struct work work, int64_t kill_at) {
         dlock_held_work_terminate(work.sharers, work.record);
         return;
     }
-    // After an earlier TERM, the guard must not continue the members that are stopped here.
+    // An earlier TERM has set this flag. Clear it, so that the guard does not continue the members stopped here.
     atomic_store(&work.record->is_ending, false);
     int proc = dlock_proc_open();
     if (proc >= 0) {
@@ -328,6 +340,7 @@ static bool have_ended_outside(struct work work) {
     return !has_found;
 }
 
+/// Whether all processes of the work have ended. Also records new ones, and asks orphans to end.
 static bool has_ended(struct work work) {
     if (work.sharers != NULL) {
         return dlock_held_work_has_ended(work.sharers, work.record);
@@ -348,7 +361,8 @@ void dlock_work_await_end(struct work work) {
         if (has_ended(work)) {
             return;
         }
-        // A look takes the longer the more processes the machine has: what lasts must not keep a processor busy.
+        // A scan is slow on a machine with many processes. Pause at least as long as the scan took, and later ten times
+        // as long, so that a long wait does not keep a processor busy.
         int scan_milliseconds = (int)((dlock_clock() - start) / 1000000) * (attempt < 100 ? 1 : 10);
         int pause = attempt < 100 ? 1 : attempt < 1000 ? 10 : 50;
         poll(NULL, 0, scan_milliseconds > pause ? scan_milliseconds : pause);

@@ -18,6 +18,12 @@
 #define CONTINUOUS_CLOCK CLOCK_MONOTONIC_RAW
 #endif
 
+// A one-shot alarm on which one of the library's threads sleeps, and which any thread may set. The alarm must count the
+// time for which the machine is suspended, since leases run out during that time too.
+//
+// A timerfd does that exactly, but costs a descriptor and exists only on Linux. The fallback is a condition variable,
+// whose waiter reads the clock at least once a second while the alarm is set.
+
 #define SECOND INT64_C(1000000000)
 #define NEVER INT64_MAX
 
@@ -26,6 +32,7 @@ struct alarm {
     /// -1 if the alarm uses `changed` instead.
     int timerfd;
     pthread_cond_t changed;
+    /// When the alarm is due, or `NEVER`. Used only without a timerfd.
     int64_t due;
 };
 
@@ -48,7 +55,7 @@ static int make_timerfd(void) {
     if (timer < 0 || timer > STDERR_FILENO) {
         return timer;
     }
-    // It must not take the place of a standard stream that is closed.
+    // The program has closed a standard stream. Move the timer, so that it is not mistaken for that stream.
     int moved = fcntl(timer, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     close(timer);
     return moved;
@@ -130,7 +137,7 @@ static void wait_on_timerfd(struct alarm *alarm) {
     if (read(alarm->timerfd, &expirations, sizeof expirations) == sizeof expirations || errno == EINTR) {
         return;
     }
-    // The program has closed the descriptor. Further reads would spin.
+    // The program has closed the descriptor. Further reads would spin, so fall back to the condition variable.
     pthread_mutex_lock(&alarm->mutex);
     alarm->timerfd = -1;
     pthread_mutex_unlock(&alarm->mutex);
@@ -142,7 +149,7 @@ static void wait_on_condition(struct alarm *alarm) {
         if (alarm->due == NEVER) {
             pthread_cond_wait(&alarm->changed, &alarm->mutex);
         } else {
-            // In steps: this timeout stands still while the machine is suspended.
+            // Wait at most a second at a time, since this timeout stands still while the machine is suspended.
             int64_t rest = alarm->due - now;
             wait_for_change(alarm, rest < SECOND ? rest : SECOND);
         }

@@ -7,6 +7,10 @@
 #include <pthread.h>
 #include <signal.h>
 
+// Starts and names the library's background threads. The library runs inside other programs, so these threads must
+// never receive a signal that is meant for the program. Only the signals of a crash stay unblocked, so that crash
+// handlers still work.
+
 int dlock_thread_create(void *(*body)(void *), void *context) {
     pthread_attr_t attributes;
     int error = pthread_attr_init(&attributes);

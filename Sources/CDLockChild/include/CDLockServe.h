@@ -5,31 +5,38 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+// The C part of `dlock serve`, which holds locks for another process, its "owner". The locks must be released once the
+// owner has died, or has closed the input of `dlock serve`. These functions watch for both, since a child of the owner
+// can keep the input open after the owner's death.
+
 struct dlock_heir;
 
-/// The process for which `dlock serve` holds locks. It writes to standard input.
+/// The process for which `dlock serve` holds locks. The owner writes its requests to the standard input of
+/// `dlock serve`.
 struct dlock_owner {
-    /// 0 if it is outside this process namespace. Then only its input counts.
+    /// The owner's pid; 0 if the owner is outside this pid namespace, in which case only the input is watched.
     pid_t number;
-    /// A descriptor of it (pidfd_open(2)), or -1 where the system has none.
+    /// A pidfd of the owner (pidfd_open(2)), or -1 where the system has none.
     int descriptor;
+    /// Whether the owner is the parent of the watching process.
     bool is_parent;
 };
 
-/// Begins to watch the owner. Leaves its session, unless the input is a terminal.
+/// Begins to watch the owner. The caller leaves the owner's session, unless the input is a terminal.
 struct dlock_owner dlock_owner_watch(pid_t pid);
 
 /// Copies the name of the owner's script or program; an empty one if it is unknown.
 void dlock_owner_name(struct dlock_owner owner, char *name, size_t size);
 
-/// Blocks until there is input. Returns its length, or 0 when the input has closed or the owner has died.
+/// Blocks until there is input, and reads it. Returns its length, or 0 when the input has closed or the owner has died.
 size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size);
 
-/// Blocks for a moment, without reading. Returns `false` when the input has closed or the owner has died.
+/// Waits up to 100 ms without reading. Returns `false` when the input has closed or the owner has died.
 bool dlock_owner_pause(struct dlock_owner owner);
 
-/// Starts a guard that shares the two descriptors of a file session. If this process dies, it keeps them open until the
-/// input closes or the owner dies. `dlock_heir_dismiss` ends it.
+/// Forks a guard that shares `lock` and `pipe`, the two descriptors that keep a session of the file store alive. If
+/// `dlock serve` is killed, the guard keeps them open until the input closes or the owner dies, so the kernel does not
+/// free the locks while the owner works. `dlock_heir_dismiss` ends the guard.
 ///
 /// @return 0, or an `errno` value.
 int dlock_owner_guard(struct dlock_owner owner, int lock, int pipe, struct dlock_heir *guard);

@@ -4,7 +4,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/// Starts a detached thread. It blocks all signals but those of a crash: signals are for the program's own threads.
+// Threads and alarms for the library's background work, such as its timers. The library runs inside other programs, so
+// its threads must not take their signals. Alarms count the time for which the machine is suspended, since leases run
+// out during that time too.
+
+/// Starts a detached thread that blocks all signals but those of a crash, so that signals go to the program's own
+/// threads.
 ///
 /// @return 0, or an `errno` value.
 int dlock_thread_create(void *(*body)(void *), void *context);
@@ -28,10 +33,10 @@ dlock_alarm dlock_alarm_make(bool prefers_timerfd);
 /// Frees an alarm that no thread uses.
 void dlock_alarm_free(dlock_alarm alarm);
 
-/// Sets an alarm to a `dlock_continuous_time`, which may have passed. It replaces the time that was set before.
+/// Sets an alarm to a `dlock_continuous_time`, which may have passed. Replaces the time that was set before.
 void dlock_alarm_set(dlock_alarm alarm, int64_t time);
 
-/// Blocks until an alarm is due, and clears it. It may also return early.
+/// Blocks until an alarm is due, and clears it. May return early, so the caller has to check the time.
 void dlock_alarm_wait(dlock_alarm alarm);
 
 #endif
