@@ -1,26 +1,27 @@
 import DistributedLocks
 import NetworkSupport
 
-// For callers that change no Lease; `WriterMachine` retries those that do. Errors are `LockError` or
-// `CancellationError`.
+// Requests with retries, for callers that change no Lease: reads, and the wait for a connection. Changes must not be
+// retried here, since a write without a reply may have been stored; `WriterMachine` handles those. Errors are
+// `LockError` or `CancellationError`.
 extension APIClient {
-    /// Sends a request that may be repeated, with retries within the request timeout.
+    /// Sends an idempotent request, with retries within the request timeout.
     func read(_ request: APIRequest) async throws -> Reply {
-        // A plugin may take longer than a request.
+        // A credential plugin may take longer than a request, so it runs before the timeout begins.
         _ = try await credentials.credentials()
         let deadline = deadline
         var retries = RetryPolicy(isPatient: false, random: platform.random)
-        var refusal: APIFailure?
+        var lastFailure: APIFailure?
         while true {
             do throws(APIFailure) {
                 return try await send(request, until: deadline)
             } catch {
-                // The last attempt may have had too little time. The one before it says more.
-                guard clock.now < deadline else { throw (refusal ?? error).thrown }
+                // The deadline may have cut the last attempt short, so the error of the one before says more.
+                guard clock.now < deadline else { throw (lastFailure ?? error).thrown }
                 guard let next = retries.retryTime(after: error, at: clock.now), next < deadline else {
                     throw error.thrown
                 }
-                refusal = error
+                lastFailure = error
                 try await pause(until: next)
             }
         }
@@ -40,22 +41,22 @@ extension APIClient {
             do {
                 try await connect(until: end, retries: true)
             } catch LockError.unreachable(_, let reason) where end <= clock.now {
-                let note = "gave up after connect-wait=\(connectWait.writtenText)"
-                throw LockError.unreachable(store: label, reason: "\(reason); \(note)")
+                let limit = "gave up after connect-wait=\(connectWait.writtenText)"
+                throw LockError.unreachable(store: label, reason: "\(reason); \(limit)")
             }
         }
     }
 
     private func connect(until end: LeaseClock.Instant?, retries: Bool) async throws {
         var backoff = Backoff(random: platform.random)
-        var refusal: APIFailure?
+        var lastFailure: APIFailure?
         while !health.isConnected {
             do throws(APIFailure) {
                 try await open(until: end)
             } catch {
                 guard retries, error.kind != .final else { throw error.thrown }
-                if let end, end <= clock.now { throw (refusal ?? error).thrown }
-                refusal = error
+                if let end, end <= clock.now { throw (lastFailure ?? error).thrown }
+                lastFailure = error
                 warnOfWait(error)
                 let next = clock.now.advanced(by: backoff.next())
                 try await pause(until: min(next, end ?? next))

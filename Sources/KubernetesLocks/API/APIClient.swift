@@ -5,7 +5,10 @@ import NIOHTTP1
 import NetworkSupport
 import Synchronization
 
-/// Sends single requests with the present credentials.
+/// Sends requests to the Kubernetes API server, with the current credentials, and tracks the server's health.
+///
+/// `send` never retries, since a write without a reply may have been stored. Each failure becomes an ``APIFailure``,
+/// which tells the caller whether the request may have taken effect, and whether a retry can help.
 final class APIClient: Sendable {
     struct Reply: Sendable {
         /// `nil` if the object is missing, or another write came first.
@@ -35,7 +38,7 @@ final class APIClient: Sendable {
 
     var clock: LeaseClock { platform.clock }
     var health: ServerHealth { state.withLock { $0 } }
-    /// The request timeout from now.
+    /// The end of a request timeout that begins at this moment.
     var deadline: LeaseClock.Instant { clock.now.advanced(by: cluster.configuration.requestTimeout) }
 
     func close() {
@@ -43,7 +46,7 @@ final class APIClient: Sendable {
         timers.close()
     }
 
-    /// Logs why a caller keeps waiting.
+    /// Logs why a caller keeps waiting, at most once a minute.
     func warnOfWait(_ failure: APIFailure) {
         guard state.withLock({ $0.mayWarn(at: clock.now) }) else { return }
         if failure.kind == .backlog {
@@ -53,7 +56,8 @@ final class APIClient: Sendable {
         }
     }
 
-    /// Sends a request once. Connecting and the reply each have the request timeout, unless there is a `limit`.
+    /// Sends a request once. The wait in the pool, connecting and the reply each have the request timeout, unless there
+    /// is a `limit`. With `onLine`, the reply is streamed.
     func send(_ request: APIRequest, until limit: LeaseClock.Instant? = nil, onLine: HTTPConnection.LineReader? = nil)
         async throws(APIFailure) -> Reply
     {
@@ -88,7 +92,7 @@ final class APIClient: Sendable {
         }
     }
 
-    /// Loads the credentials again after a 401.
+    /// Reloads the credentials after a 401, and records in the failure whether they have changed.
     private func replace(_ rejected: Credentials, after failure: APIFailure) async -> APIFailure {
         var failure = failure
         do {
@@ -120,7 +124,8 @@ final class APIClient: Sendable {
         }
     }
 
-    /// The failure of a request without a reply.
+    /// Classifies the error of a request without a reply. `wasOpen` says that it had a connection, and may have been
+    /// sent.
     private func failure(of error: any Error, wasOpen: Bool) -> APIFailure {
         let cause: ConnectionFailure
         switch error {
@@ -131,7 +136,7 @@ final class APIClient: Sendable {
         case let failure as ConnectionFailure:
             cause = failure.at("\(cluster.address)")
         case LockError.invalid(let reason) where health.hasBeenConnected:
-            // The files were read in the middle of a rotation.
+            // The configuration has worked before, so its files were probably read in the middle of a rotation.
             cause = ConnectionFailure(.passing, reason)
         case let error as LockError:
             return APIFailure(error.isOutage ? .outage : .final, error)
@@ -142,6 +147,7 @@ final class APIClient: Sendable {
         return state.withLock { $0.connectionFailed(cause, wasOpen: wasOpen, store: label, at: clock.now) }
     }
 
+    /// Interprets a response. A missing object and a conflict are replies without a body; other error statuses throw.
     private func reply(_ response: HTTPConnection.Response, to request: APIRequest, sent: LeaseClock.Instant)
         throws(APIFailure) -> Reply
     {

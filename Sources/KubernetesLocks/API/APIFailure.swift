@@ -1,9 +1,12 @@
 import DistributedLocks
 
-/// Why one request has failed. ``RetryPolicy`` decides what follows.
+/// Why one request to the Kubernetes API server has failed. ``RetryPolicy`` decides from its kind whether to retry.
+///
+/// Whoever makes a failure must set ``mayTakeEffect`` unless the request was certainly not carried out. Otherwise a
+/// claim could stay in the Lease without its client knowing.
 struct APIFailure: Error, Sendable {
     enum Kind: Hashable, Sendable {
-        /// The server is away, overloaded or starting.
+        /// The server is unreachable, overloaded or starting.
         case outage
         /// The server answers, but the request has not left the client's own queue in time.
         case backlog
@@ -11,22 +14,23 @@ struct APIFailure: Error, Sendable {
         case neverConnected
         /// 401, or a proxy's denial, for a client that has been accepted before. An authenticator may be failing.
         case unauthorized
-        /// 403. A server that is starting knows no Role yet.
+        /// 403, which may pass: a starting server has not read the Roles yet. `wasAccepted` says whether the server has
+        /// served this client before.
         case forbidden(wasAccepted: Bool)
-        /// 403 of a ResourceQuota, in which a sweep may make room.
+        /// 403 from a ResourceQuota. A sweep of idle Leases may make room.
         case quotaExceeded
         /// A retry is of no use.
         case final
     }
 
     var kind: Kind
-    /// For users.
+    /// The error for users.
     var error: LockError
     /// Whether the server may have carried the request out, or may still do so.
     var mayTakeEffect = false
-    /// After a 401: whether other credentials are ready.
+    /// Whether reloading the credentials after a 401 has given different ones.
     var hasNewCredentials = false
-    /// By `Retry-After`.
+    /// The earliest time for a retry, from `Retry-After`.
     var notBefore: LeaseClock.Instant?
 
     init(_ kind: Kind, _ error: LockError) {
@@ -34,14 +38,14 @@ struct APIFailure: Error, Sendable {
         self.error = error
     }
 
-    /// The error to throw at a caller.
+    /// The error to throw to a caller: `CancellationError` if its task is cancelled.
     var thrown: any Error { Task.isCancelled ? CancellationError() : error }
 }
 
 extension LockError {
     var isOutage: Bool { if case .unreachable = self { true } else { false } }
 
-    /// A denial as an outage, which callers retry.
+    /// Turns a denial into an outage, which callers retry. Other errors stay as they are.
     var asOutage: LockError {
         guard case .denied(let store, let reason) = self else { return self }
         return .unreachable(store: store, reason: reason)

@@ -1,24 +1,26 @@
 import DistributedLocks
 import NIOHTTP1
 
-/// A reply with an error status.
+/// A reply of the Kubernetes API server with an error status, and its translation into an error that tells the user
+/// what to do. ``ServerHealth`` decides whether the refusal is temporary.
 struct APIRefusal: Sendable {
     let status: UInt
+    /// The `Retry-After` header, at most 60 s. A 429 without one counts as 1 s.
     let retryAfter: Duration?
     /// Whether a ResourceQuota allows no further Lease.
-    let isOfQuota: Bool
+    let isQuotaExceeded: Bool
     private let message: String
 
     init(_ head: HTTPResponseHead, body: JSON?) {
         let text = body?["message"].string ?? head.status.reasonPhrase
         status = head.status.code
         message = excerpt(text)
-        isOfQuota = text.split(separator: ":").contains(" exceeded quota")
+        isQuotaExceeded = text.split(separator: ":").contains(" exceeded quota")
         let seconds = head.headers.first(name: "Retry-After").flatMap { UInt32($0) } ?? (status == 429 ? 1 : nil)
         retryAfter = seconds.map { .seconds(min($0, 60)) }
     }
 
-    /// After a 4xx the server has changed nothing.
+    /// Whether the server may have carried the request out. After a 4xx other than a timeout it has changed nothing.
     var mayTakeEffect: Bool { !(400..<500).contains(status) || status == 408 }
 
     /// The error for users.
@@ -38,10 +40,11 @@ struct APIRefusal: Sendable {
         if message.split(separator: "\"").contains("system:anonymous") {
             return "the context has no credentials; give its user a token or a certificate"
         }
-        if isOfQuota {
+        if isQuotaExceeded {
             return "\(message); raise the quota. With the verbs list and delete, idle Leases are swept after 10 minutes"
         }
-        // An admission controller answers with 403, too.
+        // An admission controller answers with 403, too. Only a denial by RBAC says "cannot", and gets advice on the
+        // Role.
         guard message.split(separator: " ").contains("cannot") else { return message }
         return "\(message); check the namespace, or add the verb \"\(verb)\" on leases to its Role"
     }

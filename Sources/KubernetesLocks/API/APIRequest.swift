@@ -1,16 +1,16 @@
 import DistributedLocks
 import NIOHTTP1
 
-/// A request to the API server.
+/// A request to the Kubernetes API server, and its HTTP head.
 struct APIRequest: Sendable {
-    /// As a Role names them.
+    /// The verbs as a Role names them, so that an error can say which one is missing.
     enum Verb: String, CaseIterable {
         case get, create, update, watch, list, delete
     }
 
     let verb: Verb
     var path: String
-    /// As a 404 names it.
+    /// The resource as the server names it in a 404. That tells a missing object from the 404 of a gateway.
     var resource = "leases"
     var query: [String: String] = [:]
     var body: JSON?

@@ -1,6 +1,7 @@
 import NIOCore
 
-/// Turns bodies into text, and back. A simulation replaces it: it would spend most of its time on JSON.
+/// Encodes the JSON bodies of requests, and decodes those of replies; `nil` means failure. The simulation tests replace
+/// both functions, since they would otherwise spend most of their time on JSON.
 struct BodyCoding: Sendable {
     var encode: @Sendable (JSON) -> String? = { try? $0.text }
     var decode: @Sendable (ByteBuffer) -> JSON? = { JSON(parsing: $0.readableBytesView) }

@@ -1,15 +1,19 @@
 import DistributedLocks
 
-/// Decides whether a failed request is retried, and when: a value without I/O. The caller has the deadline.
+/// Decides whether a failed request to the Kubernetes API server is retried, and when. A value without I/O.
+///
+/// An outage is retried with backoff, and without a limit: the caller has to enforce its own deadline. A denial can be
+/// temporary, too. A 403 is retried for some seconds. A 401 after an earlier success is retried for patient callers.
 struct RetryPolicy: Sendable {
     /// How long a starting server may need to read its Roles, and a quota to count a deletion.
     private static let longRefusal = Duration.seconds(10)
+    /// How long a 403 is retried for an impatient caller that the server has served before.
     private static let shortRefusal = Duration.seconds(1)
 
     /// Whether the caller would rather wait than fail, as waiters and releases do.
     private let isPatient: Bool
     private var backoff: Backoff
-    /// The failures of one kind in a row.
+    /// The current run of consecutive failures of one kind.
     private var series: (kind: APIFailure.Kind, start: LeaseClock.Instant)?
 
     init(isPatient: Bool, random: RandomSource) {
@@ -21,7 +25,7 @@ struct RetryPolicy: Sendable {
     mutating func retryTime(after failure: APIFailure, at now: LeaseClock.Instant) -> LeaseClock.Instant? {
         let isFirst = series?.kind != failure.kind
         if isFirst { series = (failure.kind, now) }
-        // Only once: some plugins print another token each time.
+        // New credentials are tried at once, but only once: some plugins print another token each time.
         if isFirst, failure.hasNewCredentials { return now }
         let duration = failingTime(at: now)
         let soon = now.advanced(by: .milliseconds(500))
@@ -29,10 +33,10 @@ struct RetryPolicy: Sendable {
         case .outage:
             return max(now, failure.notBefore ?? now).advanced(by: backoff.next())
         case .backlog:
-            // It has waited already, and has cost the server nothing.
+            // The request has waited in the client's queue already, and has cost the server nothing.
             return now
         case .unauthorized:
-            // Each attempt may run a plugin.
+            // The pause grows, since each attempt may run a credential plugin.
             return isPatient ? soon.advanced(by: min(duration / 4, .seconds(4))) : nil
         case .forbidden(wasAccepted: true) where !isPatient:
             return duration < Self.shortRefusal ? soon : nil
@@ -46,7 +50,7 @@ struct RetryPolicy: Sendable {
     /// For how long requests have failed in the same way.
     func failingTime(at now: LeaseClock.Instant) -> Duration { series?.start.duration(to: now) ?? .zero }
 
-    /// The server has served a request.
+    /// Forgets the failures, after the server has served a request.
     mutating func reset() {
         series = nil
         backoff.reset()

@@ -1,9 +1,13 @@
 import DistributedLocks
 import NetworkSupport
 
-/// What a client knows of its server, and what each failure means in that light: a value without I/O.
+/// Tracks a client's recent experience with its API server, and classifies each failure by it. A value without I/O.
+///
+/// The same error can be final or temporary. A refused connection or a 401 at the start probably means a wrong
+/// configuration; after a success it means an outage or a failing authenticator. The type also records when an outage
+/// has ended, since waiters must then get time for a heartbeat before they are removed.
 struct ServerHealth: Sendable {
-    /// A denial so soon after an outage probably comes from a server that is starting.
+    /// A denial within this time after an outage probably comes from a server that is starting.
     private static let startTime = Duration.seconds(10)
     private static let slowRead = Duration.seconds(1)
 
@@ -16,7 +20,7 @@ struct ServerHealth: Sendable {
     private(set) var lastRecovery: LeaseClock.Instant?
     private var awaitsRecovery = false
     private var wasLastReadQuick = false
-    /// The last `Retry-After`.
+    /// The last `Retry-After`, with the error that came with it.
     private var throttle: (since: LeaseClock.Instant, time: Duration, error: LockError)?
     private var lastWarning: LeaseClock.Instant?
 
@@ -25,10 +29,11 @@ struct ServerHealth: Sendable {
         hasBeenConnected = true
     }
 
-    /// The server has served a request other than a watch.
+    /// Records that the server has served a request other than a watch.
     mutating func answered(_ verb: APIRequest.Verb, sent: LeaseClock.Instant, at now: LeaseClock.Instant) {
         if verb == .get {
-            // A client that asks near the end of a stall sees only one slow read. A link that stays slow is no stall.
+            // A slow read after a quick one counts as a stall: a client that asks near the end of a stall sees no more
+            // than that. A link that stays slow is no stall.
             let isQuick = sent.duration(to: now) < Self.slowRead
             if wasLastReadQuick, !isQuick { awaitsRecovery = true }
             wasLastReadQuick = isQuick
@@ -38,7 +43,7 @@ struct ServerHealth: Sendable {
         lastAnswer = now
     }
 
-    /// A connection could not be opened, or has failed after that.
+    /// Records and classifies the failure of a connection. `wasOpen` says that it had been established.
     mutating func connectionFailed(
         _ cause: ConnectionFailure,
         wasOpen: Bool,
@@ -47,14 +52,14 @@ struct ServerHealth: Sendable {
     ) -> APIFailure {
         isConnected = wasOpen
         awaitsRecovery = true
-        // Only a proxy denies a connection. Once its login has worked, that is like a 401.
+        // Only a proxy denies a connection. If its login has worked before, the denial is treated like a 401.
         if cause.kind == .denied, lastAnswer != nil {
             let error = cause.lockError(store: store)
             return mayBeStarting(at: now) ? APIFailure(.outage, error.asOutage) : APIFailure(.unauthorized, error)
         }
         lastOutage = now
         var cause = cause
-        // The advice about TLS names options that this URL does not have.
+        // The usual advice about TLS names options that a Kubernetes URL does not have, so it is replaced.
         if cause.kind == .unusable,
             cause.reason.split(separator: " ").contains(where: { ["certificate", "TLS"].contains($0) })
         {
@@ -70,14 +75,14 @@ struct ServerHealth: Sendable {
         return failure
     }
 
-    /// The server has answered with an error.
+    /// Records and classifies a reply with an error status.
     mutating func refused(_ request: APIRequest, _ refusal: APIRefusal, store: String, at now: LeaseClock.Instant)
         -> APIFailure
     {
         var failure = APIFailure(.final, refusal.error(of: request.verb, store: store))
         failure.mayTakeEffect = refusal.mayTakeEffect
         switch refusal.status {
-        case 403 where refusal.isOfQuota:
+        case 403 where refusal.isQuotaExceeded:
             failure.kind = .quotaExceeded
         case 401 where mayBeStarting(at: now), 403 where mayBeStarting(at: now):
             failure = APIFailure(.outage, failure.error.asOutage)
@@ -96,7 +101,8 @@ struct ServerHealth: Sendable {
         return failure
     }
 
-    /// The failure of a request that has waited in the client's queue since `start`.
+    /// The failure of a request that has waited in vain for its turn in the connection pool since `start`. It is a
+    /// backlog if the server has answered other requests meanwhile, and otherwise an outage.
     func missedTurn(since start: LeaseClock.Instant, store: String) -> APIFailure {
         let reason = "too many requests wait for an answer"
         guard let lastAnswer, lastAnswer > start, !awaitsRecovery else {
@@ -106,10 +112,10 @@ struct ServerHealth: Sendable {
         return APIFailure(.backlog, .unreachable(store: store, reason: "\(reason); \(advice)"))
     }
 
-    /// The failure of a request that must not be sent yet.
+    /// The failure of a request that must not be sent yet because of `Retry-After`; `nil` if it may be sent.
     func throttling(_ priority: ConnectionPool.Priority, at now: LeaseClock.Instant) -> APIFailure? {
         guard let throttle else { return nil }
-        // A renewal must not wait past its lease.
+        // An urgent request waits at most a second, since a renewal must not wait past its lease.
         let end = throttle.since.advanced(by: priority == .urgent ? min(throttle.time, .seconds(1)) : throttle.time)
         guard now < end else { return nil }
         var failure = APIFailure(.outage, throttle.error)

@@ -2,16 +2,20 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Deletes idle Leases that this package has created. Those who create Leases do that, so no controller is needed.
+/// Deletes idle Leases that this package has created. The clients that create Leases also sweep, so no controller is
+/// needed.
+///
+/// A label divides the Leases into groups, and a sweep usually lists only one. A deletion names the `uid` and the
+/// version that were found idle, so the server refuses it if the Lease has been used since.
 final class LeaseSweeper: Sendable {
     private struct State {
-        /// Opens when the present sweep has ended.
+        /// Opens when the current sweep has ended; `nil` if none runs.
         var running: Latch<Void>?
         var notBefore: LeaseClock.Instant?
     }
 
-    private static let mostDeletions = 32
-    private static let pagesOfGroup = 4
+    private static let maximumDeletions = 32
+    private static let pagesPerGroup = 4
     private static let pauseAfterFullSweep = Duration.seconds(10)
     private static let pauseAfterDenial = Duration.seconds(600)
 
@@ -22,20 +26,21 @@ final class LeaseSweeper: Sendable {
 
     init(_ cache: LeaseCache) { self.cache = cache }
 
-    /// One creation in eight sweeps one group.
+    /// Sweeps a random group, after one creation in eight.
     func leaseCreated() {
         let random = api.platform.random
         if random.next() % 8 == 0 { start(group: random.next() % LeaseObject.groups) }
     }
 
-    /// A quota has refused a creation, so all groups are swept.
+    /// Sweeps all groups, since a ResourceQuota has refused a new Lease.
     func quotaExceeded() { start(group: nil) }
 
-    /// Closing gives a sweep a moment, or short commands would never complete one.
+    /// Waits for a running sweep while the store closes. Otherwise short commands would never complete one.
     func finish(until deadline: LeaseClock.Instant) async {
         await state.withLock { $0.running }?.wait(until: deadline, on: api.clock)
     }
 
+    /// Starts a sweep in the background, unless one is running or the pause after the last one has not ended.
     private func start(group: UInt64?) {
         let done = Latch<Void>()
         let now = api.clock.now
@@ -57,11 +62,11 @@ final class LeaseSweeper: Sendable {
         }
     }
 
-    /// Sweeps one group, or all.
+    /// Sweeps one group, or all for `nil`. The numbers of pages and of deletions are limited.
     func sweep(group: UInt64?) async throws(APIFailure) {
         var query = ["labelSelector": LeaseObject.createdLabel + (group.map { "=\($0)" } ?? "")]
-        var budget = Self.mostDeletions
-        for _ in 0..<Self.pagesOfGroup * (group == nil ? Int(LeaseObject.groups) : 1) {
+        var budget = Self.maximumDeletions
+        for _ in 0..<Self.pagesPerGroup * (group == nil ? Int(LeaseObject.groups) : 1) {
             let page = cache.page(in: try await api.send(cache.listRequest(query)))
             for view in page.views.filter(isGarbage).prefix(budget) {
                 try await delete(view)
@@ -76,7 +81,7 @@ final class LeaseSweeper: Sendable {
         view.object?.isGarbage(at: view.server.date, margin: api.cluster.configuration.clockMargin) ?? false
     }
 
-    /// Deletes a Lease, unless it has changed.
+    /// Deletes a Lease, unless it has changed since `view`.
     func delete(_ view: LeaseView) async throws(APIFailure) {
         guard let metadata = view.object?.metadata else { return }
         let body: JSON = ["preconditions": ["uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"]]]

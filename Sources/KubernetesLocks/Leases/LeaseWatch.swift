@@ -6,18 +6,21 @@ import Synchronization
 protocol WatchReceiver: Sendable {
     /// The names whose changes matter.
     var names: [LockName] { get }
-    /// Events may have been missed. Each Lease with this client's label follows.
+    /// A watch request has begun, so events may have been missed. An event follows for each Lease that it selects.
     func watchBegan()
     func received(_ event: WatchEvent)
-    /// It has failed for a while. After a final failure, the receiver has to start it again.
+    /// The watch has been failing for a while. After a final failure it stops, and the receiver has to start it again.
     func watchFailed(_ error: LockError, isFinal: Bool)
 }
 
-/// The one watch of a store, for the Leases that have its label. Events are only hints.
+/// Keeps one Kubernetes watch open for a store, and reopens it when it ends or fails.
+///
+/// The watch selects the Leases that have this client's wake label, which writers set for the clients that a change
+/// concerns. Events are only hints: they can be late or missing, and exclusion never depends on them.
 final class LeaseWatch: Sendable {
     private struct State {
         var isRunning = false
-        /// Set if the Role allows only a watch by name.
+        /// The name that the current request watches if the Role allows no watch by label; else `nil`.
         var name: LockName?
         var request: Task<APIFailure?, Never>?
     }
@@ -28,7 +31,7 @@ final class LeaseWatch: Sendable {
 
     init(_ cache: LeaseCache) { (api, client) = (cache.api, cache.client) }
 
-    /// Runs until the receiver has no names. To be called after it has got `name`.
+    /// Starts the watch, which runs until the receiver has no names. The receiver's names must already include `name`.
     func start(for name: LockName, _ receiver: some WatchReceiver) {
         let (wasRunning, only) = state.withLock { (exchange(&$0.isRunning, with: true), $0.name) }
         if !wasRunning {
@@ -38,6 +41,7 @@ final class LeaseWatch: Sendable {
         }
     }
 
+    /// Cancels the current request, so that a new one is opened.
     func restart() { state.withLock { $0.request }?.cancel() }
 
     private func run(_ receiver: some WatchReceiver) async {
@@ -46,14 +50,14 @@ final class LeaseWatch: Sendable {
             let start = api.clock.now
             let failure = await watch(receiver)
             let now = api.clock.now
-            // A stream that has served for a while begins a new series.
+            // After a stream that has worked for a while, the backoff starts afresh.
             if failure == nil || start.duration(to: now) > .seconds(10) { retries.reset() }
             var next = start.advanced(by: .seconds(1))
             if let failure {
                 if case .closed = failure.error { return }
                 let retryTime = retries.retryTime(after: failure, at: now)
                 let failingTime = retries.failingTime(at: now)
-                // One bad answer of a gateway must not end all waits.
+                // Even a final error is retried for a moment: one bad reply of a gateway must not end all waits.
                 if retryTime == nil, failingTime > .seconds(3) {
                     state.withLock { $0.isRunning = false }
                     return receiver.watchFailed(failure.error, isFinal: true)
@@ -72,7 +76,8 @@ final class LeaseWatch: Sendable {
         }
     }
 
-    /// Watches by label; by name if the Role allows only that.
+    /// Watches by label. If that is forbidden and there is only one name, watches by name, which a Role with
+    /// `resourceNames` allows.
     private func watch(_ receiver: some WatchReceiver) async -> APIFailure? {
         let failure = await watch(nil, receiver)
         let names = receiver.names
@@ -80,7 +85,7 @@ final class LeaseWatch: Sendable {
         return await watch(names.first, receiver)
     }
 
-    /// Returns `nil` if the server or ``restart()`` has ended the request.
+    /// Runs one watch request. Returns its failure; `nil` if the server or ``restart()`` has ended it.
     private func watch(_ name: LockName?, _ receiver: some WatchReceiver) async -> APIFailure? {
         let selector = name?.leaseSelector ?? ["labelSelector": LeaseObject.wakeLabel(of: client)]
         let task = Task(executorPreference: api.platform.executor) { [self] () -> APIFailure? in

@@ -1,9 +1,13 @@
 import DistributedLocks
 import Synchronization
 
-/// Tells a namespace that does not exist from one without Leases. The server answers reads of both alike.
+/// Distinguishes a namespace that does not exist from one without Leases, so that a mistyped name does not look idle.
+/// The server answers reads of Leases alike in both cases, so this class gets the namespace itself.
+///
+/// The check is best effort: only a reply that the namespace is missing makes it fail.
 final class NamespaceCheck: Sendable {
     private let api: APIClient
+    /// Whether further requests are useless, since the namespace exists or this client cannot find out.
     private let isSettled = Atomic(false)
 
     init(_ api: APIClient) { self.api = api }

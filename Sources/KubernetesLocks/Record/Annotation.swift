@@ -7,40 +7,47 @@ import NetworkSupport
     import Foundation
 #endif
 
-/// What a Lease stores of a lock. The format is in docs/internals/kubernetes-protocol.md.
+/// The state of one lock, which its Kubernetes Lease stores as text in the annotation `dlock/record`: the queue, the
+/// note, and the observers. This file parses and prints that text; docs/internals/kubernetes-protocol.md has the
+/// format.
+///
+/// Clients of different versions share a Lease. So unknown lines and words are written back unchanged, and a newer
+/// format or damaged text is refused, not overwritten.
 struct Annotation: Hashable, Sendable {
+    /// A small value that is stored beside the lock, and until when it is kept.
     struct Note: Hashable, Sendable {
         let bytes: [UInt8]
         let until: UnixTime
     }
 
     static let key = "dlock/record"
-    static let mostClaims = 256
+    static let maximumClaims = 256
     /// Half of what Kubernetes allows for all annotations, so that releases and notes always fit.
-    static let mostClaimBytes = 128 * 1_024
+    static let maximumClaimBytes = 128 * 1_024
 
     var name: LockName
     var record = LockRecord()
-    /// Counts, since an unchanged object would keep its version.
+    /// The number and time of the last write. The number makes each write differ: the server would not give an
+    /// unchanged object a new version.
     var lastWrite = RecordEntry.Stamp(write: 0, time: nil)
-    /// The `holderIdentity` that we have written.
+    /// The `holderIdentity` that this package wrote last. If `spec` has another one, another program has changed it.
     var identity: String?
     var note: Note?
-    /// The clients that are woken by each change, until a time.
+    /// The clients that get a watch event for each change, and until when.
     var observers: [UInt64: UnixTime] = [:]
-    /// The lines of newer versions.
+    /// The lines that newer versions have added.
     var unknown: [String] = []
 
-    /// Whether the claims exceed a limit. A byte of a text takes up to three.
+    /// Whether the claims exceed a limit. Percent-encoding turns each byte of a label or host into at most three.
     var isOverfull: Bool {
         let texts = record.entries.reduce(0) {
             $0 + ($1.holder.label?.utf8.count ?? 0) + ($1.holder.host?.utf8.count ?? 0)
         }
-        return record.entries.count > Self.mostClaims || texts * 3 > Self.mostClaimBytes
+        return record.entries.count > Self.maximumClaims || texts * 3 > Self.maximumClaimBytes
     }
 }
 
-/// Why a Lease cannot be used.
+/// Why a Lease cannot be used. The raw value continues a message that begins with the Lease's name.
 enum LeaseProblem: String, Error {
     case damaged = "has a damaged annotation dlock/record; remove that when no client uses the lock"
     case newer = "was written by a newer version of this package; upgrade this program"
@@ -76,6 +83,7 @@ extension Annotation {
         else { throw .damaged }
     }
 
+    /// The stored form. A foreign holder is left out, since it is derived from `spec` on each read.
     var text: String {
         func word(_ text: String?) -> String { text.map { "=" + PercentCoding.encode($0, also: "/:,") } ?? "-" }
         func word(_ time: UnixTime?) -> String { time?.microseconds.description ?? "-" }
@@ -101,7 +109,7 @@ extension Annotation {
     }
 }
 
-/// Reads the words of a line. The bounds keep later sums from overflowing.
+/// Reads the words of a line, one by one. Times and durations are bounded, so that later sums cannot overflow.
 private struct Words {
     private var rest: ArraySlice<Substring>
 
@@ -112,6 +120,7 @@ private struct Words {
         return value
     }
 
+    /// Reads a word for which `-` means absent.
     mutating func optional<Value>(_ read: (Substring) -> Value?) throws(LeaseProblem) -> Value? {
         try next { $0 == "-" ? .some(nil) : read($0).map(Optional.some) }
     }

@@ -4,7 +4,10 @@
     import Foundation
 #endif
 
-/// A JSON tree, which keeps the fields that this version does not know.
+/// An untyped JSON tree, for Kubernetes objects and kubeconfigs.
+///
+/// An update replaces the whole object, so it has to keep the fields that this version does not know. Typed decoding
+/// would drop them.
 enum JSON: Hashable, Sendable {
     case null
     case bool(Bool)
@@ -14,10 +17,10 @@ enum JSON: Hashable, Sendable {
     case array([JSON])
     case object([String: JSON])
 
-    /// Decoding is recursive, and threads have small stacks.
+    /// Limits nesting, since decoding is recursive and threads have small stacks.
     private static let maximumDepth = 32
 
-    /// `nil` for anything but an object. The decoder's error is dropped, since it may quote a secret.
+    /// Parses a JSON object; `nil` for anything else. The decoder's error is dropped, since it may quote a secret.
     init?(parsing bytes: some Sequence<UInt8>) {
         guard let members = try? JSONDecoder().decode([String: JSON].self, from: Data(bytes)) else { return nil }
         self = .object(members)
@@ -31,13 +34,13 @@ enum JSON: Hashable, Sendable {
         }
     }
 
-    /// `nil` also for an empty string: Kubernetes makes no difference.
+    /// The value of a string; `nil` also for an empty one, which Kubernetes treats as absent.
     var string: String? { if case .string(let text) = self, !text.isEmpty { text } else { nil } }
     var integer: Int64? { if case .integer(let number) = self { number } else { nil } }
     var elements: [JSON] { if case .array(let elements) = self { elements } else { [] } }
     var members: [String: JSON] { if case .object(let members) = self { members } else { [:] } }
 
-    /// A missing member is null, and null removes a member.
+    /// A member of an object. A missing member reads as null, and assigning null removes it.
     subscript(key: String) -> JSON {
         get { members[key] ?? .null }
         set {

@@ -1,12 +1,16 @@
 import DistributedLocks
 import NetworkSupport
 
-/// One version of a Lease. Its `spec` mirrors our holders for client-go, or has a foreign one.
+/// One version of a Kubernetes Lease: parses its JSON, and builds the JSON of the next version.
+///
+/// The lock's state is in the annotation. `spec` mirrors our holders, so that a leader election of client-go on the
+/// same Lease sees them. If `spec.holderIdentity` is not what this package wrote, another program has changed it. Our
+/// holders are then ousted, and the new identity counts as a foreign holder, whose `spec` is left alone.
 struct LeaseObject: Sendable {
     /// Marks the Leases that we have created. Its value divides them into groups for the sweep.
     static let createdLabel = "dlock/created"
     static let groups: UInt64 = 16
-    /// The server derives the field manager from it.
+    /// The server derives the field manager from the user agent, so `managedFields` tells our writes from foreign ones.
     static let userAgent = "dlock"
     private static let wakePrefix = "wake.dlock/"
 
@@ -28,29 +32,34 @@ struct LeaseObject: Sendable {
         }
         let identity = json["spec"]["holderIdentity"].string
         guard identity != annotation.identity else { return }
-        let foreigner = identity.map(foreigner)
+        let foreigner = identity.map(foreignHolder)
         annotation.record.oust(by: foreigner)
     }
 
-    /// A new Lease. It has no claim, since a late copy of its request cannot be refused.
+    /// The body that creates a Lease. It has no claim: a creation names no version, so the server would accept a late
+    /// copy of it after a deletion.
     static func empty(_ name: LockName) -> JSON {
         let labels: JSON = [createdLabel: "\(name.bytes.digest % groups)"]
         let annotations: JSON = [Annotation.key: .string(Annotation(name: name).text)]
         return ["metadata": ["name": .string(name.leaseName), "labels": labels, "annotations": annotations]]
     }
 
+    /// The label that the watch of `client` selects.
     static func wakeLabel(of client: UInt64) -> String { wakePrefix + String(client, radix: 16) }
 
+    /// Whether changes of this Lease reach the watch of `client`.
     func wakes(_ client: UInt64) -> Bool { metadata["labels"][Self.wakeLabel(of: client)] != .null }
 
-    /// Rises after a deletion, by the version, and after a restore, by the time.
+    /// The fencing token that the next write may issue. It exceeds the last one even if that is lost: the version keeps
+    /// rising after a deletion of the Lease, and the time after a restore of etcd.
     func nextToken(at time: UnixTime) -> FencingToken {
         let floor = UInt64(max(0, time.seconds)) * 1_000_000 + version
         return FencingToken(rawValue: max(floor, annotation.record.lastToken.rawValue + 1))
     }
 
-    /// `renewTime` is by the foreigner's clock, so only its change counts. `managedFields` has the server's time.
-    private func foreigner(_ identity: String) -> RecordEntry {
+    /// The entry for a holder of another program. `renewTime` is by that program's clock, so only a change of it
+    /// counts. The age comes from `managedFields`, which has the server's time.
+    private func foreignHolder(_ identity: String) -> RecordEntry {
         let spec = json["spec"]
         let holder = Holder(
             label: "another program's lock (\(shortened(identity, to: 200)))",
@@ -60,7 +69,7 @@ struct LeaseObject: Sendable {
         let times = metadata["managedFields"].elements
             .filter { $0["fieldsV1"]["f:spec"] != .null && $0["manager"].string != Self.userAgent }
             .compactMap { UnixTime($0["time"]) }
-        // client-go takes a Lease without a duration at once.
+        // Without a duration the holder has expired, as it has for client-go.
         let seconds = Int32(clamping: spec["leaseDurationSeconds"].integer ?? 0)
         let write = "\(spec["renewTime"].string ?? "") \(seconds)".utf8.digest
         entry.stamp = .init(write: write, time: times.max().map { $0 + .seconds(1) })
@@ -68,7 +77,8 @@ struct LeaseObject: Sendable {
         return entry
     }
 
-    /// The next version. It keeps the `uid`: without one, the write would bring a deleted Lease back.
+    /// The body of an update to `next`. It keeps `resourceVersion` for the compare-and-swap, and `uid`, without which
+    /// the write would recreate a deleted Lease.
     func replaced(by next: Annotation, at time: UnixTime) -> JSON {
         var (json, next) = (json, next)
         let holders = next.record.holders
@@ -81,6 +91,8 @@ struct LeaseObject: Sendable {
             }
             json["spec"] = spec(for: next, at: time)
         }
+        // Only the clients that have to react get a wake label: holders, offered waiters, the first waiter and
+        // observers.
         var labels = metadata["labels"].members.filter { !$0.key.hasPrefix(Self.wakePrefix) }
         let awake = holders.filter { $0.state == .held || $0.state == .offered } + next.record.waiters.prefix(1)
         for client in awake.map(\.client) + next.observers.keys { labels[Self.wakeLabel(of: client)] = "" }
@@ -90,6 +102,8 @@ struct LeaseObject: Sendable {
         return json
     }
 
+    /// `spec` for the holders of `next`. Its times change only with a new first holder or a holder's own write, so that
+    /// the heartbeats of waiters do not look like renewals to client-go.
     private func spec(for next: Annotation, at time: UnixTime) -> JSON {
         var spec = json["spec"]
         func increment(_ key: String) -> Int64 { Int64(Int32(clamping: spec[key].integer ?? 0)) % Int64(Int32.max) + 1 }
@@ -106,14 +120,16 @@ struct LeaseObject: Sendable {
         if isNew || time.seconds > UnixTime(spec["renewTime"])?.seconds ?? 0 {
             spec["renewTime"] = .string(time.microTime)
         } else {
-            // client-go compares whole seconds, and would miss this renewal.
+            // client-go compares `renewTime` in whole seconds, and would miss this renewal. It does notice a new
+            // duration.
             seconds = max(seconds, increment("leaseDurationSeconds"))
         }
         spec["leaseDurationSeconds"] = .integer(seconds)
         return spec
     }
 
-    /// Whether it is ours, and has had no claim, note or observer for ten minutes.
+    /// Whether this package has created the Lease, and it has had no write, claim or note for ten minutes. Without a
+    /// clock `margin` the server's time cannot end a holder, so a Lease that lists one stays.
     func isGarbage(at time: UnixTime, margin: Duration?) -> Bool {
         let entries = annotation.record.entries
         guard metadata["labels"][Self.createdLabel] != .null, let created = UnixTime(metadata["creationTimestamp"]),

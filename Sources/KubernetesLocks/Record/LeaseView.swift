@@ -1,16 +1,23 @@
 import DistributedLocks
 
-/// A version of a lock, and when its entries expire on this client's clock. The server expires nothing.
+/// One version of a lock's Lease as this client has received it, with the expiry of each entry on this client's
+/// monotonic clock.
+///
+/// The API server expires nothing, so clients remove each other's entries. Exclusion requires that no holder expires
+/// here before its own deadline. So a holder expires only when this client has seen it unchanged for its whole
+/// lifetime, or when the server's clock is past its end by a safety margin.
 struct LeaseView: Sendable {
-    /// The life of one entry on this client's clock.
+    /// When one entry was written and when it expires, on this client's clock.
     private struct Life {
         let stamp: RecordEntry.Stamp
-        /// About when its write was sent. Exclusion does not depend on it.
+        /// Roughly when the entry's write was sent. Exclusion does not depend on this estimate.
         let start: LeaseClock.Instant
         var end: LeaseClock.Instant
     }
 
+    /// How long the acceptance of an offer waits in a long queue, so that a new waiter can get its write through.
     private static let arrivalGap = Duration.milliseconds(30)
+    /// The age from which an unaccepted offer suggests that its waiter is dead.
     private static let slowAnswer = Duration.milliseconds(500)
 
     let name: LockName
@@ -20,8 +27,11 @@ struct LeaseView: Sendable {
     let received: LeaseClock.Instant
     private var lives: [OwnerID: Life] = [:]
 
-    /// An entry expires when it was seen unchanged for its lifetime. The server's clock can shorten that; for a holder
-    /// only with `margin`, and only if there is no recent view.
+    /// Computes the expiries. An entry that is unchanged since `last` keeps its expiry, and any other gets its lifetime
+    /// from `now`, less its age by the server's clock.
+    ///
+    /// For a holder that age is reduced by `margin`. It is ignored if `margin` is `nil`, or if `last` is no older than
+    /// the margin.
     init(
         _ name: LockName,
         _ object: LeaseObject?,
@@ -57,7 +67,7 @@ struct LeaseView: Sendable {
 
     var annotation: Annotation {
         var annotation = object?.annotation ?? Annotation(name: name)
-        // A Lease without the annotation knows only its own name.
+        // A Lease without the annotation has only its Kubernetes name, which may be a hash of the lock's name.
         annotation.name = name
         return annotation
     }
@@ -69,6 +79,7 @@ struct LeaseView: Sendable {
         (lives[entry.owner]?.start ?? received).duration(to: now)
     }
 
+    /// Whether the lock is offered to a waiter of `client`, which has to accept it with a write.
     func hasOffer(for client: UInt64) -> Bool {
         annotation.record.holders.contains { $0.state == .offered && $0.client == client }
     }
@@ -78,19 +89,21 @@ struct LeaseView: Sendable {
         hasOffer(for: client) || annotation.record.waiters.contains { $0.isCalled && $0.client == client }
     }
 
-    /// Whether a write without a read is worth trying.
+    /// Whether this view is probably still the latest version, so that a write without a read is worth trying. A wrong
+    /// guess costs only a conflict.
     func isProbablyLatest(for client: UInt64, at now: LeaseClock.Instant) -> Bool {
         guard let object, server.sent.duration(to: now) < .seconds(60) else { return false }
         // After a slow reply a read costs little, and bounds the server's clock more closely.
         guard server.roundTrip < .seconds(1) else { return false }
-        // A waiter may have expired in an outage. Only a read finds that out, and spares it.
+        // A waiter may have expired because of an outage. Only a read can reveal the outage, and so save the waiter.
         if object.annotation.record.entries.contains(where: { $0.isQueued && expiry(of: $0) <= now }) { return false }
-        // Right after a release, a new request is as likely to come first as the next holder's acceptance.
+        // Without the wake label no event updates the view, so it is trusted only briefly. Right after a release, a new
+        // request is as likely to come first as the next holder's acceptance.
         let limit = object.annotation.record.entries.isEmpty ? Duration.seconds(1) : .milliseconds(50)
         return object.wakes(client) || received.duration(to: now) < limit
     }
 
-    /// Keeps waiters and offers at least until then.
+    /// Postpones the expiry of waiters and offers to at least `end`, since their clients could not write in an outage.
     mutating func spareWaiters(until end: LeaseClock.Instant) {
         for entry in annotation.record.entries where entry.isQueued && expiry(of: entry) < end {
             lives[entry.owner]?.end = end
@@ -108,7 +121,8 @@ struct LeaseView: Sendable {
     func status(at now: LeaseClock.Instant) -> LockStatus {
         let record = live(at: now).record
         let holders = record.holders.map { entry in
-            // Without the margin: a client that has watched the holder does not wait for that.
+            // The remaining time is shown without the margin, since a client that has watched the holder does not wait
+            // for that.
             let byServer = entry.stamp.time.map { $0 - server.earliest(at: now) + entry.lifetime } ?? entry.lifetime
             return LockStatus.Participant(
                 holder: entry.holder,
@@ -122,24 +136,31 @@ struct LeaseView: Sendable {
         return LockStatus(name: name, holders: holders, waiters: waiters)
     }
 
-    /// When a client with these waiters has to write, apart from its heartbeats, or check again; `nil` if it is woken.
+    /// When a client with the waiters `waiting` has to act, apart from its regular heartbeats.
+    ///
+    /// - Returns: `now` if it has to write, a later time at which to call this again, or `nil` if it can wait for an
+    ///   event.
     func nextCheck(for waiting: Set<OwnerID>, at now: LeaseClock.Instant) -> LeaseClock.Instant? {
         guard !waiting.isEmpty else { return nil }
         let record = live(at: now).record
-        // Hand-overs without a gap would starve arrivals. So in a long queue an offer waits for another write.
+        // Back-to-back hand-overs would starve new waiters. So in a long queue an acceptance waits for a moment, or
+        // until another write has followed the offer.
         let gapEnd = received.advanced(by: Self.arrivalGap)
         if now < gapEnd, record.waiters.count >= 4, let offer = record.holders.last, offer.state == .offered,
             offer.stamp == annotation.lastWrite, waiting.contains(offer.owner), !record.canPromote
         {
             return gapEnd
         }
+        // A write is due if the lock can be handed over, or if one of the waiters has an offer or has expired.
         let settled = record.entries.filter { $0.state == .waiting || $0.state == .held }.map(\.owner)
         if record.canPromote || !waiting.isSubset(of: settled) { return now }
         if record.waiters.contains(where: { waiting.contains($0.owner) && $0.isCalled }) { return now }
+        // The first waiter is the one that removes an expired holder or offer.
         if let first = record.waiters.first(where: { !$0.isCalled }), waiting.contains(first.owner) {
             return record.holders.map(expiry).min()
         }
-        // The first waiter may be dead if a later one had to make an offer, or has found an old one.
+        // The first waiter may be dead if a later one had to make an offer, or has found an old one. That later waiter
+        // then checks when the offer expires.
         let own = Set(record.waiters.filter { waiting.contains($0.owner) }.map(\.stamp))
         let doubtful = record.holders.filter { holder in
             holder.state == .offered && (own.contains(holder.stamp) || age(of: holder, at: received) > Self.slowAnswer)

@@ -1,7 +1,11 @@
 import DistributedLocks
 
+// Maps a lock's name, which may be any text, to a valid name of a Kubernetes object. All clients must compute the same
+// result, or they would not exclude each other.
 extension LockName {
-    /// The name of the Lease: the same if Kubernetes allows it, so that other libraries find it; else `slug--HASH`.
+    /// The name of the Lease. A valid DNS subdomain stays as it is, so that other libraries find the Lease. Any other
+    /// name becomes `slug--HASH`. So does one that already ends like that, which could otherwise collide with a hashed
+    /// name.
     var leaseName: String {
         let (bytes, dot) = (bytes, UInt8(ascii: "."))
         let looksHashed =

@@ -1,7 +1,10 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Bounds of the API server's clock, from the `Date` of one reply, which has whole seconds.
+/// A lower and an upper bound of the API server's clock, from the `Date` header of one reply.
+///
+/// The server has read its clock between `sent` and `received`, and rounded it down to whole seconds. The bounds allow
+/// for both, and for a drift of 1 % against this client's monotonic clock.
 struct ServerClock: Sendable {
     let date: UnixTime
     let sent: LeaseClock.Instant
@@ -22,7 +25,7 @@ extension UnixTime {
 
     var seconds: Int64 { microseconds / 1_000_000 }
 
-    /// The server requires six decimals.
+    /// The time as a `MicroTime` of Kubernetes, for which the server requires six decimals.
     var microTime: String { description.dropLast() + "000Z" }
 
     /// Reads `Wed, 30 Dec 2026 07:16:47 GMT`.

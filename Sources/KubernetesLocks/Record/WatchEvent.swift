@@ -1,10 +1,12 @@
-/// One line of a watch.
+/// One event of a Kubernetes watch on Leases, parsed from one line of its stream. Only the object of ``changed(_:)``
+/// may be cached.
 enum WatchEvent: Sendable {
+    /// The Lease was added or modified.
     case changed(LeaseObject)
-    /// The Lease is deleted, or no longer has the label. The event has the old content with the new version, so a write
-    /// that was based on it would undo a release.
+    /// The Lease was deleted, or has lost the watched label. The event has the old content with the new version, so a
+    /// write that was based on it would undo a release. The event is only a reason to read.
     case gone(LeaseObject)
-    /// For example 410, after which the watch has to start again.
+    /// An error such as 410 Gone, or a line that is no event. The watch has to start again.
     case failed
     /// A bookmark, or a Lease that cannot be read.
     case other

@@ -1,15 +1,20 @@
 import DistributedLocks
 import NetworkSupport
 
+// Applies an acquire or a waiter's heartbeat to the queue that a Lease stores in its annotation. `LockRecord.ask` has
+// the rules of the queue. This file adds those for Kubernetes: the annotation must not outgrow its limits, an expired
+// offer is not accepted with its old token, and a heartbeat writes only if it has to.
 extension Annotation {
-    /// The ``ClaimMonitor`` notices expiries and foreign releases, so a waiter needs only its heartbeats.
+    /// The holders that a waiter waits for, and its heartbeat interval. There is no time to poll at, since
+    /// ``ClaimMonitor`` notices expiries and the releases of other programs.
     var blocker: Blocker {
         var blocker = Blocker(handsOver: true, remaining: nil, holders: record.holders.map(\.holder))
         blocker.heartbeatInterval = record.heartbeatInterval
         return blocker
     }
 
-    /// A heartbeat. It only reads if the next one still comes in the first third of the waiter's lifetime.
+    /// Applies a waiter's heartbeat. Changes nothing, and so saves a write, if no hand-over is due and the waiter's
+    /// next heartbeat still comes in the first third of its lifetime.
     mutating func confirm(_ claimant: Claimant, _ write: LockRecord.Write, store: String) throws(LockError)
         -> LockRecord.Answer
     {
@@ -21,14 +26,16 @@ extension Annotation {
         return try ask(claimant, write, store: store)
     }
 
-    /// See `LockRecord.ask`. Changes nothing if it throws, or if a request that must not wait would be queued.
+    /// Grants the claim or queues it; see `LockRecord.ask`. A claim that must not wait is never queued, although the
+    /// answer says where it would be. Changes nothing if it throws.
     mutating func ask(_ claimant: Claimant, mayWait: Bool = true, _ write: LockRecord.Write, store: String)
         throws(LockError) -> LockRecord.Answer
     {
         var next = self
         var entry = RecordEntry(claimant.claim.owner, claimant.claim.mode, claimant.holder)
         entry.place = claimant.queuedAt
-        // An old offer may come from a backup, and higher tokens may have been granted since.
+        // An expired offer may come from a restored backup, and higher tokens may have been granted since. So the claim
+        // is queued again at its place, and gets a new token.
         if let offer = record[entry.owner], offer.state == .offered, write.age(of: offer) > offer.lifetime {
             entry.place = offer.place
             next.record.remove(entry.owner)
@@ -42,7 +49,7 @@ extension Annotation {
             throw .storeFailed(
                 store: store,
                 reason:
-                    "\"\(excerpt(name.text))\" is full: a Lease takes \(Self.mostClaims) holders and waiters, or fewer with long labels; retry later, or use another store"
+                    "\"\(excerpt(name.text))\" is full: a Lease takes \(Self.maximumClaims) holders and waiters, or fewer with long labels; retry later, or use another store"
             )
         }
         self = next
@@ -51,7 +58,7 @@ extension Annotation {
 }
 
 extension LockRecord.Write {
-    /// By the server's clock.
+    /// The time from the last write of `entry` to this one, by the server's clock.
     fileprivate func age(of entry: RecordEntry) -> Duration {
         guard let now = stamp.time, let written = entry.stamp.time else { return .zero }
         return max(.zero, now - written)

@@ -3,8 +3,14 @@ import Logging
 import NetworkSupport
 import Synchronization
 
-/// Tells the holders, waiters and observers of one store what the latest view of their Lease means.
+/// Follows the Leases in which one store has holders, waiters or observers, and acts on each new version.
+///
+/// The monitor reports a lost lock to its holder, triggers a heartbeat when a waiter has to write, and signals
+/// observers when the holders change. It learns of changes from the watch and from the store's own requests, and sets
+/// timers for expiries, which cause no event. Events are only hints: a loss is reported only after a read or a write
+/// confirms it.
 final class ClaimMonitor: Sendable {
+    /// What an observer compares of a holder. A renewal changes none of it.
     private struct Hold: Equatable {
         let owner: OwnerID
         let mode: LockMode
@@ -19,14 +25,16 @@ final class ClaimMonitor: Sendable {
         let end: LeaseClock.Instant
     }
 
+    /// Who in this store depends on one Lease.
     private struct Interest {
-        /// In the order of their grants.
+        /// The holders, in the order of their grants.
         var held: [ClaimRecord] = []
         var waiting: Set<OwnerID> = []
         var observers: [Observer] = []
         var timer: Timers.Ticket?
-        /// How many reads were requested since the present one began, including that.
+        /// How many reads were requested since the current one began, including that one; 0 if none is in flight.
         var reads = 0
+        /// Whether a new watch has yet to send its initial event for this Lease.
         var awaitsEvent = false
 
         var isEmpty: Bool { held.isEmpty && waiting.isEmpty && observers.isEmpty && reads == 0 }
@@ -37,7 +45,7 @@ final class ClaimMonitor: Sendable {
         var hasWarned = false
     }
 
-    /// A shorter hold needs no watch.
+    /// How long a hold lasts before it starts the watch, and how long a new watch may take for its initial events.
     private static let watchDelay = Duration.milliseconds(250)
 
     let watch: LeaseWatch
@@ -68,6 +76,7 @@ final class ClaimMonitor: Sendable {
         update(holder.name) { interest in interest.held.removeAll { $0 === holder } }
     }
 
+    /// Tells a holder that it has lost its lock.
     func lose(_ owner: OwnerID, _ reason: LossReason) {
         if let holder = queue.lose(owner, reason) { endHold(holder) }
     }
@@ -100,7 +109,8 @@ final class ClaimMonitor: Sendable {
         }
     }
 
-    /// Acts on the latest view of a name.
+    /// Acts on the cached view of a name: signals observers, tells holders that others wait, sets the timer, and starts
+    /// a read or a heartbeat if one is needed.
     func review(_ name: LockName) {
         var changed: [Observer] = []
         var awaited: [ClaimRecord] = []
@@ -123,17 +133,19 @@ final class ClaimMonitor: Sendable {
                 api.timers.schedule(at: $0) { self.review(name) }
             }
             let stillHeld = Set(record.holders.filter { $0.state == .held }.map(\.owner))
+            // A waiter has to write if its check is due. A read is needed if the view lacks one of our holders.
             return (check == now, interest.held.contains { !stillHeld.contains($0.owner) })
         }
         for observer in changed { observer.signal?.raise() }
         for holder in awaited { holder.reportWaiter() }
         if mustRead { reread(name) }
         guard mustWrite else { return }
-        writer.hurry(name)
+        writer.skipPause(name)
         queue.confirmWaiters { $0 == name }
     }
 
-    /// Only a read reports a loss. If it fails, the next renewal does.
+    /// Reads the Lease, and reports the holders that it has lost. If the read fails, their next renewal finds the loss.
+    /// Calls during a read are coalesced into one further read.
     private func reread(_ name: LockName) {
         let isFirst = update(name) { interest in
             if !interest.isEmpty { interest.reads += 1 }
@@ -141,6 +153,7 @@ final class ClaimMonitor: Sendable {
         }
         guard isFirst else { return }
         api.platform.tasks.start { [self] in
+            // Only the holders from before the read are judged: a later grant may be missing from its reply.
             let held = update(name) { interest in interest.held.map(\.owner) }
             let record = try? await cache.read(name).live(at: api.clock.now).record
             for owner in held { if let reason = record?.loss(of: owner) { lose(owner, reason) } }
@@ -149,6 +162,7 @@ final class ClaimMonitor: Sendable {
         }
     }
 
+    /// Changes the interest in a name under the mutex, and drops the interest once it is empty.
     private func update<Value: Sendable>(_ name: LockName, _ body: (inout Interest) -> Value) -> Value {
         state.withLock { state in
             var interest = state.interests.removeValue(forKey: name) ?? Interest()
@@ -162,7 +176,8 @@ final class ClaimMonitor: Sendable {
 extension ClaimMonitor: WatchReceiver {
     var names: [LockName] { state.withLock { $0.interests.keys.sorted() } }
 
-    /// A Lease that has lost its label meanwhile sends no event.
+    /// Reads each Lease whose initial event does not arrive. A Lease that has lost this client's label while no watch
+    /// was running sends none.
     func watchBegan() {
         let expected = names.filter { cache[$0]?.object?.wakes(cache.client) == true }
         for name in expected { update(name) { interest in interest.awaitsEvent = true } }
@@ -186,7 +201,8 @@ extension ClaimMonitor: WatchReceiver {
         }
     }
 
-    /// Without events, waiters would miss their turns.
+    /// Ends all waits after a final failure, since waiters would miss their turns without events. Otherwise warns,
+    /// once. A watch that has failed for good is tried again after 30 s.
     func watchFailed(_ error: LockError, isFinal: Bool) {
         if isFinal {
             api.timers.schedule(at: api.clock.now.advanced(by: .seconds(30))) { [self] in

@@ -1,11 +1,14 @@
 public import DistributedLocks
 package import NetworkSupport
 
+// What a holder does with its claim: renew, detach, attach, change the mode, and write a note. Each write checks in the
+// same compare-and-swap that the claim is still held. A lease counts from the time at which its write was sent, not
+// from the reply, so that the holder's deadline comes before the expiry that other clients see.
 extension KubernetesStore {
     /// Extends leases, with one write for each name; see `LockStore.renew`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
-        // A contended name holds back the answers for the others. After a third of the lease the service sends
-        // another renewal, so a holder that waits for its turn is never without one.
+        // One contended name delays the answers for all, so conflicts extend a renewal only up to a third of the lease.
+        // By then the service sends the next one, so a holder that waits for its turn always has a renewal pending.
         let limit = (requests.map(\.ttl).min() ?? .zero) / 3
         return await withTaskGroup(of: (Int, Renewal).self) { group in
             for (index, request) in requests.enumerated() {
@@ -45,7 +48,7 @@ extension KubernetesStore {
 
     package func holdBegan(_ record: ClaimRecord) {
         monitor.beginHold(record)
-        // An attached claim is reviewed after its renewal.
+        // An attached claim is reviewed after its renewal, which puts the Lease into the cache.
         if !record.isAttached { monitor.review(record.name) }
     }
 
@@ -53,7 +56,7 @@ extension KubernetesStore {
 
     /// Downgrades the writer, or upgrades the only reader; see `LockStore.changeMode(of:to:)`.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
-        // A downgrade also undoes an upgrade that is still in flight.
+        // A downgrade always writes, so that an upgrade that is still in flight gets a conflict.
         let answer = try await change(claim.name, mode == .shared ? .downgrade : .holding) { annotation, write, _ in
             try annotation.record.setMode(mode, of: claim.owner, write)
         }.value
@@ -66,10 +69,13 @@ extension KubernetesStore {
         try LockNote.check(bytes)
         return try await change(claim.name) { [label] (annotation, write, earlier: Bool?) in
             guard let entry = annotation.record[claim.owner], entry.state == .held, entry.mode == .exclusive else {
+                // An attempt without a reply may have stored the note while the claim was held, so `false` could be
+                // wrong.
                 guard earlier == true else { return false }
                 throw LockError.unreachable(store: label, reason: "the reply to a write was lost")
             }
             annotation.note = bytes.isEmpty ? nil : write.stamp.time.map { .init(bytes: bytes, until: $0 + time) }
+            // Forces a write even if the note is unchanged.
             annotation.lastWrite = write.stamp
             return true
         }.value

@@ -1,10 +1,13 @@
 public import DistributedLocks
 import Synchronization
 
+// Reading the state of locks: status, list, notes, and watching for changes. Each result comes from a read of the
+// server, never from the cache alone. The only write is the registration of an observer, which adds the label that this
+// client's watch selects.
 extension KubernetesStore {
-    /// An observer registers for twice this time.
+    /// How long a signal is watched for. A client registers for twice this time, so that later calls need no write.
     private static let observation = Duration.seconds(120)
-    private static let mostObservers = 128
+    private static let maximumObservers = 128
 
     /// The holders and waiters of `name`; see `LockStore.status`.
     public func status(of name: LockName) async throws -> LockStatus {
@@ -13,9 +16,10 @@ extension KubernetesStore {
         return view.status(at: clock.now)
     }
 
-    /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
+    /// The status of `name`, and a signal for its next change; see `LockStore.status(of:raising:)`.
     ///
-    /// It registers this client in the Lease. Without the right to do so, or beyond 128 observers, the reader polls.
+    /// The call registers this client in the Lease. Without the right to do so, or beyond 128 observers, the caller has
+    /// to poll.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         let view = try await cache.read(name)
         let now = clock.now
@@ -27,19 +31,21 @@ extension KubernetesStore {
         return view.status(at: now)
     }
 
+    /// Makes sure that the Lease lists this client as an observer. Returns `false` if the caller has to poll.
     private func register(in view: LeaseView, at now: LeaseClock.Instant) async throws -> Bool {
         let (observers, end) = (view.live(at: now).observers, view.server.latest(at: now) + Self.observation)
         if let until = observers[cache.client], end <= until { return true }
-        guard observers.count < Self.mostObservers || observers[cache.client] != nil,
+        guard observers.count < Self.maximumObservers || observers[cache.client] != nil,
             observerDenial.withLock({ $0 }).map({ $0.duration(to: now) > Self.observation }) ?? true
         else { return false }
-        // Polling for a moment is better than waiting for the holder.
+        // The write would have to wait for the holder's renewal. Polling for a moment is better.
         let quiet = QuietPeriod(latency: writer.latency.high, isWithdrawal: false)
         guard !quiet.isOn(in: view, at: now) else { return false }
         do {
             return try await change(view.name, .observing) { annotation, write, _ in
+                // The registration is undone if other observers have filled the Lease since the read.
                 annotation.observers[write.client] = end + Self.observation
-                return annotation.observers.count <= Self.mostObservers
+                return annotation.observers.count <= Self.maximumObservers
                     || annotation.observers.removeValue(forKey: write.client) == nil
             }.value
         } catch let error as LockError where error.cause == .server(code: "403") && !error.isOutage {
@@ -68,6 +74,7 @@ extension KubernetesStore {
 }
 
 extension KubernetesStore: ChangeWatching {
+    /// Calls `onChange` when the watch has begun, and for each change of the holders or waiters.
     package func watch(_ name: LockName?, onChange: @escaping @Sendable () -> Void) async throws {
         let seen = Mutex<[LockName: (holders: [RecordEntry], waiters: [OwnerID])]>([:])
         let onEvent: @Sendable (WatchEvent?) -> Void = { event in

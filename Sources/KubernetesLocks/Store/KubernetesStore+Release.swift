@@ -1,6 +1,9 @@
 public import DistributedLocks
 import NetworkSupport
 
+// Normal, deferred and forced releases, each as one change of the Lease. A change is repeated if its reply is lost, and
+// may then find its own effect. So it uses the result of the lost attempt (`earlier`): a release still reports that it
+// has removed the claim, and a forced release removes no later holder.
 extension KubernetesStore {
     /// Releases a claim, or withdraws it; see `LockStore.release`.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval { try await release(claim, after: .zero) }
@@ -22,6 +25,7 @@ extension KubernetesStore {
         return (try? await remove(claim, keptFor: kept, until: deadline).outcome().get()) != nil
     }
 
+    /// Submits the removal of a claim. With `time`, the claim stays until that has passed, counted from this call.
     private func remove(_ claim: LockClaim, keptFor time: Duration?, until deadline: LeaseClock.Instant? = nil)
         -> SubmittedChange<ClaimRemoval>
     {
@@ -39,7 +43,7 @@ extension KubernetesStore {
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         try await change(name) { (annotation, write, earlier: [RecordEntry]?) in
             guard let earlier else { return try annotation.record.revoke(condition, of: name, write) }
-            // A retry must not hit the next holder.
+            // A retry removes only the holders that the lost attempt has chosen, never their successors.
             for entry in earlier { _ = try? annotation.record.revoke(.owner(entry.owner), of: name, write) }
             return earlier
         }.value.map(\.holder)

@@ -8,6 +8,9 @@ import Synchronization
 ///
 /// Each name has one Lease, with its queue in an annotation. It suits leaders and jobs, with up to about 50 processes
 /// for each name. Its Role needs the verbs `get`, `create`, `update` and `watch` on `leases`.
+///
+/// A client reads the Lease, changes the queue, and writes it back. The API server refuses that write if another one
+/// came in between, so two clients cannot both take the lock.
 public final class KubernetesStore: LockStore {
     /// The namespace, and the context if a kubeconfig is in use.
     public var label: String { api.label }
@@ -102,17 +105,19 @@ public final class KubernetesStore: LockStore {
         api.close()
     }
 
-    /// Whether the server has served a request just now.
+    /// Whether the server has served a request in the last two seconds.
     var isAnswering: Bool { api.health.lastAnswer.map { $0.duration(to: clock.now) < .seconds(2) } ?? false }
 
     func effort(for waitLimit: WaitLimit) -> AcquireEffort {
         AcquireEffort(waitLimit, now: clock.now, requestTimeout: api.cluster.configuration.requestTimeout)
     }
 
-    /// A plugin may take longer than a request, so it runs before the timeout begins. The request reports its error.
+    /// Loads the credentials before a request's timeout begins, since a credential plugin may take longer than that. An
+    /// error is ignored here: the request reports it.
     func awaitCredentials() async { _ = try? await api.credentials.credentials() }
 
-    /// The error of a change, for users.
+    /// Turns the error of a change into one for users. A timeout says whether the server is silent or the Lease
+    /// contended.
     func translate(_ error: any Error, _ name: LockName) -> any Error {
         guard let failure = error as? RequestFailure else { return error }
         guard failure == .overdue else { return failure.lockError(store: label) }
@@ -123,7 +128,7 @@ public final class KubernetesStore: LockStore {
         return LockError.unreachable(store: label, reason: reason)
     }
 
-    /// Waits for a change of a Lease, with errors for users.
+    /// Waits for a submitted change, and lets the monitor act on the new version. Throws errors for users.
     func result<Value>(of change: SubmittedChange<Value>, _ name: LockName) async throws -> (
         value: Value, sent: LeaseClock.Instant
     ) {
@@ -136,6 +141,7 @@ public final class KubernetesStore: LockStore {
         }
     }
 
+    /// Changes the Lease of `name`. Returns the result of `body`, and the time just before its write was sent.
     func change<Value>(_ name: LockName, _ purpose: ChangePurpose = .holding, _ body: @escaping LeaseChange<Value>.Body)
         async throws -> (value: Value, sent: LeaseClock.Instant)
     {

@@ -1,22 +1,25 @@
 import DistributedLocks
 
-/// What a change of a Lease is for. That decides its order, its retries and its timeout.
+/// Why a caller changes a Lease. ``WriterMachine`` derives the change's order, its retries and its timeout from that.
+///
+/// Changes by holders have priority over those by waiters, since a late renewal loses the lock.
 enum ChangePurpose: Hashable, Sendable {
-    /// The arrival or the heartbeat of a waiter. It is retried for as long as the waiter waits.
+    /// The arrival or the heartbeat of a waiter. Retried until the end of the wait.
     case waiting(OwnerID, until: LeaseClock.Instant?)
-    /// A request that does not wait.
+    /// An acquire that does not wait.
     case trying(OwnerID)
     /// The registration of an observer.
     case observing
-    /// For that time, each conflict restarts its timeout.
+    /// The renewal of a lease. Each conflict restarts its timeout, up to `competesFor` after the submission.
     case renewal(competesFor: Duration)
     /// Any other change by a holder or an operator.
     case holding
+    /// The change of a holder from exclusive to shared.
     case downgrade
-    /// A release or a withdrawal. It cancels the requests of its owner.
+    /// A release, or the withdrawal of a waiter. Cancels the pending acquires and heartbeats of its owner.
     case release(OwnerID, until: LeaseClock.Instant? = nil)
 
-    /// The claim that it asks for.
+    /// The owner of the claim that the change asks for; `nil` if it is no acquire or heartbeat.
     var requester: OwnerID? {
         switch self {
         case .waiting(let owner, _), .trying(let owner): owner
@@ -26,7 +29,7 @@ enum ChangePurpose: Hashable, Sendable {
 
     var isRenewal: Bool { if case .renewal = self { true } else { false } }
 
-    /// Whether it goes before the others, each of which may need a write of its own.
+    /// Whether the change is queued ahead of the others, each of which may need a write of its own.
     var goesFirst: Bool {
         switch self {
         case .renewal, .holding: true
@@ -34,7 +37,7 @@ enum ChangePurpose: Hashable, Sendable {
         }
     }
 
-    /// Whether it writes even if nothing changes, so that a late copy of an earlier write gets a conflict.
+    /// Whether the change is written even without an effect, so that a late copy of an earlier write gets a conflict.
     var alwaysWrites: Bool {
         switch self {
         case .release, .downgrade: true
@@ -42,10 +45,10 @@ enum ChangePurpose: Hashable, Sendable {
         }
     }
 
-    /// Whether a lease or a hand-over depends on it.
+    /// Whether a lease or a hand-over depends on the change.
     var isUrgent: Bool { goesFirst || alwaysWrites }
 
-    /// Whether it can wait for the end of a ``QuietPeriod``, if it changes no holder.
+    /// Whether the change can wait for the end of a ``QuietPeriod``, provided that it changes no holder.
     var mayYield: Bool {
         switch self {
         case .waiting, .release: true
@@ -53,7 +56,7 @@ enum ChangePurpose: Hashable, Sendable {
         }
     }
 
-    /// See ``RetryPolicy``.
+    /// Whether the caller would rather wait than fail when the server denies a request; see ``RetryPolicy``.
     var isPatient: Bool {
         switch self {
         case .waiting, .release: true

@@ -2,24 +2,29 @@ import DistributedLocks
 
 /// How a change has ended.
 struct ChangeEnd: Sendable {
-    /// The time before its write was sent. The error is a `LockError`, `CancellationError` or `RequestFailure.overdue`.
+    /// The time just before the change's write was sent, from which a lease counts. The error is a `LockError`, a
+    /// `CancellationError` or `RequestFailure.overdue`.
     let sent: Result<LeaseClock.Instant, any Error>
-    /// Whether the server may have a write of it that was not answered.
+    /// Whether the server may have stored the change in a write without a reply.
     let mayBeWritten: Bool
 }
 
-/// A ``LeaseChange`` without the type of its result.
+/// A ``LeaseChange`` without the type of its result, so that different changes fit into one batch.
 protocol AnyLeaseChange: Sendable {
     mutating func apply(to annotation: inout Annotation, _ write: LockRecord.Write)
-    /// The write of the last ``apply(to:_:)`` may have been stored.
+    /// Records that the write of the last ``apply(to:_:)`` has no reply, and may have been stored.
     mutating func replyWasLost()
     /// Wakes the caller.
     func deliver(_ end: ChangeEnd)
 }
 
-/// One caller's change of a Lease. It is applied again for each attempt.
+/// One caller's change of a Lease: a closure that edits the annotation, and a latch on which the caller waits.
+///
+/// The closure runs again for each compare-and-swap attempt, so it must be idempotent. If it throws, the annotation
+/// stays as it was.
 struct LeaseChange<Value: Sendable>: AnyLeaseChange {
-    /// `earlier` is the result of the first attempt that may have been written without a reply.
+    /// Edits the annotation. `earlier` is the result of the first attempt whose reply was lost, if any. That attempt
+    /// may have been stored, so the closure may find its own effect.
     typealias Body = @Sendable (inout Annotation, LockRecord.Write, _ earlier: Value?) throws -> Value
 
     struct Outcome: Sendable {
@@ -27,7 +32,7 @@ struct LeaseChange<Value: Sendable>: AnyLeaseChange {
         /// The result of the last attempt, even if that was not stored.
         let lastResult: Result<Value, any Error>
 
-        /// The result, and the time before its write was sent.
+        /// The result, and the time just before its write was sent.
         func get() throws -> (value: Value, sent: LeaseClock.Instant) {
             let sent = try end.sent.get()
             return (try lastResult.get(), sent)

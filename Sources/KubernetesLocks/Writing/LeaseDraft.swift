@@ -1,7 +1,11 @@
 import DistributedLocks
 
-/// The next version of a Lease: a view without its expired entries, and the changes of one write.
+/// The next version of a Lease while it is being planned: the last known one without its expired entries, plus the
+/// changes of one write.
+///
+/// A write issues at most one fencing token. The caller applies no further change once ``isFull`` is true.
 struct LeaseDraft {
+    /// The annotation without its expired entries, before any change.
     let before: Annotation
     private var next: Annotation
     private let write: LockRecord.Write
@@ -27,16 +31,16 @@ struct LeaseDraft {
     var hasChanges: Bool { next != before }
     var changesHolders: Bool { next.record.holders != before.record.holders }
 
-    /// The holders whose leases it restarts, as they were before.
+    /// The holders that this write renews, as they were before it.
     var renewed: [RecordEntry] {
         let written = Set(next.record.holders.filter { $0.stamp == stamp }.map(\.owner))
         return before.record.holders.filter { $0.state == .held && written.contains($0.owner) }
     }
 
-    /// A write issues at most one token, and no change may follow that.
+    /// Whether the write has issued its one token, so that no change may follow.
     var isFull: Bool { next.record.lastToken != before.record.lastToken }
 
-    /// Returns whether the change has had an effect.
+    /// Applies a change, and returns whether it has had an effect.
     mutating func apply(_ change: inout any AnyLeaseChange) -> Bool {
         let former = next
         change.apply(to: &next, write)
@@ -46,7 +50,7 @@ struct LeaseDraft {
     /// Offers a free lock to the first waiter.
     mutating func promote() throws(LockError) { try next.record.promote(write) }
 
-    /// The body of the update.
+    /// The body of the update that replaces `object`, including a roll call if one is due.
     func replacing(_ object: LeaseObject) -> JSON {
         var annotation = next
         annotation.lastWrite = write.stamp

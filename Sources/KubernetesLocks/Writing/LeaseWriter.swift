@@ -2,13 +2,18 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Changes Leases by compare-and-swap: one task for each name carries out the steps of its ``WriterMachine``.
+/// Changes Kubernetes Leases by compare-and-swap. Callers submit changes, and wait for their outcomes.
+///
+/// Each name with pending changes has one task, which performs the steps of a ``WriterMachine``. So this class sends
+/// the requests for one Lease one at a time. The machine makes all decisions, under the mutex; callers are woken
+/// outside of it.
 final class LeaseWriter: Sendable {
-    private struct Lane {
+    /// The state of the task that writes one name.
+    private struct Worker {
         var machine: WriterMachine
-        /// Ends the pause after the present attempt.
-        var hurry = Latch<Void>()
-        /// Whether the present attempt has made a request.
+        /// Opening this latch ends the pause that follows the current attempt.
+        var pauseEnd = Latch<Void>()
+        /// Whether the current attempt has sent a request.
         var hasSent = false
         var timer: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
 
@@ -20,8 +25,8 @@ final class LeaseWriter: Sendable {
     }
 
     private struct State {
-        /// A name has a lane for as long as its task runs.
-        var lanes: [LockName: Lane] = [:]
+        /// A name has a worker for as long as its task runs.
+        var workers: [LockName: Worker] = [:]
         var lastID: UInt64 = 0
         var isClosed = false
     }
@@ -53,7 +58,8 @@ final class LeaseWriter: Sendable {
         sweeper = LeaseSweeper(cache)
     }
 
-    /// Adds a change. Its body runs under a mutex.
+    /// Queues a change, and starts the task of its name if there is none. `body` runs under a mutex, once for each
+    /// attempt.
     func submit<Value>(_ name: LockName, _ purpose: ChangePurpose, _ body: @escaping LeaseChange<Value>.Body)
         -> SubmittedChange<Value>
     {
@@ -63,39 +69,41 @@ final class LeaseWriter: Sendable {
         var isFirst = false
         let id = state.withLock { state in
             state.lastID += 1
-            isFirst = state.lanes[name] == nil
+            isFirst = state.workers[name] == nil
             if isFirst {
-                state.lanes[name] = Lane(machine: WriterMachine(client: cache.client, store: api.label, random: random))
+                state.workers[name] = Worker(
+                    machine: WriterMachine(client: cache.client, store: api.label, random: random)
+                )
             }
             let pending = PendingChange(change, id: state.lastID, purpose, timeout: timeout, random: random, at: now)
-            state.lanes[name]?.machine.add(pending)
+            state.workers[name]?.machine.add(pending)
             return pending.id
         }
         handle(name) { _ in }
         if isFirst {
             api.platform.tasks.start { await self.work(name) }
         } else if purpose.isUrgent || !purpose.mayYield {
-            hurry(name)
+            skipPause(name)
         }
         return SubmittedChange(latch: change.outcome) { self.handle(name) { $0.cancel(id) } }
     }
 
-    /// Ends the pause of a name.
-    func hurry(_ name: LockName) { state.withLock { $0.lanes[name]?.hurry }?.open(()) }
+    /// Makes the task of a name begin its next attempt without a pause.
+    func skipPause(_ name: LockName) { state.withLock { $0.workers[name]?.pauseEnd }?.open(()) }
 
-    /// The cache has a later version of a Lease.
+    /// Reports a watch event for a Lease. A renewal that waits for its turn then checks again.
     func leaseChanged(_ name: LockName) {
-        if state.withLock({ $0.lanes[name]?.machine.awaitsTurn == true }) { hurry(name) }
+        if state.withLock({ $0.workers[name]?.machine.awaitsTurn == true }) { skipPause(name) }
     }
 
-    /// The last releases follow.
+    /// Announces the last releases of the store. They skip the ``QuietPeriod``, unless writes are slow.
     func beginClosing() { isClosing.store(true, ordering: .relaxed) }
 
-    /// Fails all changes, also later ones.
+    /// Fails all pending changes, and all that are submitted later.
     func close() {
         let names = state.withLock { state in
             state.isClosed = true
-            return state.lanes.keys.sorted()
+            return state.workers.keys.sorted()
         }
         for name in names { handle(name) { _ in } }
     }
@@ -113,13 +121,13 @@ final class LeaseWriter: Sendable {
         }
     }
 
-    /// Returns the next step; `nil` once the lane has ended.
+    /// Performs a step, and returns the next one; `nil` once the name has no pending change.
     private func perform(_ step: WriterMachine.Step, _ name: LockName) async throws(APIFailure) -> WriterMachine.Step? {
         switch step {
         case .begin:
             return begin(name)
         case .pause(let end):
-            if now < end { await state.withLock { $0.lanes[name]?.hurry }?.wait(until: end, on: api.clock) }
+            if now < end { await state.withLock { $0.workers[name]?.pauseEnd }?.wait(until: end, on: api.clock) }
             return .begin
         case .read:
             let view = try take(await send(.get, name), of: name)
@@ -138,14 +146,15 @@ final class LeaseWriter: Sendable {
         }
     }
 
+    /// Begins an attempt, or removes the worker if it is idle.
     private func begin(_ name: LockName) -> WriterMachine.Step? {
         let hasWork = state.withLock { state in
-            guard state.lanes[name]?.machine.isIdle == false else {
-                state.lanes[name] = nil
+            guard state.workers[name]?.machine.isIdle == false else {
+                state.workers[name] = nil
                 return false
             }
-            state.lanes[name]?.hurry = Latch()
-            state.lanes[name]?.hasSent = false
+            state.workers[name]?.pauseEnd = Latch()
+            state.workers[name]?.hasSent = false
             return true
         }
         guard hasWork else { return nil }
@@ -154,10 +163,11 @@ final class LeaseWriter: Sendable {
         return handle(name) { $0.begin(cached: cached, isRecent: isRecent, moment) }
     }
 
+    /// Sends one request, and measures its latency if it is a write.
     private func send(_ verb: APIRequest.Verb, _ name: LockName, _ body: JSON? = nil) async throws(APIFailure)
         -> APIClient.Reply
     {
-        let priority = state.withLock { $0.lanes[name]?.nextPriority() } ?? .normal
+        let priority = state.withLock { $0.workers[name]?.nextPriority() } ?? .normal
         let path = verb == .create ? api.cluster.leases : cache.path(of: name)
         let request = APIRequest(verb: verb, path: path, body: body, priority: priority)
         guard body != nil else { return try await api.send(request) }
@@ -167,12 +177,14 @@ final class LeaseWriter: Sendable {
             latencies.withLock { $0.add(reply.server.roundTrip, wasStored: reply.body != nil) }
             return reply
         } catch {
-            // After a conflict the server calls a mutating webhook again, which can exceed the timeout.
+            // A write that times out counts as a sample, too. After a conflict the server calls a mutating webhook
+            // again, which can exceed the timeout.
             if error.mayTakeEffect { latencies.withLock { $0.add(start.duration(to: now), wasStored: false) } }
             throw error
         }
     }
 
+    /// Puts a reply into the cache. If the reply is unusable, the request may still have been carried out.
     private func take(_ reply: APIClient.Reply, of name: LockName) throws(APIFailure) -> LeaseView {
         do {
             return try cache.take(reply, of: name)
@@ -187,28 +199,29 @@ final class LeaseWriter: Sendable {
     @discardableResult
     private func handle<Result: Sendable>(_ name: LockName, _ event: (inout WriterMachine) -> Result) -> Result? {
         var ended: [(change: any AnyLeaseChange, end: ChangeEnd)] = []
-        var uselessPause: Latch<Void>?
+        var idlePause: Latch<Void>?
         let result = state.withLock { state -> Result? in
-            guard var lane = state.lanes.removeValue(forKey: name) else { return nil }
-            if state.isClosed { lane.machine.close() }
-            let result = event(&lane.machine)
-            lane.machine.clockReached(now)
-            ended = lane.machine.takeEnded()
-            if lane.machine.isIdle { uselessPause = lane.hurry }
-            reschedule(name, &lane)
-            state.lanes[name] = lane
+            guard var worker = state.workers.removeValue(forKey: name) else { return nil }
+            if state.isClosed { worker.machine.close() }
+            let result = event(&worker.machine)
+            worker.machine.clockReached(now)
+            ended = worker.machine.takeEnded()
+            if worker.machine.isIdle { idlePause = worker.pauseEnd }
+            reschedule(name, &worker)
+            state.workers[name] = worker
             return result
         }
         for (change, end) in ended { change.deliver(end) }
-        uselessPause?.open(())
+        idlePause?.open(())
         return result
     }
 
-    private func reschedule(_ name: LockName, _ lane: inout Lane) {
-        let due = lane.machine.nextWake
-        guard due != lane.timer?.due else { return }
-        api.timers.cancel(lane.timer.take()?.ticket)
+    /// Sets the timer to the earliest deadline of the pending changes.
+    private func reschedule(_ name: LockName, _ worker: inout Worker) {
+        let due = worker.machine.nextWake
+        guard due != worker.timer?.due else { return }
+        api.timers.cancel(worker.timer.take()?.ticket)
         guard let due else { return }
-        lane.timer = (api.timers.schedule(at: due) { self.handle(name) { _ in } }, due)
+        worker.timer = (api.timers.schedule(at: due) { self.handle(name) { _ in } }, due)
     }
 }

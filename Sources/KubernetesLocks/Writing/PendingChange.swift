@@ -1,13 +1,17 @@
 import DistributedLocks
 import NetworkSupport
 
-/// A change in a ``WriterMachine``, with its retries and its timeout.
+/// A change of a Lease that waits in a ``WriterMachine``, with the state of its retries and its timeout.
+///
+/// The change remembers whether a reply to one of its writes was lost, so that its caller can learn that it may be
+/// stored.
 struct PendingChange: Sendable {
     enum Stage {
-        /// It came after the present attempt had begun, so that attempt's read may be too old for it.
+        /// Waits for the next attempt. The read of the current one may have begun before the change was submitted.
         case queued
+        /// Part of the current attempt, which has not sent a write yet.
         case attempted
-        /// It is part of the write in flight.
+        /// Part of the write in flight.
         case writing
     }
 
@@ -15,14 +19,15 @@ struct PendingChange: Sendable {
     let purpose: ChangePurpose
     var change: any AnyLeaseChange
     var stage = Stage.queued
-    /// Whether it has changed the annotation in the present attempt.
+    /// Whether the change has altered the annotation in the current attempt.
     var hasEffect = false
     private(set) var hasLostReply = false
     private let start: LeaseClock.Instant
     private let timeout: Duration
     private var timeoutEnd: LeaseClock.Instant
     private var retries: RetryPolicy
-    /// Why the last attempt has failed, unless that was a conflict, or the backlog before a waiter.
+    /// Why the last attempt has failed. `nil` after a conflict, and for a waiter that was only held up by the client's
+    /// own backlog: neither is a failure of the server.
     private var lastError: LockError?
 
     init(
@@ -42,7 +47,7 @@ struct PendingChange: Sendable {
         retries = RetryPolicy(isPatient: purpose.isPatient, random: random)
     }
 
-    /// When it fails with ``timeoutError``; `nil` if it has no deadline at the moment.
+    /// When the change fails with ``timeoutError``; `nil` if it has no deadline at the moment.
     var deadline: LeaseClock.Instant? {
         if case .waiting(_, let end) = purpose { return end }
         // A write in flight has a timeout of its own. A caller that left before its reply could leave a claim behind.
@@ -51,14 +56,15 @@ struct PendingChange: Sendable {
 
     var timeoutError: any Error { lastError ?? RequestFailure.overdue }
 
-    /// Whether a waiter has been refused for long enough to log it.
+    /// Whether the requests of a waiter have failed for long enough to log a warning.
     func isWorthWarning(at now: LeaseClock.Instant) -> Bool {
         guard case .waiting = purpose else { return false }
         return retries.failingTime(at: now) > .seconds(2)
     }
 
-    /// The server works, but another client's write comes first.
-    mutating func wasPassed(at now: LeaseClock.Instant) {
+    /// Queues the change again, since another client's write comes first. The server works, so earlier failures are
+    /// forgotten, and a renewal gets more time.
+    mutating func requeue(at now: LeaseClock.Instant) {
         stage = .queued
         lastError = nil
         retries.reset()
@@ -66,7 +72,7 @@ struct PendingChange: Sendable {
         timeoutEnd = max(timeoutEnd, min(now.advanced(by: timeout), start.advanced(by: limit)))
     }
 
-    /// Returns when to retry; `nil` if the failure is final.
+    /// Records a failed attempt, and returns when to retry; `nil` if the failure is final.
     mutating func failed(_ failure: APIFailure, at now: LeaseClock.Instant) -> LeaseClock.Instant? {
         if stage == .writing, failure.mayTakeEffect {
             hasLostReply = true
@@ -75,7 +81,7 @@ struct PendingChange: Sendable {
         stage = .queued
         lastError = failure.error
         if case .waiting = purpose, failure.kind == .backlog { lastError = nil }
-        // The service retries a release through an outage, but not after a denial.
+        // `LockService` retries a release after an outage, but not after a denial. This denial may be temporary.
         if case .release = purpose, failure.kind == .unauthorized {
             lastError = failure.error.asOutage
         }

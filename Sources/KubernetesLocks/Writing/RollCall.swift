@@ -1,17 +1,19 @@
 import DistributedLocks
 
-/// Asks several waiters at once whether they are alive. Otherwise each dead one would cost an offer.
+/// Asks several waiters at once whether they are alive. Otherwise the lock would be offered to each dead one in turn,
+/// and stay unused until that offer expires.
 ///
-/// The first waiter removes an offer as soon as it expires. If another client has to, the waiters ahead of it are
-/// probably dead too. So it shortens their lifetimes, and wakes them. A live one answers with a heartbeat.
+/// The first waiter removes an offer as soon as it expires. If a later waiter's client has to do that, the waiters
+/// ahead of it are probably dead too. So its write shortens their lifetimes, and wakes their clients. A live waiter
+/// answers with a heartbeat, and the others expire together.
 struct RollCall {
-    /// Above the usual heartbeat interval: clients of version 0.3 send no extra heartbeat.
+    /// Longer than the usual heartbeat interval, since clients of version 0.3 send no extra heartbeat for a roll call.
     private static let shortestTimeout = Duration.seconds(6)
 
     private let called: Set<OwnerID>
     private let timeout: Duration
 
-    /// The call that a write of `client` has to make; `nil` if there is none.
+    /// The roll call that a write of `client` has to make; `nil` if no offer has expired, or if writes are too slow.
     init?(on view: LeaseView, by client: UInt64, _ moment: WriterMachine.Moment) {
         // Slow answers could keep a holder from renewing.
         guard moment.latency.low < WriteLatency.slow else { return nil }
@@ -25,6 +27,7 @@ struct RollCall {
         // Each client needs time for a write that gets a conflict, and for its retry.
         let clients = Set(ahead.map(\.client)).count
         let timeout = max(Self.shortestTimeout, moment.latency.low * 2 * clients)
+        // A waiter recognizes a roll call only by its short lifetime.
         guard timeout < RecordEntry.shortestWaiterLifetime else { return nil }
 
         let end = now.advanced(by: timeout)
@@ -32,6 +35,7 @@ struct RollCall {
         called = Set(ahead.filter { !$0.isCalled && end < view.expiry(of: $0) }.map(\.owner))
     }
 
+    /// Shortens the lifetimes of the called waiters. Their clients become observers, which gives them a watch event.
     func apply(to annotation: inout Annotation, _ stamp: RecordEntry.Stamp, at time: UnixTime) {
         for (index, entry) in annotation.record.entries.enumerated() {
             guard entry.state == .waiting, called.contains(entry.owner) else { continue }

@@ -1,12 +1,14 @@
 import DistributedLocks
 
-/// A change that a ``LeaseWriter`` has taken.
+/// The caller's handle for a change that it has submitted to a ``LeaseWriter``.
+///
+/// The caller always gets an outcome, even after a cancellation: only that tells whether the change may be stored.
 struct SubmittedChange<Value: Sendable>: Sendable {
     let latch: Latch<LeaseChange<Value>.Outcome>
-    /// Ends the change, unless it has ended. A write may still be in flight.
+    /// Ends the change if it is still pending. Its write may still be in flight.
     let cancel: @Sendable () -> Void
 
-    /// Waits for the end. The cancellation of the task cancels the change.
+    /// Waits until the change has ended. A cancellation of the task, or the interruption, cancels the change.
     func outcome(interruptedBy interruption: Interruption? = nil) async -> LeaseChange<Value>.Outcome {
         if let interruption {
             _ = try? await interruption.value(of: latch)
@@ -16,7 +18,7 @@ struct SubmittedChange<Value: Sendable>: Sendable {
         while true {
             if let outcome = latch.current { return outcome }
             cancel()
-            // Another thread may be delivering it.
+            // The change has ended, but another thread may still be delivering its outcome.
             _ = await latch.value(for: latch.enter())
         }
     }

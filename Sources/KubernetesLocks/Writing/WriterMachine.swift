@@ -1,7 +1,9 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The changes of one Lease by one client, as a value without I/O: each event returns the next step.
+/// Decides how one client writes its changes to one Kubernetes Lease by compare-and-swap. A value without I/O: each
+/// event returns the next step, which ``LeaseWriter`` performs. A view is one version of the Lease, as this client has
+/// received it.
 ///
 /// ```
 ///              no recent view           no Lease
@@ -21,19 +23,19 @@ import NetworkSupport
 /// - An answer without a write needs a read that began after the call. The cache alone proves nothing.
 /// - An update without a reply may still arrive. So nothing is answered from the version that it names.
 ///
-/// Changes share their attempts, and no other part of the store retries them.
+/// The pending changes are batched into one attempt. No other part of the store retries them.
 struct WriterMachine: Sendable {
     /// What the writer does next. It reports a failed request with ``WriterMachine/failed(_:at:)``.
     enum Step: Hashable, Sendable {
         /// Read the Lease, and call ``WriterMachine/received(_:_:)``.
         case read
-        /// Create it without a claim, and call ``WriterMachine/created(_:_:)`` or ``WriterMachine/conflicted(at:)``.
+        /// Create an empty Lease, and call ``WriterMachine/created(_:_:)`` or ``WriterMachine/conflicted(at:)``.
         case create
-        /// Replace it, and call ``WriterMachine/stored(_:)`` or ``WriterMachine/conflicted(at:)``.
+        /// Replace the Lease, and call ``WriterMachine/stored(_:)`` or ``WriterMachine/conflicted(at:)``.
         case update(JSON)
         /// Call ``WriterMachine/begin(cached:isRecent:_:)`` at that time, or earlier if something has changed.
         case pause(until: LeaseClock.Instant)
-        /// Call it now.
+        /// Call ``WriterMachine/begin(cached:isRecent:_:)`` at once.
         case begin
     }
 
@@ -42,10 +44,11 @@ struct WriterMachine: Sendable {
         let now: LeaseClock.Instant
         let wallTime: UnixTime
         let latency: WriteLatency
-        /// Whether the store sends its last releases.
+        /// Whether the store is closing, and sends its last releases.
         var isClosing = false
     }
 
+    /// An update that has been sent.
     private struct Update {
         let baseVersion: UInt64
         let stamp: RecordEntry.Stamp
@@ -59,13 +62,13 @@ struct WriterMachine: Sendable {
     private var pace: WriterPace
     private var turns = HolderTurns()
     private var inFlight: Update?
-    /// The version that an update without a reply names.
+    /// The base version of an update whose reply was lost. That update can still be stored until the version changes.
     private var unansweredVersion: UInt64?
-    /// The cache is of use only with a higher version.
+    /// A cached view replaces the read only if its version is higher than this.
     private var staleVersion: UInt64 = 0
-    /// Whether a lease or a hand-over depends on the present attempt.
+    /// Whether a lease or a hand-over depends on the current attempt.
     private(set) var isUrgent = false
-    /// Whether a renewal has had to wait for another holder, so that a change of the Lease should end the pause.
+    /// Whether a renewal waits for that of another holder. Any change of the Lease should then end the pause.
     private(set) var awaitsTurn = false
 
     init(client: UInt64, store: String, random: RandomSource) {
@@ -76,7 +79,7 @@ struct WriterMachine: Sendable {
 
     var isIdle: Bool { changes.isEmpty }
 
-    /// When ``clockReached(_:)`` wants to be called next; `nil` if never.
+    /// When ``clockReached(_:)`` must be called next; `nil` if no change has a deadline.
     var nextWake: LeaseClock.Instant? { changes.compactMap(\.deadline).min() }
 
     func isWorthWarning(at now: LeaseClock.Instant) -> Bool { changes.contains { $0.isWorthWarning(at: now) } }
@@ -87,13 +90,13 @@ struct WriterMachine: Sendable {
     // MARK: Events of callers
 
     mutating func add(_ change: PendingChange) {
-        // A retry of such a request could bring the claim back.
+        // A release cancels the pending acquires and heartbeats of its owner: their retries could restore the claim.
         if case .release(let owner, _) = change.purpose { fail(CancellationError()) { $0.purpose.requester == owner } }
         let position = change.purpose.goesFirst ? changes.prefix(while: \.purpose.goesFirst).count : changes.count
         changes.insert(change, at: position)
     }
 
-    /// A caller no longer waits.
+    /// Ends a change whose caller has stopped waiting.
     mutating func cancel(_ id: UInt64) { fail(CancellationError()) { $0.id == id } }
 
     mutating func close() { fail(LockError.closed(store: store)) { _ in true } }
@@ -116,15 +119,17 @@ struct WriterMachine: Sendable {
         return plan(on: cached, isCurrent: false, moment)
     }
 
-    /// The Lease was read.
+    /// Plans the attempt on the view that a read has returned.
     mutating func received(_ view: LeaseView, _ moment: Moment) -> Step { plan(on: view, isCurrent: true, moment) }
 
-    /// After a slow reply the server's clock is known too roughly: the ``QuietPeriod`` would begin seconds late.
+    /// Plans on the Lease that was just created. After a slow reply it reads first: that reply bounds the server's
+    /// clock so roughly that the ``QuietPeriod`` would begin seconds late.
     mutating func created(_ view: LeaseView, _ moment: Moment) -> Step {
         view.server.roundTrip < WriteLatency.slow ? received(view, moment) : .read
     }
 
-    /// The server has accepted the update.
+    /// Ends the changes of an update that the server has accepted. They fail if the reply lacks the annotation that was
+    /// sent, since an admission webhook may have dropped it.
     mutating func stored(_ view: LeaseView) -> Step {
         guard let update = inFlight, view.annotation.lastWrite == update.stamp else {
             let reason = "the annotation \(Annotation.key) was not stored; allow it in the admission rules"
@@ -135,15 +140,17 @@ struct WriterMachine: Sendable {
         return succeeded()
     }
 
-    /// Another write came first.
+    /// Schedules a retry, since another write has reached the server first.
     mutating func conflicted(at now: LeaseClock.Instant) -> Step {
         let update = inFlight.take()
         staleVersion = update?.baseVersion ?? .max
         turns.conflicted(after: update?.sent.duration(to: now) ?? .zero)
         let takesTurns = turns.areInUse && changes.contains(where: \.purpose.isRenewal)
-        return giveWay(until: pace.retryTime(afterConflictAt: now, isUrgent: isUrgent, takesTurns: takesTurns), at: now)
+        let retry = pace.retryTime(afterConflictAt: now, isUrgent: isUrgent, takesTurns: takesTurns)
+        return pauseForOtherWriters(until: retry, at: now)
     }
 
+    /// Handles a failed request. Each change of the attempt is retried or ended, as its own retry policy says.
     mutating func failed(_ failure: APIFailure, at now: LeaseClock.Instant) -> Step {
         if let update = inFlight.take(), failure.mayTakeEffect { unansweredVersion = update.baseVersion }
         staleVersion = .max
@@ -159,7 +166,9 @@ struct WriterMachine: Sendable {
 
     // MARK: Planning
 
-    /// A view is current if it was requested in this attempt.
+    /// Applies the changes of this attempt to `view`, and decides whether to write, read, pause, or answer at once.
+    ///
+    /// `isCurrent` says that the view was requested in this attempt. A cached one is only good enough for an update.
     private mutating func plan(on view: LeaseView, isCurrent: Bool, _ moment: Moment) -> Step {
         let now = moment.now
         var draft = LeaseDraft(on: view, client: client, moment)
@@ -179,7 +188,7 @@ struct WriterMachine: Sendable {
         }
         pace.holderCount = draft.before.record.holders.count
 
-        // A late update cannot bring a Lease back, since it names the `uid`.
+        // A missing Lease is never in doubt: a late update names the old `uid`, so it cannot recreate the Lease.
         guard let object = view.object else { return draft.hasChanges ? .create : answerWithoutWrite(at: now) }
         let isInDoubt = object.version == unansweredVersion
         guard draft.hasChanges || isInDoubt || batch.contains(where: \.purpose.alwaysWrites) else {
@@ -187,13 +196,14 @@ struct WriterMachine: Sendable {
         }
         if yields(batch, draft, on: view, moment) {
             guard isCurrent else { return .read }
+            // The changes that may not wait need no write (see `canYield`), so they are answered from this read.
             end { $0.stage == .attempted && !$0.purpose.mayYield ? .success(now) : nil }
-            return giveWay(until: now.advanced(by: QuietPeriod.pollInterval), at: now)
+            return pauseForOtherWriters(until: now.advanced(by: QuietPeriod.pollInterval), at: now)
         }
         if let end = endOfWaitForTurn(batch, draft, on: view, moment) {
             awaitsTurn = true
             guard isCurrent else { return .read }
-            return giveWay(until: min(end, now.advanced(by: QuietPeriod.pollInterval)), at: now)
+            return pauseForOtherWriters(until: min(end, now.advanced(by: QuietPeriod.pollInterval)), at: now)
         }
         awaitsTurn = false
 
@@ -220,7 +230,8 @@ struct WriterMachine: Sendable {
         return !change.hasEffect && !change.hasLostReply
     }
 
-    /// Until when a write is held back for the renewals of other holders. A grant or a hand-over never is.
+    /// Until when a write waits for the renewals of other holders; `nil` if it does not. A grant or a hand-over never
+    /// waits.
     private mutating func endOfWaitForTurn(
         _ batch: [PendingChange],
         _ draft: LeaseDraft,
@@ -254,8 +265,9 @@ struct WriterMachine: Sendable {
         return .begin
     }
 
-    private mutating func giveWay(until end: LeaseClock.Instant, at now: LeaseClock.Instant) -> Step {
-        for index in changes.indices { changes[index].wasPassed(at: now) }
+    /// Pauses, so that another client's write gets through. All changes return to the queue.
+    private mutating func pauseForOtherWriters(until end: LeaseClock.Instant, at now: LeaseClock.Instant) -> Step {
+        for index in changes.indices { changes[index].requeue(at: now) }
         return .pause(until: end)
     }
 
@@ -265,7 +277,7 @@ struct WriterMachine: Sendable {
         end { isMeant($0) ? .failure(error) : nil }
     }
 
-    /// Ends the changes for which there is a result.
+    /// Ends each change for which `result` returns a value: the time at which its write was sent, or an error.
     private mutating func end(_ result: (inout PendingChange) -> Result<LeaseClock.Instant, any Error>?) {
         for var pending in exchange(&changes, with: []) {
             guard let sent = result(&pending) else {

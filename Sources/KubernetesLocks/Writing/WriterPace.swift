@@ -1,6 +1,9 @@
 import DistributedLocks
 
-/// How long a writer leaves a Lease to other clients.
+/// Decides how long a writer leaves a Lease to other clients: after a compare-and-swap conflict, and in a
+/// ``QuietPeriod``. A value without I/O.
+///
+/// Urgent writes, such as renewals and releases, back off far less than those of waiters, so that they win.
 struct WriterPace: Sendable {
     private static let longestBackoff = Duration.seconds(2)
 
@@ -15,14 +18,15 @@ struct WriterPace: Sendable {
 
     mutating func attemptBegan(at now: LeaseClock.Instant) { attemptStart = now }
 
-    /// Exponential backoff with full jitter, in units of the last attempt. Holders back off only for other holders.
+    /// When to retry after a conflict: exponential backoff with full jitter, in units of the last attempt's duration.
     mutating func retryTime(afterConflictAt now: LeaseClock.Instant, isUrgent: Bool, takesTurns: Bool)
         -> LeaseClock.Instant
     {
         conflicts += 1
         var attempts = (1 << min(conflicts, 10)) - 1
+        // An urgent write backs off only for other holders.
         if isUrgent { attempts = min(attempts, max(0, holderCount - 1)) }
-        // The next turn may be this one's.
+        // ``HolderTurns`` replaces the backoff, and the next turn may be this client's.
         if takesTurns { attempts = 0 }
         var limit = (attemptStart ?? now).duration(to: now) * attempts
         // A server that always answers with a conflict must not be asked without a pause.
@@ -36,7 +40,7 @@ struct WriterPace: Sendable {
         return yieldingSince.map { $0.duration(to: now) < limit } ?? false
     }
 
-    /// An attempt has succeeded.
+    /// Starts afresh after a successful attempt.
     mutating func reset() {
         conflicts = 0
         yieldingSince = nil
