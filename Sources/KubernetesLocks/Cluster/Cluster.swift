@@ -1,21 +1,25 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The API server of a configuration, and where its credentials come from.
+/// How to reach the Kubernetes API server: its address, its proxy, and the source of the credentials.
+///
+/// A configuration is resolved once, when the store is opened, so a later change of the current context does not move
+/// the locks. Plain HTTP is allowed only to this machine.
 struct Cluster: Sendable {
-    /// With the namespace and the context that are in use.
+    /// The configuration, completed with the namespace and the context that are in use.
     let configuration: KubernetesConfiguration
     let address: HostAddress
-    /// Some gateways serve a cluster below a path.
+    /// The prefix of all request paths, since some gateways serve a cluster below a path. Usually empty.
     let path: String
     /// `nil` without TLS, as behind `kubectl proxy`.
     let source: CredentialSource?
     /// `nil` for a direct connection.
     let proxy: Proxy?
 
+    /// The path of the namespace's Leases.
     var leases: String { "/apis/coordination.k8s.io/v1/namespaces/\(configuration.namespace ?? "")/leases" }
 
-    /// Reads files, and may run `kubectl`.
+    /// Resolves a configuration. Reads files, and may block while `kubectl` runs.
     init(_ given: KubernetesConfiguration, clock: LeaseClock) throws(LockError) {
         try given.validate()
         let context = try KubeContext(given, clock: clock)

@@ -2,15 +2,18 @@ import DistributedLocks
 import NIOPosix
 import Synchronization
 
-/// Keeps credentials fresh. Files are reread every minute and after a failed connection. A plugin is rerun before its
-/// credentials expire.
+/// Caches the credentials for the API server, and reloads them so that they can be rotated while locks are held.
+///
+/// Files are reread every minute and after a failed connection. A credential plugin is rerun in the background before
+/// its credentials expire. Only one load runs at a time, and a failed one leaves the last credentials in use.
 final class CredentialCache: Sendable {
     private typealias Load = Latch<Result<Credentials, LockError>>
 
     private struct State {
         var current: Credentials?
+        /// When to reload; `nil` for a plugin's credentials without an expiry.
         var due: LeaseClock.Instant?
-        /// The last load, and when it has ended.
+        /// The last load, and when it ended; `end` is `nil` while it runs.
         var load: (result: Load, end: LeaseClock.Instant?)?
     }
 
@@ -25,7 +28,8 @@ final class CredentialCache: Sendable {
         self.wallClock = wallClock
     }
 
-    /// Waits only for the first credentials, and for those that replace `rejected`.
+    /// The current credentials; starts a reload if one is due. Waits for a plugin only if there are none yet, or if
+    /// they are those that the server has `rejected`.
     func credentials(replacing rejected: Credentials? = nil) async throws -> Credentials {
         guard let source = cluster.source else { return Credentials() }
         let known = state.withLock { $0 }
@@ -35,14 +39,16 @@ final class CredentialCache: Sendable {
         return state.withLock { $0.current } ?? current
     }
 
-    /// The certificates may have been rotated. A plugin is not rerun for that: an outage would rerun it all the time.
+    /// Rereads the files, since the certificates may have been rotated. A plugin is not rerun, or an outage would run
+    /// it all the time.
     func connectionFailed() {
         guard let source = cluster.source, !source.hasPlugin else { return }
         _ = load(source)
     }
 
+    /// Starts a load, or returns the one that is running or has just ended.
     private func load(_ source: CredentialSource) -> Load {
-        // A plugin may ask an identity provider.
+        // A plugin may ask an identity provider, so its runs are rate-limited.
         let pause = source.hasPlugin ? Duration.seconds(2) : .zero
         let fresh = Load()
         let load = state.withLock { state in
@@ -61,6 +67,7 @@ final class CredentialCache: Sendable {
         return load
     }
 
+    /// Loads the credentials, stores them, and sets the time of the next reload. Blocks while a plugin runs.
     private func read(_ source: CredentialSource) -> Result<Credentials, LockError> {
         let result = Result { () throws(LockError) in keepingLastToken(try source.load(on: clock), of: source) }
         state.withLock { state in
@@ -76,8 +83,8 @@ final class CredentialCache: Sendable {
         return result.mapError { .denied(store: cluster.configuration.label, reason: "\($0)") }
     }
 
-    /// A file that is rewritten in place is empty for a moment. The server takes an empty token for an anonymous user,
-    /// and answers with 403, after which nothing is reread.
+    /// Keeps the last token if its file is empty, as it is for a moment when it is rewritten in place. The server takes
+    /// an empty token for an anonymous user and answers with 403, which does not cause a reload.
     private func keepingLastToken(_ loaded: Credentials, of source: CredentialSource) -> Credentials {
         guard loaded.token == "", !source.hasPlugin, let last = state.withLock({ $0.current }) else { return loaded }
         var credentials = loaded

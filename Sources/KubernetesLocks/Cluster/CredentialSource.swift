@@ -13,14 +13,18 @@ struct Credentials: Equatable, Sendable, CustomReflectable {
     var tls: ServerTLS?
     var expiry: UnixTime?
 
+    /// Hides the secrets from reflection, and so from logs.
     var customMirror: Mirror { Mirror(self, children: []) }
 }
 
-/// Reads the credentials of a context from its fields, its files and its exec plugin.
+/// Reads the credentials of a kubeconfig context from its fields, its files and its exec plugin, with the precedence
+/// that client-go gives them.
+///
+/// Each load reads the files again; ``CredentialCache`` decides when. No error quotes a token or a key.
 struct CredentialSource: Sendable {
     private let context: KubeContext
 
-    /// As in client-go, a token or a client certificate takes the place of the plugin.
+    /// Whether the exec plugin is used. As in client-go, a token or a client certificate takes its place.
     var hasPlugin: Bool {
         let others = ["token", "tokenFile", "client-certificate", "client-certificate-data"]
         return context.user["exec"] != .null && others.allSatisfy { context.user[$0].string == nil }
@@ -32,7 +36,7 @@ struct CredentialSource: Sendable {
         _ = try stored()
     }
 
-    /// Blocks while a plugin runs.
+    /// Reads the current credentials. Blocks while a plugin runs.
     func load(on clock: LeaseClock) throws(LockError) -> Credentials {
         var credentials = try stored()
         if hasPlugin { try runPlugin(context.user["exec"], &credentials, clock) }
@@ -43,6 +47,7 @@ struct CredentialSource: Sendable {
         return credentials
     }
 
+    /// The credentials in the kubeconfig and in the files that it names.
     private func stored() throws(LockError) -> Credentials {
         var tls = ServerTLS()
         func add(_ key: String, of owner: JSON) throws(LockError) -> String? {
@@ -75,6 +80,7 @@ struct CredentialSource: Sendable {
         return token
     }
 
+    /// Runs the exec plugin, and adds the token or the client certificate that it prints. The protocol is described at
     /// https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins
     private func runPlugin(_ exec: JSON, _ credentials: inout Credentials, _ clock: LeaseClock) throws(LockError) {
         guard let command = exec["command"].string, exec["interactiveMode"] != "Always" else {

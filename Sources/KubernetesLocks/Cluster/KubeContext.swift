@@ -2,17 +2,20 @@ import DistributedLocks
 import NetworkSupport
 import SystemCLibrary
 
-/// One context of a kubeconfig, or the same for a pod.
+/// The cluster, the user and the namespace to use, chosen as `kubectl` does: from a named kubeconfig, else from the
+/// pod's service account, else from `~/.kube/config`. A pod's settings are put into the form of kubeconfig entries.
+///
+/// Settings that this client does not support, such as impersonation, are refused rather than ignored.
 struct KubeContext: Sendable, CustomReflectable {
-    /// `nil` in a pod.
+    /// The name of the context; `nil` in a pod.
     private(set) var name: String?
     private(set) var namespace: String?
     private(set) var cluster = JSON.null
     private(set) var user = JSON.null
-    /// For programs that it starts.
+    /// The environment variables for `kubectl` and credential plugins.
     let variables: [String: String]
 
-    /// It has secrets.
+    /// Hides the secrets in `user` from reflection, and so from logs.
     var customMirror: Mirror { Mirror(self, children: []) }
 
     init(_ configuration: KubernetesConfiguration, clock: LeaseClock) throws(LockError) {
@@ -27,7 +30,7 @@ struct KubeContext: Sendable, CustomReflectable {
         }
     }
 
-    /// As for `kubectl`, the permissions of these files are not checked.
+    /// Reads a file that `what` describes in errors. Like `kubectl`, it does not check the file's permissions.
     static func read(_ path: String, _ what: String) throws(LockError) -> [UInt8] {
         try SmallFile(path, what: what, protection: .none).read(atMost: 1 << 22)
     }

@@ -7,11 +7,15 @@ import SystemCLibrary
     import Foundation
 #endif
 
-/// The files of `KUBECONFIG`, merged. `kubectl` reads all but a single file in JSON.
+/// The merged contents of the files in `KUBECONFIG`.
+///
+/// A single file in JSON is parsed here. YAML and several files are left to `kubectl config view`, so the package needs
+/// no YAML parser and no rules for merging. A relative path in an entry starts at the folder of the file that has the
+/// entry.
 struct Kubeconfig {
     private static let pathKeys = ["certificate-authority", "client-certificate", "client-key", "tokenFile"]
 
-    /// At least one.
+    /// The paths that exist; at least one.
     private let files: [String]
     private let variables: [String: String]
     private let clock: LeaseClock
@@ -26,18 +30,19 @@ struct Kubeconfig {
         self.variables = variables
         self.clock = clock
         guard !files.isEmpty else {
-            // KUBECONFIG is often set to the contents by mistake.
+            // KUBECONFIG is often set to the contents of a file by mistake. Those have secrets, and must not be quoted.
             let shown = paths.contains(":") || paths.utf8.count > 200 ? "" : " \(excerpt(paths))"
             throw .invalid("the kubeconfig\(shown) does not exist; set KUBECONFIG to the path of one, or run in a pod")
         }
         for file in files where pipes[file] == nil { pipes[file] = try PipedKubeconfig(file) }
-        // Not --flatten, which replaces the paths of certificates by their present contents.
+        // `--flatten` is not used: it replaces the paths of certificates by their current contents, which could then
+        // not be rotated.
         var options = ["--minify", "--raw"]
         if let context { options.append("--context=\(context)") }
         contents = try view(files, options: options)
     }
 
-    /// A `context`, `cluster` or `user`, with absolute paths.
+    /// The entry of the kind `context`, `cluster` or `user` with this name. Its paths are made absolute.
     func entry(_ kind: String, named name: String?) throws(LockError) -> JSON {
         guard var entry = Self.find(kind, named: name, in: contents) else {
             throw .invalid(
@@ -54,7 +59,7 @@ struct Kubeconfig {
         return entry
     }
 
-    /// The first file that has an entry. The merged view does not tell.
+    /// The first file that has an entry. The merged contents do not say where an entry came from.
     private func origin(of kind: String, named name: String?) throws(LockError) -> String {
         for file in files.dropLast() {
             let contents = try view([file], options: [])
@@ -63,6 +68,7 @@ struct Kubeconfig {
         return files[files.count - 1]
     }
 
+    /// The merged contents of `files`. `options` apply only if `kubectl` is needed.
     private func view(_ files: [String], options: [String]) throws(LockError) -> JSON {
         if files.count == 1 {
             let bytes =
@@ -89,7 +95,8 @@ struct Kubeconfig {
         contents[kind + "s"].elements.first { $0["name"].string == name }?[kind]
     }
 
-    /// Absolute, since files are reread after the process may have changed its directory.
+    /// The folder of a file. The path is absolute, since files are reread after the process may have changed its
+    /// directory.
     private static func folder(of file: String) -> String {
         let folder = file.lastIndex(of: "/").map { String(file[...$0]) } ?? ""
         return file.isAbsolutePath ? folder : "\(FileManager.default.currentDirectoryPath)/\(folder)"

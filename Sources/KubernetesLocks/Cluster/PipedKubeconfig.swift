@@ -7,7 +7,11 @@ import SystemCLibrary
     import Foundation
 #endif
 
-/// A kubeconfig that can be read only once: a pipe, or a device such as `/dev/null`.
+/// The contents of a kubeconfig that can be read only once: a pipe, as in `KUBECONFIG=<(…)`, or a device such as
+/// `/dev/null`.
+///
+/// The contents are read into memory, within limits of size and time. They may have secrets, so a copy for `kubectl` is
+/// readable only by this user.
 struct PipedKubeconfig {
     private static let largestSize = 1 << 22
     private static let timeoutSeconds: Int32 = 30
@@ -15,7 +19,7 @@ struct PipedKubeconfig {
     private let path: String
     private(set) var bytes: [UInt8] = []
 
-    /// Reads to the end; `nil` for a regular file.
+    /// Reads `path` to its end; `nil` if it is a regular file.
     init?(_ path: String) throws(LockError) {
         var status = stat()
         guard stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG else { return nil }
@@ -35,7 +39,7 @@ struct PipedKubeconfig {
     /// - Returns: Its path; `nil` if there is nothing to copy.
     func makeCopy() throws(LockError) -> String? {
         guard !bytes.isEmpty else { return nil }
-        // It has secrets, so memory is better than a disk.
+        // The copy has secrets, so memory is better than a disk.
         let folder = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : FileManager.default.temporaryDirectory.path
         var template = Array("\(folder)/dlock-XXXXXX".utf8CString)
         let descriptor = mkstemp(&template)
@@ -49,7 +53,7 @@ struct PipedKubeconfig {
         return copy
     }
 
-    /// Returns `nil` at the end, and no bytes after a signal.
+    /// Reads the next bytes. Returns `nil` at the end, and an empty chunk if the read has to be retried.
     private func nextChunk(of descriptor: Int32) throws(LockError) -> ArraySlice<UInt8>? {
         var readable = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
         let ready = poll(&readable, 1, Self.timeoutSeconds * 1_000)

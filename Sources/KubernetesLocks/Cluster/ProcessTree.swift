@@ -6,11 +6,12 @@ import SystemCLibrary
     import Foundation
 #endif
 
-/// A child process and its descendants.
+/// Kills a child process, such as a credential plugin that hangs, and all its descendants.
 ///
-/// A process group would be simpler. But in one of its own, a plugin can neither prompt on the terminal nor get Ctrl-C.
+/// The tree is stopped level by level before it is killed, so that no process escapes by forking. A process group would
+/// be simpler. But in a group of its own, a plugin can neither prompt on the terminal nor get Ctrl-C.
 struct ProcessTree {
-    /// Not reaped yet.
+    /// The pid of the child. The caller must not have reaped it, or the pid could belong to another process.
     let root: pid_t
 
     /// Bounds the search if a process cannot be stopped.
@@ -20,33 +21,33 @@ struct ProcessTree {
         var members: [pid_t] = []
         var found = [root]
         for _ in 0..<Self.maximumDepth where !found.isEmpty {
-            // A stopped process starts no child, and reaps none, so their IDs are not reused.
-            for process in found { kill(process, SIGSTOP) }
+            // A stopped process starts no child and reaps none, so the pids of its children are not reused.
+            for pid in found { kill(pid, SIGSTOP) }
             members += found
             let known = Set(members)
             found = Self.parents().filter { known.contains($0.value) && !known.contains($0.key) }.map(\.key)
         }
-        for process in members.reversed() { kill(process, SIGKILL) }
+        for pid in members.reversed() { kill(pid, SIGKILL) }
     }
 
     #if os(Linux)
-        /// The parent of each process.
+        /// Maps the pid of each process to that of its parent.
         private static func parents() -> [pid_t: pid_t] {
-            // In the /proc of another PID namespace, the IDs mean other processes.
+            // In the /proc of another pid namespace, the pids mean other processes.
             guard (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self")) == "\(getpid())",
                 let names = try? FileManager.default.contentsOfDirectory(atPath: "/proc")
             else { return [:] }
             var parents: [pid_t: pid_t] = [:]
-            for process in names.compactMap({ pid_t($0) }) { parents[process] = parent(of: process) }
+            for pid in names.compactMap({ pid_t($0) }) { parents[pid] = parent(of: pid) }
             return parents
         }
 
-        private static func parent(of process: pid_t) -> pid_t? {
-            let descriptor = open("/proc/\(process)/stat", O_RDONLY | O_CLOEXEC)
+        private static func parent(of pid: pid_t) -> pid_t? {
+            let descriptor = open("/proc/\(pid)/stat", O_RDONLY | O_CLOEXEC)
             guard descriptor >= 0 else { return nil }
             defer { close(descriptor) }
             var line = [UInt8](repeating: 0, count: 256)
-            // `ID (NAME) STATE PARENT …`, with any characters in the name.
+            // `PID (NAME) STATE PPID …`, with any characters in the name.
             guard read(descriptor, &line, line.count) > 0, let end = line.lastIndex(of: UInt8(ascii: ")")) else {
                 return nil
             }
@@ -54,13 +55,13 @@ struct ProcessTree {
             return fields.count > 2 ? pid_t(fields[2]) : nil
         }
     #else
-        /// The parent of each process.
+        /// Maps the pid of each process to that of its parent.
         private static func parents() -> [pid_t: pid_t] {
             var name = [CTL_KERN, KERN_PROC, KERN_PROC_ALL]
             var size = 0
             guard sysctl(&name, 3, nil, &size, nil, 0) == 0 else { return [:] }
             let stride = MemoryLayout<kinfo_proc>.stride
-            // With room for processes that start meanwhile.
+            // Twice the size leaves room for processes that start meanwhile.
             var table = [kinfo_proc](repeating: kinfo_proc(), count: size / stride * 2)
             size = table.count * stride
             guard sysctl(&name, 3, &table, &size, nil, 0) == 0 else { return [:] }

@@ -7,14 +7,19 @@ import SystemCLibrary
     import Foundation
 #endif
 
-/// Runs `kubectl` or a credential plugin. It has no standard input, and shares standard error.
+/// Runs `kubectl` or a credential plugin, and collects its standard output. The program has no standard input, and
+/// shares this process's standard error.
+///
+/// A program that exceeds the timeout or prints too much is killed with all its descendants. No error quotes the
+/// output, which may have secrets.
 struct Subprocess: Sendable {
-    /// For messages.
+    /// What error messages call the program.
     let title: String
+    /// The program and its arguments.
     var words: [String]
     /// Added to the environment of this process.
     var variables: [String: String]
-    /// What to do if the program is missing.
+    /// What the user should do if the program is missing.
     var advice: String
     var timeout = Duration.seconds(30)
 
@@ -32,7 +37,7 @@ struct Subprocess: Sendable {
         var chunk = [UInt8](repeating: 0, count: 16_384)
         var status: Int32 = 0
         var hasEnded = false
-        // Not until the end of the pipe, which a daemon of the plugin may keep open.
+        // The loop waits for the exit, not for the end of the pipe, which a daemon of the plugin may keep open.
         while clock.now < deadline, output.count <= Self.longestOutput {
             hasEnded = hasEnded || waitpid(child, &status, WNOHANG) != 0
             var readable = pollfd(fd: ends[0], events: Int16(POLLIN), revents: 0)
@@ -82,7 +87,8 @@ struct Subprocess: Sendable {
             }
             posix_spawn_file_actions_adddup2(&actions, output, 1)
             posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-            // This thread may block all signals.
+            // The child gets an empty signal mask, since it would inherit that of this thread, which may block all
+            // signals.
             var signals = sigset_t()
             sigemptyset(&signals)
             posix_spawnattr_setsigmask(&attributes, &signals)

@@ -25,7 +25,7 @@ public struct KubernetesConfiguration: Hashable, Sendable {
     /// The environment variables that select the cluster.
     var variables: [String: String] = [:]
     let proxyVariables: ProxyVariables
-    /// Set only for a dialer.
+    /// The TLS settings of the current credentials. Set only in the copy that a dialer gets.
     package var tls: ServerTLS?
 
     /// Describes a namespace, with the environment of this process.
@@ -88,6 +88,7 @@ extension KubernetesConfiguration: ServerConfiguration {
         margin, .timeout, .connectWait,
     ]
 
+    /// A URL option for a text that has no default.
     private static func optional(_ path: any WritableKeyPath<Self, String?> & Sendable, _ option: StoreOption)
         -> URLOption<Self>
     {
@@ -143,7 +144,7 @@ extension KubernetesConfiguration: ServerConfiguration {
     {
         let scalars = url.withoutUnseenEnds.unicodeScalars
         let start = String(scalars.prefix { $0 != "?" })
-        // Many contexts are named user@cluster.
+        // Many contexts are named user@cluster. The `@` is escaped, so that it is not taken for the end of a login.
         let query = scalars.drop { $0 != "?" }.map { $0 == "@" ? "%40" : String($0) }.joined()
         let parts = try ServerURL<Self>(start + (start.lowercased() == "kubernetes:" ? "//" : "") + query)
         guard parts.user == nil, parts.password == nil, parts.path.utf8.count <= 1 else { throw .invalid(Self.forms) }

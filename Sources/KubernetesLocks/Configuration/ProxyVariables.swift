@@ -1,14 +1,17 @@
-/// `HTTPS_PROXY` and `NO_PROXY`, as client-go reads them.
+/// The values of `HTTPS_PROXY` and `NO_PROXY`, as client-go reads them: the name in lower case counts only if that in
+/// upper case is unset or empty.
 struct ProxyVariables: Hashable, Sendable, CustomReflectable {
     struct Variable: Hashable {
         let name: String
         let value: String
     }
 
+    /// The proxy's URL, with the name of its variable for error messages.
     let url: Variable?
+    /// The value of `NO_PROXY`.
     let exceptions: String
 
-    /// The URL may have a password.
+    /// Hides the URL from reflection, since it may have a password.
     var customMirror: Mirror { Mirror(self, children: []) }
 
     init(_ environment: (String) -> String?) {

@@ -1,7 +1,11 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The checks of `dlock doctor` for Kubernetes.
+/// The checks of `dlock doctor` for Kubernetes: the context, the connection, the round trip, the clock, the verbs of
+/// the Role, and a trial with real locks.
+///
+/// The trial runs only if the other checks find the store fit. It uses names of its own, and deletes their Leases if
+/// the Role allows that.
 struct KubernetesDiagnosis {
     private static let context = Finding.Check("context", why: "Another cluster or namespace has other locks.")
     private static let tokens = Finding.Check(
@@ -64,6 +68,7 @@ struct KubernetesDiagnosis {
         return try await findings + (findings.isFit ? trial(mayDelete: !missing.contains(.delete)) : [.skippedTrial])
     }
 
+    /// Asks the server which verbs on Leases this client may not use.
     private func missingVerbs() async throws -> [APIRequest.Verb] {
         var missing: [APIRequest.Verb] = []
         for verb in APIRequest.Verb.allCases {
@@ -94,7 +99,8 @@ struct KubernetesDiagnosis {
             )
     }
 
-    /// Leases that cannot be deleted are used again, by one doctor at a time.
+    /// Runs the trial on new names if their Leases can be deleted afterwards. Otherwise it reuses fixed names, under a
+    /// lock that admits one doctor at a time.
     private func trial(mayDelete: Bool) async throws -> [Finding] {
         if mayDelete { return await trial(checkup.scratchName(), checkup.scratchName()) }
         return try await LockService(store).withLock("dlock-doctor-0", timeout: .seconds(120)) {
@@ -102,6 +108,8 @@ struct KubernetesDiagnosis {
         }
     }
 
+    /// Runs the trial on two names, tries to delete their Leases, and warns if the tokens are too large for JSON
+    /// readers.
     private func trial(_ name: String, _ other: String) async -> [Finding] {
         var findings = [
             await checkup.trial(of: name, and: other) { _ in

@@ -2,15 +2,20 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// The connections of a store: a limited number for requests, and one for the watch.
+/// The HTTP/1.1 connections of one store to its API server. Each serves one request at a time, and is then reused.
+///
+/// At most 16 requests are in flight, not counting watches. Further ones wait for a turn, urgent ones first, so that
+/// renewals get through a backlog. A connection is reused only with the TLS settings that it was opened with, so
+/// rotated certificates take effect with the next request.
 final class ConnectionPool: Sendable {
     enum Priority {
         case normal
-        /// It follows a read, which would go stale during a second wait at the end of the queue.
+        /// A later request of an attempt to write. It queues with the urgent ones, since the read before it would go
+        /// stale during a second wait at the end of the queue.
         case continued
-        /// A lease or a hand-over depends on it.
+        /// A lease or a hand-over depends on the request.
         case urgent
-        /// Does not count against the limit.
+        /// A watch, which does not count against the limit.
         case watch
     }
 
@@ -20,14 +25,17 @@ final class ConnectionPool: Sendable {
     private struct State {
         var idle: [(connection: HTTPConnection, since: LeaseClock.Instant)] = []
         var busy: [HTTPConnection] = []
+        /// How many requests have a turn.
         var requests = 0
+        /// The requests that wait for a turn. A latch opens with `true` for a turn, or with `false` if its request
+        /// gives up.
         var urgent: ArraySlice<Latch<Bool>> = []
         var normal: ArraySlice<Latch<Bool>> = []
         var dialer: (tls: ServerTLS?, value: any Dialer)?
         var isClosed = false
     }
 
-    private static let mostRequests = 16
+    private static let maximumRequests = 16
     /// Load balancers drop idle connections, some without notice.
     private static let idleTimeout = Duration.seconds(50)
 
@@ -42,7 +50,8 @@ final class ConnectionPool: Sendable {
 
     var isClosed: Bool { state.withLock { $0.isClosed } }
 
-    /// The wait for a turn and connecting each have the request timeout, but end at `limit`.
+    /// Runs `body` with an idle or a new connection. The wait for a turn and connecting each have the request timeout,
+    /// but end at `limit`.
     func withConnection<Value>(
         tls: ServerTLS?,
         _ priority: Priority,
@@ -64,7 +73,7 @@ final class ConnectionPool: Sendable {
             if let dialer { try await connection.open(cluster.address, by: dialer, until: deadline(atMost: limit)) }
             return try await body(connection)
         } catch let failure as ConnectionFailure {
-            // The others probably lead to the same server.
+            // The idle connections probably lead to the same server, and would fail too.
             closeIdle { _, _ in true }
             throw failure
         }
@@ -84,14 +93,16 @@ final class ConnectionPool: Sendable {
         return min(usual, limit ?? usual)
     }
 
-    /// A new connection comes with its dialer.
+    /// Takes an idle connection, or makes a new one. A new one is not open yet, and comes with the dialer that opens
+    /// it.
     private func checkOut(_ tls: ServerTLS?, _ priority: Priority) throws -> (HTTPConnection, (any Dialer)?) {
         try state.withLock { state in
             guard !state.isClosed else { throw LockError.closed(store: cluster.configuration.label) }
             if state.dialer == nil || state.dialer?.tls != tls {
                 state.dialer = (tls, try cluster.makeDialer(tls: tls, on: platform))
             }
-            // A watch keeps its connection. If it took the last one, a hand-over would wait for TCP and TLS.
+            // A watch occupies its connection for long. If it took the last idle one, a hand-over would have to wait
+            // for the TCP and TLS handshakes.
             let reserved = priority == .watch ? 1 : 0
             let idle = state.idle.count > reserved ? state.idle.removeLast().connection : nil
             let connection = idle ?? HTTPConnection(tls: tls, on: platform, timers: timers)
@@ -113,24 +124,26 @@ final class ConnectionPool: Sendable {
         try Task.checkCancellation()
         let turn = Latch<Bool>()
         state.withLock { state in
-            if state.requests < Self.mostRequests {
+            if state.requests < Self.maximumRequests {
                 state.requests += 1
                 turn.open(true)
             } else if priority == .urgent || priority == .continued {
                 state.urgent.append(turn)
             } else {
-                // While renewals take all turns, nothing else removes the requests that have given up.
+                // Drops the requests that have given up. While urgent ones take all turns, nothing else removes them.
                 while state.normal.first?.current == false { state.normal.removeFirst() }
                 state.normal.append(turn)
             }
         }
         await turn.wait(until: deadline, on: platform.clock)
+        // The first value of a latch wins, so a turn that arrives at the deadline is either used or passed on.
         turn.open(false)
         guard turn.current != true else { return }
         try Task.checkCancellation()
         throw NoTurn()
     }
 
+    /// Gives the turn of a finished request to the next one that still waits, or frees it.
     private func passTurn() {
         while true {
             let next = state.withLock { state in

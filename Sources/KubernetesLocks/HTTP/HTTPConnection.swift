@@ -4,10 +4,14 @@ import NIOHTTP1
 import NetworkSupport
 import Synchronization
 
-/// One HTTP/1.1 connection, with one request at a time. Errors are `ConnectionFailure` or `CancellationError`.
+/// One HTTP/1.1 connection to the API server, with one request at a time. Errors are `ConnectionFailure` or
+/// `CancellationError`.
+///
+/// A timeout, a cancellation or any other failure closes the connection for good. So a late reply is never taken for
+/// that of the next request.
 final class HTTPConnection: ChannelInboundHandler, Sendable {
     typealias InboundIn = HTTPClientResponsePart
-    /// Gets an empty line when the reply begins, then its lines. Called on the event loop.
+    /// Receives a streamed reply on the event loop: an empty buffer when it begins, then each line.
     typealias LineReader = @Sendable (ByteBuffer) -> Void
 
     struct Response: Sendable {
@@ -16,19 +20,20 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
     }
 
     private struct State {
-        /// While the connection is being opened.
+        /// Set while the connection is being opened.
         var opener: NIOLoopBound<ConnectionOpener>?
         var channel: (any Channel)?
         var endpoint: Endpoint?
         var failure: ConnectionFailure?
-        /// Of opening, or of the present request.
+        /// Opens when connecting, or the current request, has ended.
         var done = Latch<Void>()
+        /// Whether a request awaits its reply. Anything that arrives at another time ends the connection.
         var isAwaited = false
         var response: Response?
         var onLine: LineReader?
     }
 
-    /// For a body, or one line of a stream.
+    /// The size limit of a body, or of one line of a stream.
     private static let longestReply = 16 << 20
 
     let tls: ServerTLS?
@@ -89,7 +94,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         ByteToMessageHandler(decoder)
     }
 
-    /// With `onLine`, the body of a successful reply is a stream.
+    /// Sends a request, and waits for the end of its reply. With `onLine`, the body of a 200 is streamed to it.
     func send(_ head: HTTPRequestHead, body: String?, until deadline: LeaseClock.Instant, onLine: LineReader?)
         async throws -> Response
     {
@@ -155,6 +160,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
 
     func close() { end(Self.closed) }
 
+    /// Closes the connection, and wakes the caller. Only the first failure is kept.
     private func end(_ error: any Error) {
         let failure = ConnectionFailure(dialing: error, tlsScheme: "https")
         let (opener, channel, done) = state.withLock { state in

@@ -7,12 +7,14 @@ import NetworkSupport
     import Foundation
 #endif
 
-/// The method CONNECT of HTTP (RFC 9110, section 9.3.6).
+/// Asks an HTTP proxy for a tunnel with the method CONNECT (RFC 9110, section 9.3.6), without I/O.
+///
+/// The reply is limited in size. A failure quotes only its status code, since the rest may repeat the password.
 struct ConnectHandshake: TunnelHandshake {
     private static let longestReply = 64 << 10
     private static let otherProtocol = ConnectionFailure(.unusable, "the proxy does not speak HTTP; check its URL")
 
-    let greeting: [UInt8]
+    let firstMessage: [UInt8]
 
     init(to server: HostAddress, login: Proxy.Login?) {
         var head = "CONNECT \(server) HTTP/1.1\r\nHost: \(server)\r\n"
@@ -20,7 +22,7 @@ struct ConnectHandshake: TunnelHandshake {
             let encoded = Data("\(login.user):\(login.password)".utf8).base64EncodedString()
             head += "Proxy-Authorization: Basic \(encoded)\r\n"
         }
-        greeting = Array("\(head)\r\n".utf8)
+        firstMessage = Array("\(head)\r\n".utf8)
     }
 
     func read(_ reply: [UInt8]) throws(ConnectionFailure) -> TunnelStep {

@@ -1,15 +1,18 @@
 import DistributedLocks
 import NetworkSupport
 
-/// One entry of `NO_PROXY`. It is compared with the host as it is written, without a look-up.
+/// One entry of `NO_PROXY`, which names servers that are reached without the proxy.
+///
+/// As in client-go, an entry is compared with the host as it is written, without a DNS lookup. So an address never
+/// matches a name.
 enum NoProxyRule {
     case everything
     case network([UInt8], prefixLength: Int)
     case address([UInt8], port: Int?)
-    /// The name and its subdomains; with a leading dot, only those.
+    /// A name and its subdomains; with a leading dot, only the subdomains.
     case domain(String, port: Int?)
 
-    /// `nil` for a malformed entry, which client-go ignores.
+    /// Parses an entry; `nil` for a malformed one, which client-go ignores too.
     init?(_ entry: Substring) {
         let text = entry.lowercased().withoutUnseenEnds
         if text == "*" {
@@ -48,7 +51,7 @@ enum NoProxyRule {
         return .domain(text.hasPrefix("*.") ? String(text.dropFirst()) : text, port: port)
     }
 
-    /// An IPv4-mapped address counts as IPv4.
+    /// The bytes of an IP address; `nil` for a name. An IPv4-mapped address counts as IPv4.
     private static func bytes(of host: String) -> [UInt8]? {
         let mapped = [UInt8](repeating: 0, count: 10) + [255, 255]
         return HostAddress.bytes(of: host).map { $0.starts(with: mapped) ? Array($0.suffix(4)) : $0 }

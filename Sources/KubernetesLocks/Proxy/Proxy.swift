@@ -1,7 +1,9 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The proxy through which the API server is reached.
+/// The HTTP or SOCKS 5 proxy through which the API server is reached, parsed from its URL.
+///
+/// The URL may have a password, so neither errors nor reflection show it.
 struct Proxy: Sendable, CustomReflectable {
     enum Scheme: String {
         case http, https, socks5, socks5h
@@ -15,10 +17,10 @@ struct Proxy: Sendable, CustomReflectable {
         }
     }
 
-    /// Where the proxy is named.
+    /// The setting that names the proxy, for error messages.
     enum Source {
         case kubeconfig
-        /// It applies to this host.
+        /// The name of an environment variable, and the host of the API server that it applies to.
         case variable(String, host: String)
     }
 
@@ -32,7 +34,7 @@ struct Proxy: Sendable, CustomReflectable {
     let login: Login?
     let source: Source
 
-    /// It has secrets.
+    /// Hides the login from reflection, and so from logs.
     var customMirror: Mirror { Mirror(self, children: []) }
 
     /// Reads `[scheme://][user[:password]@]host[:port]`. A path is ignored. No error repeats a part of the URL.
@@ -78,7 +80,7 @@ struct Proxy: Sendable, CustomReflectable {
 }
 
 extension Proxy.Source: CustomStringConvertible {
-    /// A variable is often set for other traffic, so the remedy comes with its name.
+    /// The name of the setting. A variable is often set for other traffic, so the text also says how to bypass it.
     var description: String {
         switch self {
         case .kubeconfig: "proxy-url"

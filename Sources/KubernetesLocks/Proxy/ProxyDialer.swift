@@ -2,7 +2,11 @@ import DistributedLocks
 import NIOCore
 import NetworkSupport
 
-/// Connects to one server through a proxy. Its endpoints have the name of the server, and the addresses of the proxy.
+/// Connects to one server through a proxy: TCP to the proxy, TLS with it for `https`, the tunnel handshake, and then
+/// TLS with the server.
+///
+/// Its endpoints have the addresses of the proxy, but the name of the server, for which the certificate is verified.
+/// Each failure names the proxy.
 struct ProxyDialer: Dialer {
     private let proxy: Proxy
     private let server: HostAddress
@@ -15,10 +19,10 @@ struct ProxyDialer: Dialer {
         self.proxy = proxy
         self.server = server
         var configuration = given
-        // Ends before the caller's own timeout, whose message would not name the proxy.
+        // This timeout ends before the caller's own, whose message would not name the proxy.
         configuration.requestTimeout = given.requestTimeout * 4 / 5
         toServer = try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop)
-        // client-go uses the cluster's settings for the proxy too.
+        // As in client-go, the cluster's TLS settings apply to the proxy too.
         configuration.tls = proxy.scheme == .https ? given.tls ?? ServerTLS() : nil
         toProxy = try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop, resolver: platform.resolver)
     }

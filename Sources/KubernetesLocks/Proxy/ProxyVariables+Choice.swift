@@ -2,7 +2,8 @@ import DistributedLocks
 import NetworkSupport
 
 extension ProxyVariables {
-    /// `nil` for a direct connection. A malformed URL is an error only where it applies.
+    /// The proxy that `HTTPS_PROXY` names for `server`; `nil` for a direct connection, as to loopback and to the hosts
+    /// of `NO_PROXY`. A malformed URL is an error only if the proxy would be used.
     func proxy(for server: HostAddress) throws(LockError) -> Proxy? {
         guard let url, server.scope == .other else { return nil }
         let rules = exceptions.split(separator: ",").compactMap(NoProxyRule.init)

@@ -1,6 +1,10 @@
 import NetworkSupport
 
-/// SOCKS 5 (RFC 1928), with a user and password (RFC 1929). The proxy resolves the name of the server.
+/// Asks a SOCKS 5 proxy for a tunnel (RFC 1928), without I/O.
+///
+/// The client offers its authentication methods, sends a user and password if the proxy asks for them (RFC 1929), and
+/// requests the connection. Each message waits for the reply to the one before. The proxy resolves the name of the
+/// server.
 struct SOCKSHandshake: TunnelHandshake {
     private enum Stage {
         case choosingMethod, loggingIn, connecting
@@ -36,7 +40,7 @@ struct SOCKSHandshake: TunnelHandshake {
         self.login = login
     }
 
-    var greeting: [UInt8] {
+    var firstMessage: [UInt8] {
         let methods = login == nil ? [Method.anonymous] : [Method.anonymous, Method.password]
         return [Self.version, UInt8(methods.count)] + methods
     }
@@ -77,7 +81,7 @@ struct SOCKSHandshake: TunnelHandshake {
         return request + withUnsafeBytes(of: UInt16(clamping: server.port).bigEndian, Array.init)
     }
 
-    /// The last reply has a header of four bytes, an address, and a port of two.
+    /// Whether the reply to the connect request is complete: a header of four bytes, an address, and a port of two.
     private static func isComplete(_ reply: [UInt8]) throws(ConnectionFailure) -> Bool {
         guard reply.count > 4 else { return false }
         let addressLength =

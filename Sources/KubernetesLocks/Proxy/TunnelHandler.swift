@@ -1,7 +1,10 @@
 import NIOCore
 import NetworkSupport
 
-/// Runs a ``TunnelHandshake``. For the handlers behind it, the channel becomes active when the tunnel is established.
+/// Runs a ``TunnelHandshake`` with a proxy on a NIO channel, and then passes all bytes through.
+///
+/// The handlers behind it see none of the handshake. For them the channel becomes active only when the tunnel is
+/// established, so TLS with the server starts then.
 final class TunnelHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -19,7 +22,7 @@ final class TunnelHandler: ChannelInboundHandler {
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        send(handshake.greeting, context)
+        send(handshake.firstMessage, context)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -31,7 +34,8 @@ final class TunnelHandler: ChannelInboundHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        // The TLS handshake with the proxy must not pass for that with the server.
+        // Earlier events are dropped: the end of the TLS handshake with the proxy must not be taken for that with the
+        // server.
         if stage == .established { context.fireUserInboundEventTriggered(event) }
     }
 

@@ -1,11 +1,13 @@
 import NetworkSupport
 
-/// Asks a proxy for a tunnel to a server, without I/O. No failure quotes the proxy, which may repeat a password.
+/// The client's side of the protocol that asks a proxy for a tunnel, without I/O. ``TunnelHandler`` moves the bytes.
+///
+/// No failure may quote the proxy's reply, which could repeat a password.
 protocol TunnelHandshake: Sendable {
-    /// The first message.
-    var greeting: [UInt8] { get }
+    /// The message that the client sends as soon as it is connected.
+    var firstMessage: [UInt8] { get }
 
-    /// Reads all that the proxy has sent since the last message to it.
+    /// Parses all bytes that the proxy has sent since the client's last message, and returns what to do next.
     mutating func read(_ reply: [UInt8]) throws(ConnectionFailure) -> TunnelStep
 }
 
@@ -13,7 +15,7 @@ enum TunnelStep: Equatable {
     /// The reply is incomplete.
     case wait
     case send([UInt8])
-    /// The client speaks first in TLS and HTTP, so none of the bytes so far are the server's.
+    /// The tunnel is open. The client speaks first in TLS and HTTP, so none of the bytes so far are the server's.
     case established
 }
 
