@@ -4,7 +4,7 @@ import Testing
 @testable import KubernetesLocks
 
 @Suite struct BacklogTests {
-    @Test func `A missed turn is an outage only if the server was silent meanwhile`() {
+    @Test func `A timeout in the connection pool is an outage only if the server was silent meanwhile`() {
         let start = LeaseClock.Instant(offset: .zero)
         let now = start.advanced(by: .seconds(5))
         var health = ServerHealth()

@@ -37,7 +37,7 @@ import Testing
         """
     }
 
-    @Test func `A pod uses its own account, unless a kubeconfig is named`() throws {
+    @Test func `A pod uses its service account, unless a kubeconfig is named`() throws {
         #expect(try cluster().configuration.label == "kubernetes://shop" && cluster().address.description == "[::1]:1")
         #expect(try cluster("kubernetes://other\r\n").configuration.label == "kubernetes://other")
         let named = try cluster(kubeconfig: Self.file())
@@ -58,7 +58,8 @@ import Testing
             ("kubernetes:", file(user: #""exec":{"command":"/bin/sh","args":["-c","exit 1"]}"#), "has failed"),
         ] as [(String, String?, String)]
     )
-    func `A mistake is named, without a secret`(url: String, kubeconfig: String?, words: String) throws {
+    func `A configuration error names its cause, but no secret`(url: String, kubeconfig: String?, words: String) throws
+    {
         let error = try #require(throws: LockError.self) {
             try cluster(url, kubeconfig: kubeconfig).source?.load(on: .continuous)
         }
@@ -78,7 +79,7 @@ import Testing
         #expect(credentials?.token == token)
     }
 
-    @Test func `A plugin that hangs is killed`() {
+    @Test func `A credential plugin that hangs is killed`() {
         let plugin = Subprocess(
             title: "it",
             words: ["/bin/sleep", "600"],
@@ -89,7 +90,7 @@ import Testing
         #expect(throws: LockError.invalid("it has not ended within 20 ms")) { try plugin.run(on: .continuous) }
     }
 
-    @Test func `A token is read again after a failed connection, and kept while its file is empty`() async throws {
+    @Test func `A token file is reread after a failed connection, and ignored while it is empty`() async throws {
         let clock = ManualClock()
         let cache = CredentialCache(try cluster(), clock: clock.leaseClock, wallClock: clock.wallClock)
         #expect(try await cache.credentials().token == "one")
@@ -101,7 +102,7 @@ import Testing
         #expect(try await cache.credentials().token == "two")
     }
 
-    @Test func `A token is read again after a minute`() async throws {
+    @Test func `A token file is reread after a minute`() async throws {
         let clock = ManualClock()
         let cache = CredentialCache(try cluster(), clock: clock.leaseClock, wallClock: clock.wallClock)
         #expect(try await cache.credentials().token == "one")
@@ -111,7 +112,7 @@ import Testing
         #expect(try await cache.credentials().token == "two")
     }
 
-    @Test func `A token file that is empty at first is read again for the next request`() async throws {
+    @Test func `A token file that is empty at first is reread for the next request`() async throws {
         try folder.write("", to: "token")
         let clock = ManualClock()
         let cache = CredentialCache(try cluster(), clock: clock.leaseClock, wallClock: clock.wallClock)
@@ -121,7 +122,7 @@ import Testing
     }
 
     @Test(arguments: [("../token", "one"), ("../other", "behind the link")])
-    func `The parent of a linked folder is that of the link, if it has the file`(path: String, token: String) throws {
+    func `A kubeconfig in a symlinked folder prefers files beside the link`(path: String, token: String) throws {
         let target = try TemporaryFolder()
         try FileManager.default.createDirectory(atPath: target.file("inner"), withIntermediateDirectories: false)
         try FileManager.default.createSymbolicLink(

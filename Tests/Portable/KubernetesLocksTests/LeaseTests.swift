@@ -73,7 +73,7 @@ import Testing
         get throws { try view().annotation.record.entries.map { "\($0.owner.low) \($0.state)" } }
     }
 
-    @Test mutating func `A waiter that misses its offer is passed, and returns to its place`() throws {
+    @Test mutating func `A waiter that misses its offer is skipped, and returns to its place`() throws {
         for number in 1...4 as ClosedRange<UInt64> { try ask(number) }
         let (first, place) = (owner(1), try #require(view().annotation.record[owner(2)]).place)
         try write { annotation, _ in annotation.record.remove(first) }
@@ -88,14 +88,14 @@ import Testing
         #expect(try states == ["3 held", "2 waiting", "4 waiting"])
     }
 
-    @Test mutating func `A waiter that has made an offer follows it up`() throws {
+    @Test mutating func `A waiter that has offered the lock to another checks again when the offer expires`() throws {
         for number in 1...4 as ClosedRange<UInt64> { try ask(number, at: number == 1 ? 0 : 35) }
         try ask(4, at: 40)
         #expect(try states == ["2 offered", "3 waiting", "4 waiting"])
         #expect(try view(at: 40).nextCheck(for: [owner(4)], at: instant(40)) == instant(43))
     }
 
-    @Test mutating func `In a long queue an offer leaves a gap for one arrival`() throws {
+    @Test mutating func `In a long queue the acceptance of an offer waits briefly for one arrival`() throws {
         for number in 1...6 as ClosedRange<UInt64> { try ask(number) }
         let first = owner(1)
         try write { annotation, _ in annotation.record.remove(first) }
@@ -125,7 +125,7 @@ import Testing
         #expect(try (0..<40).filter { try quiet.isOn(in: view(at: $0), at: instant($0)) } == Array(expected))
     }
 
-    @Test mutating func `An offer that has outlived its time is accepted with a new token`() throws {
+    @Test mutating func `An expired offer is accepted with a new token`() throws {
         for number in 1...3 as ClosedRange<UInt64> { try ask(number) }
         let first = owner(1)
         try write { annotation, _ in annotation.record.remove(first) }
@@ -136,13 +136,13 @@ import Testing
         #expect(try annotation.ask(claimant(2), write, store: "s") == .granted(token))
     }
 
-    @Test mutating func `A foreign holder without a duration has expired`() throws {
+    @Test mutating func `A foreign holder without leaseDurationSeconds has expired`() throws {
         json["spec"] = ["holderIdentity": "gone"]
         try ask(1)
         #expect(try states == ["1 held"])
     }
 
-    @Test mutating func `The server's clock ends a holder only for a newcomer, and after the margin`() throws {
+    @Test mutating func `The server's clock expires a holder only for a new client, and after the margin`() throws {
         let before = try view()
         try ask(1)
         func end(_ view: LeaseView) -> LeaseClock.Instant { view.expiry(of: view.annotation.record.entries[0]) }
@@ -153,7 +153,7 @@ import Testing
         #expect(try end(view(at: 25, skew: -3_600)) == instant(55))
     }
 
-    @Test mutating func `Tokens rise when the clock goes back, after a deletion, and after a restore`() throws {
+    @Test mutating func `Fencing tokens rise after a clock step back, a Lease deletion and an etcd restore`() throws {
         let (empty, first) = (json, owner(1))
         var answers = [try ask(1)]
         try write { annotation, _ in annotation.record.remove(first) }
@@ -167,7 +167,7 @@ import Testing
         #expect(Set(tokens).count == 5 && tokens == tokens.sorted())
     }
 
-    @Test mutating func `client-go sees each renewal, and no heartbeat`() throws {
+    @Test mutating func `Each renewal changes the spec for client-go, and a waiter's heartbeat does not`() throws {
         var specs: [JSON] = []
         for (number, seconds) in [(1, 0), (1, 0), (2, 1), (1, 1)] as [(UInt64, Int)] {
             try ask(number, at: seconds)
@@ -177,7 +177,7 @@ import Testing
         #expect(specs[3]["renewTime"] == "2027-01-15T08:00:01.000000Z")
     }
 
-    @Test mutating func `A holder that another library has cleared is lost, and still excludes`() throws {
+    @Test mutating func `A holder that another library has cleared is lost, but still blocks waiters`() throws {
         try ask(1)
         json["spec"]["holderIdentity"] = ""
         try ask(2)
@@ -219,7 +219,7 @@ import Testing
         #expect(annotation.blocker.heartbeatInterval == .seconds(most - 1) && annotation.text.utf8.count < 200_000)
     }
 
-    @Test func `The stored format keeps unknown fields, and a newer one is refused`() throws {
+    @Test func `The annotation keeps unknown fields, and a newer or damaged one is refused`() throws {
         let text = """
             dlock-record 1
             am9i 4 1000 9 =web_7_dlock-00000002
@@ -235,7 +235,7 @@ import Testing
         #expect(throws: LeaseProblem.damaged) { try Annotation(parsing: text.replacing("held", with: "")) }
     }
 
-    @Test func `Only valid names stay as they are`() throws {
+    @Test func `A lock name is hashed unless it is a valid Lease name that does not look hashed`() throws {
         let hashed = try LockName("A").leaseName
         #expect(hashed == "a--d228cb694f1a8caf78912b704e4a6204")
         for text in [hashed, "a/b", "a..b", "-a", String(repeating: "a", count: 254), "ü"] {

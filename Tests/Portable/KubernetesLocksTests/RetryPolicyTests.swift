@@ -5,7 +5,10 @@ import Testing
 
 @Suite struct RetryPolicyTests {
     @Test(arguments: [(APIFailure.Kind.final, [0, nil, nil]), (.unauthorized, [0, 2_500, 4_500])])
-    func `New credentials are tried at once, but only once`(kind: APIFailure.Kind, milliseconds: [Int?]) {
+    func `Only the first 401 with new credentials is retried without a pause`(
+        kind: APIFailure.Kind,
+        milliseconds: [Int?]
+    ) {
         var policy = RetryPolicy(isPatient: true, random: .system)
         var failure = APIFailure(kind, .denied(store: "s", reason: "401"))
         failure.hasNewCredentials = true

@@ -22,14 +22,14 @@ import Testing
         #expect(fail(.proxyLogin, at: 31) == .unauthorized)
     }
 
-    @Test mutating func `An outage ends with the first answer`() {
+    @Test mutating func `An outage of the API server ends with its first reply`() {
         _ = fail(ConnectionFailure(.passing, "closed"), at: 0)
         health.answered(.update, sent: time(1), at: time(5))
         health.answered(.get, sent: time(6), at: time(6))
         #expect(health.lastRecovery == time(5))
     }
 
-    @Test mutating func `A slow read is a stall only after a quick one`() {
+    @Test mutating func `A slow read counts as a server stall only after a quick one`() {
         health.answered(.get, sent: time(0), at: time(2))
         health.answered(.get, sent: time(3), at: time(3))
         #expect(health.lastRecovery == nil)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import KubernetesLocks
 
-/// The decisions of the writer, step by step.
+/// The steps that ``WriterMachine`` chooses for the changes of one Lease, without a server.
 @Suite struct WriterMachineTests {
     private let owner = OwnerID(high: 1, low: 1)
     private var machine = WriterMachine(client: 1, store: "s", random: .system)
@@ -68,7 +68,9 @@ import Testing
     }
 
     @Test(arguments: [(7, "update 7"), (8, "begin")])
-    mutating func `Nothing is answered from a version that a lost update names`(version: Int, step: String) throws {
+    mutating func `No change is answered from the base version of an unanswered update`(version: Int, step: String)
+        throws
+    {
         add(.holding, writes: true)
         #expect(try begin(cached: 7) == "update 7")
         var failure = APIFailure(.outage, .unreachable(store: "s", reason: "reset"))
@@ -90,14 +92,14 @@ import Testing
     }
 
     @Test(arguments: [(7, "read"), (8, "update 8")])
-    mutating func `After a conflict only a later version saves the read`(version: Int, step: String) throws {
+    mutating func `After a conflict the Lease is reread unless the cache is newer`(version: Int, step: String) throws {
         add(.holding, writes: true)
         try begin(cached: 7)
         #expect(machine.conflicted(at: now) == .pause(until: now))
         #expect(try begin(cached: version) == step)
     }
 
-    @Test mutating func `A write in flight outlasts the timeout, but not a wait limit; a renewal also its conflict`()
+    @Test mutating func `Only a wait limit ends a write in flight, and a conflict restarts a renewal's timeout`()
         throws
     {
         add(.trying(owner), writes: true)
@@ -113,7 +115,7 @@ import Testing
         #expect(ended() == ["failed"])
     }
 
-    @Test mutating func `A write whose annotation was dropped is no success`() throws {
+    @Test mutating func `An update fails if the server has dropped its annotation`() throws {
         add(.trying(owner), writes: true)
         try begin(cached: 7)
         _ = machine.stored(try view(version: 8))

@@ -19,7 +19,7 @@ import Testing
             ("::ffff:10.0.0.1", "10.0.0.0/8"),
         ] as [(String, String)]
     )
-    func `Loopback and the hosts of NO_PROXY are direct, whatever the proxy`(host: String, list: String) throws {
+    func `Loopback and the hosts of NO_PROXY bypass even a malformed proxy`(host: String, list: String) throws {
         #expect(try proxy(for: host, ["HTTPS_PROXY": "ftp://", "no_proxy": list]) == nil)
     }
 
@@ -30,11 +30,11 @@ import Testing
             ("10.112.0.1", "10.96.0.0/12"), ("10.0.0.1", "::/0,10.0.0.1/33,10.0.0.1/-1,/,:, "),
         ] as [(String, String)]
     )
-    func `Other hosts use the proxy`(host: String, list: String) throws {
+    func `A host that NO_PROXY does not match uses the proxy`(host: String, list: String) throws {
         #expect(try proxy(for: host, ["https_proxy": "p", "NO_PROXY": list, "no_proxy": "*"]) != nil)
     }
 
-    @Test func `The variable in upper case comes first, unless it is empty`() throws {
+    @Test func `HTTPS_PROXY overrides https_proxy unless it is empty`() throws {
         #expect(try proxy(["HTTPS_PROXY": "a", "https_proxy": "b"])?.address.host == "a")
         #expect(try proxy(["HTTPS_PROXY": "", "https_proxy": "b"])?.address.host == "b")
         #expect(try proxy(["HTTP_PROXY": "a", "ALL_PROXY": "a"]) == nil)
@@ -43,18 +43,18 @@ import Testing
     @Test(arguments: [
         "p:3128": "p:3128", "HTTP://p/": "p:80", "https://a@b:@p": "p:443", "socks5h://[::1]": "[::1]:1080",
     ])
-    func `The scheme and the port have defaults`(url: String, address: String) throws {
+    func `A proxy URL has a default scheme and port`(url: String, address: String) throws {
         #expect(try proxy(["HTTPS_PROXY": url])?.address.description == address)
     }
 
     @Test(arguments: ["ftp://u:sesame@p", "http://u:sesame", "u:sesame%@p", "u:sesame/@p", "sesame@", "p:0", "a,b"])
-    func `A malformed URL is not repeated`(url: String) throws {
+    func `The error for a malformed proxy URL names the variable, but not its value`(url: String) throws {
         let error = try #require(throws: LockError.self) { try proxy(["https_proxy": url]) }
         #expect(error.description.contains("https_proxy"))
         #expect(!error.description.contains("sesame"))
     }
 
-    @Test func `No value shows the password`() throws {
+    @Test func `Printing a configuration or a proxy does not show the proxy's password`() throws {
         let variables = ["HTTPS_PROXY": "u:sesame@p"]
         let configuration = try KubernetesConfiguration(url: "kubernetes:", fallbackPasswordVariable: nil) {
             variables[$0]

@@ -29,7 +29,7 @@ import Testing
         arguments: [("http", [connect(200)]), ("https", [tls, connect(200)]), ("socks5", socks(0))]
             as [(String, Script)]
     )
-    func `A tunnel leads to the server, whose certificate is verified`(scheme: String, tunnel: Script) async throws {
+    func `The server's certificate is verified through a proxy tunnel`(scheme: String, tunnel: Script) async throws {
         #expect(try await dial(scheme).failure(at: tunnel + [Self.tls, .echo]) == nil)
         let failure = try #require(await dial(scheme).failure(at: tunnel + [.tls([.siblingServer]), .echo]))
         #expect(failure.reason.contains("no trusted CA"))
@@ -62,7 +62,7 @@ import Testing
             ("socks5", socks(5), .passing, "SOCKS reply 5"),
         ] as [(String, Script, ConnectionFailure.Kind, String)]
     )
-    func `A failure names the proxy and the way around it`(
+    func `A failed tunnel names the proxy and how to bypass it, but no password`(
         scheme: String,
         script: Script,
         kind: ConnectionFailure.Kind,
@@ -83,7 +83,9 @@ import Testing
             ("socks5", [methods]),
         ] as [(String?, Script)]
     )
-    func `Silence at any step ends the attempt and its socket`(scheme: String?, script: Script) async throws {
+    func `A silent peer at any handshake step causes a timeout and closes the socket`(scheme: String?, script: Script)
+        async throws
+    {
         var dial = scheme.map(dial) ?? TestDial()
         dial.timeout = .milliseconds(250)
         let failure = try #require(await dial.failure(at: script))
@@ -91,18 +93,18 @@ import Testing
         #expect(failure.reason.contains("no answer within"))
     }
 
-    @Test func `A reply may come in parts, and is bounded`() throws {
+    @Test func `A proxy's reply may arrive in parts, and its size is limited`() throws {
         let server = HostAddress(host: "::1", port: 1)
         let connect = ConnectHandshake(to: server, login: nil)
         var socks = SOCKSHandshake(to: server, login: nil)
         _ = try socks.read([5, 0])
-        try expectPatience(of: connect, with: Array("HTTP/1.0 200\r\n\r\n".utf8))
-        try expectPatience(of: socks, with: [5, 0, 0, 4] + [UInt8](repeating: 0, count: 18))
+        try expectWaitUntilComplete(of: connect, with: Array("HTTP/1.0 200\r\n\r\n".utf8))
+        try expectWaitUntilComplete(of: socks, with: [5, 0, 0, 4] + [UInt8](repeating: 0, count: 18))
         let endless = "HTTP/1.1 200 " + String(repeating: "x", count: 1 << 16)
         #expect(throws: ConnectionFailure.self) { try connect.read(Array(endless.utf8)) }
     }
 
-    private func expectPatience(of handshake: some TunnelHandshake, with reply: [UInt8]) throws {
+    private func expectWaitUntilComplete(of handshake: some TunnelHandshake, with reply: [UInt8]) throws {
         var handshake = handshake
         for count in 0...reply.count {
             let step = try handshake.read(Array(reply.prefix(count)))

@@ -7,10 +7,10 @@ import Testing
 @testable import KubernetesLocks
 
 @Suite struct SubprocessTests {
-    @Test func `A plugin that times out leaves no descendant`() async throws {
+    @Test func `A credential plugin that times out leaves no descendant`() async throws {
         let folder = try TemporaryFolder()
         defer { withExtendedLifetime(folder) {} }
-        // All of its processes keep this pipe open.
+        // All processes of the plugin keep this pipe open, so its end shows that they have exited.
         try #require(mkfifo(folder.file("pipe"), 0o600) == 0)
         let pipe = open(folder.file("pipe"), O_RDONLY | O_NONBLOCK | O_CLOEXEC)
         defer { close(pipe) }

@@ -5,15 +5,15 @@ enum TestChain: Sendable {
     case root
     /// A CA below ``root``.
     case intermediate
-    /// Another one.
+    /// A second CA below ``root``.
     case sibling
-    /// One that expired in 2021.
+    /// A CA that expired in 2021.
     case expiredCA
     /// Issued by ``intermediate``.
     case server
-    /// The same, but it expired in 2021.
+    /// Like ``server``, but expired in 2021.
     case expiredServer
-    /// The same, but made for clients.
+    /// Like ``server``, but made for clients.
     case clientOnlyServer
     /// Issued by ``sibling``.
     case siblingServer

@@ -7,16 +7,18 @@ import TestSupport
 
 @testable import KubernetesLocks
 
-/// One connection to the cluster of a kubeconfig, without the variables and the DNS of this machine.
+/// Opens one connection as the Kubernetes store would for a kubeconfig, to a ``ScriptedPeer``. The environment
+/// variables and the DNS of the host are not used.
 struct TestDial {
     var cluster: JSON = ["server": "https://api.test"]
     var trusted = [TestChain.intermediate]
     var variables: [String: String] = [:]
     var timeout = waitTimeout * 2
-    /// The only name that resolves, to the peer.
+    /// The only name that resolves. It leads to the peer.
     var peerName = "api.test"
 
-    /// `nil` if a byte came back. Returns when the peer has seen the end of the connection.
+    /// Connects to a peer that plays `steps`, and sends a byte. Returns the failure, or `nil` if the byte was echoed,
+    /// once the peer has seen the connection close.
     func failure(at steps: [ScriptedPeer.Step]) async throws -> ConnectionFailure? {
         try await ScriptedPeer.with(steps) { peer in
             let failure = try await failure(at: peer)

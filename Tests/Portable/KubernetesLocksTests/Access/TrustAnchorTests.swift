@@ -5,7 +5,8 @@ import Testing
 @testable import KubernetesLocks
 @testable import NetworkSupport
 
-/// All stores share this code.
+/// Which server certificates a CA file makes trusted. The tests dial as the Kubernetes store, but all stores share the
+/// TLS code.
 @Suite struct TrustAnchorTests {
     private static let anchors: [[TestChain]] = [
         [.intermediate], [.sibling, .intermediate], [.root, .intermediate], [.server], [.siblingServer, .server],
@@ -35,21 +36,27 @@ import Testing
             ([.clientOnlyServer], [.clientOnlyServer], "not a server certificate"),
         ] as [([TestChain], [TestChain], String)]
     )
-    func `Nothing else is trusted`(trusted: [TestChain], chain: [TestChain], words: String) async throws {
+    func `A chain without a valid path to a trust anchor is refused`(
+        trusted: [TestChain],
+        chain: [TestChain],
+        words: String
+    ) async throws {
         let failure = try #require(await TestDial(trusted: trusted).failure(at: [.tls(chain), .echo]))
         #expect(failure.kind == .unusable)
         #expect(failure.reason.contains(words))
     }
 
     @Test(arguments: anchors, ["other.test", "192.0.2.2"])
-    func `The name is checked with any anchor`(trusted: [TestChain], name: String) async throws {
+    func `The server's name is verified with every kind of trust anchor`(trusted: [TestChain], name: String)
+        async throws
+    {
         var dial = TestDial(trusted: trusted)
         dial.cluster["tls-server-name"] = .string(name)
         let failure = try #require(await dial.failure(at: [.tls([.server]), .echo]))
         #expect(failure.reason.contains("not for \(name) but for api.test"))
     }
 
-    @Test func `The server name of a kubeconfig may be an address`() async throws {
+    @Test func `The tls-server-name of a kubeconfig may be an IP address`() async throws {
         let dial = TestDial(
             cluster: ["server": "https://other.test", "tls-server-name": "192.0.2.1"],
             peerName: "other.test"
@@ -57,7 +64,7 @@ import Testing
         #expect(try await dial.failure(at: [.tls([.server]), .echo]) == nil)
     }
 
-    @Test func `A context does not outlast its anchor`() throws {
+    @Test func `A cached TLS context is replaced when its trust anchor expires`() throws {
         var tls = ServerTLS()
         tls.trustRoots = "ca"
         tls.contents["ca"] = Array(TestChain.expiredCA.pem.utf8)
