@@ -1,4 +1,4 @@
-"""Lines to and from the child, without blocking unless asked to.
+"""Lines to and from the child process, `dlock serve`, without blocking unless asked to.
 
 A KeyboardInterrupt can come between a system call and the assignment of its result. So results are stored with
 `list.extend(map(call, ...))`, which runs no bytecode in between.
@@ -108,7 +108,7 @@ class Channel:
         self._received = [rest] if rest else []
 
     def copy_output(self) -> Descriptor:
-        """For those who wait: the keeper cannot take a descriptor out of their `poll` before it closes it."""
+        """Each waiter polls a copy: the monitor thread closes the original, and cannot remove it from their `poll` first."""
         return Descriptor(self._output.socket())
 
     def close_child_ends(self) -> None:

@@ -1,4 +1,8 @@
-"""The operations on one child process, for any thread or task."""
+"""The operations on one child process, `dlock serve`, for any thread or task: acquire, check, wait for a loss, release.
+
+A caller changes requests under the mutex of the `Connection`. A signal handler or a finalizer that cannot take the mutex
+only marks its request as abandoned, and leaves the release to the background thread, `MonitorThread`.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +14,7 @@ from functools import partial
 from ._connection import RECHECK_SECONDS, Connection, clock
 from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, LockReleasedError, LocksClosedError
 from ._green import current_scheduler
-from ._keeper import Keeper
+from ._monitor import MonitorThread
 from ._program import Program
 from ._request import CHANNEL_CLOSED, Request
 from ._tasks import WaitingTasks, require_asyncio
@@ -21,17 +25,17 @@ CANNOT_ACQUIRE = "A signal handler or a finalizer cannot acquire a lock. Let oth
 
 
 class Child:
-    _keeper_class: type[Keeper] = Keeper
+    _monitor_class: type[MonitorThread] = MonitorThread
 
     def __init__(self, program: Program) -> None:
         self._connection = Connection(program)
         self._threads = WaitingThreads(self._connection)
         self._tasks = WaitingTasks(self._connection)
-        self._keeper = self._keeper_class(self._connection, on_close=self._threads.close_empty_lines)
+        self._monitor = self._monitor_class(self._connection, on_close=self._threads.close_empty_lines)
 
     def start(self) -> None:
         try:
-            self._keeper.start()
+            self._monitor.start()
         except RuntimeError:
             self._connection.channel.close()
             raise
@@ -44,7 +48,7 @@ class Child:
     def has_died(self) -> bool:
         """Whether the child had started well, and is gone now."""
         connection = self._connection
-        return connection.greeted and connection.failure is not None and not connection.is_inherited()
+        return connection.received_hello and connection.failure is not None and not connection.is_inherited()
 
     def has_store_of(self, other: Child) -> bool:
         """False in a fork: the parent can leave a block although this process never does."""
@@ -103,7 +107,7 @@ class Child:
         return True
 
     def wait_lost(self, request: Request, timeout: float) -> bool:
-        """The keeper enforces the deadline meanwhile."""
+        """The monitor thread enforces the deadline meanwhile."""
         watch = Watch(request)
         try:
             if self._must_wait(watch):
@@ -140,7 +144,7 @@ class Child:
         return True
 
     def _begin_watch(self, watch: Watch) -> None:
-        """The child of a uWSGI master also resumes its keeper here."""
+        """The child of a uWSGI master also resumes its monitor thread here."""
         watch.begin()
 
     def _end_watch(self, watch: Watch) -> None:
@@ -222,7 +226,7 @@ class Child:
         if self._connection.can_lock():
             self._connection.locked(self._withdraw, request)
         else:
-            self._connection.call_keeper()
+            self._connection.wake_monitor()
 
     def _withdraw(self, request: Request) -> None:
         self._threads.leave(request)
@@ -231,7 +235,7 @@ class Child:
     def close_soon(self) -> None:
         """Takes no mutex, so a finalizer may call it."""
         self._connection.closing = True
-        self._connection.call_keeper()
+        self._connection.wake_monitor()
 
     def close(self) -> bool:
         """Returns whether the child ends now, and not after a later release."""
@@ -244,4 +248,4 @@ class Child:
         return not any(request.in_use for request in self._connection.requests.values())
 
     def join(self) -> None:
-        self._keeper.join()
+        self._monitor.join()

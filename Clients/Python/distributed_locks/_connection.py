@@ -1,7 +1,8 @@
-"""The requests of one child process.
+"""The open requests of one child process, `dlock serve`, and the handling of its events.
 
 Whoever needs an event reads the channel, under the mutex, and wakes the others whose events it finds. So an answer
-usually needs no switch of threads. Each step can be repeated after a KeyboardInterrupt.
+usually needs no switch of threads. Each step can be repeated after a KeyboardInterrupt. The monitor thread
+(`_monitor.py`) reads too, and enforces the timeouts.
 """
 
 from __future__ import annotations
@@ -50,15 +51,15 @@ class Connection:
         self.channel = Channel()
         self.requests: dict[int, Request] = {}
         self.log = current_log()
-        self.greeted = False
+        self.received_hello = False
         self._ops = {"acquire"}  # dlock 0.5.0 lists none.
         self.uses_default_store = False
-        self.ready = False  # The keeper has sent the requests that waited for the greeting.
+        self.ready = False  # The monitor thread has sent the requests that waited for the child's `hello`.
         self.closing = False
         self.output_ended = False
         self.failure: LockError | None = None  # Why it takes no more requests.
-        self.keeper_calls: SimpleQueue[None] = SimpleQueue()
-        self.keeper_wakes_at = math.inf
+        self.monitor_wakeups: SimpleQueue[None] = SimpleQueue()
+        self.monitor_wakes_at = math.inf
         self._child_reads = True
         self._read_at = -math.inf
         self._backlog_read_at = -math.inf
@@ -77,13 +78,13 @@ class Connection:
             if self.mutex._is_owned():  # In Python 3.9 and 3.14, a signal can strike between `with` and its block.
                 self.mutex.release()
             raise
-        if self.log.has_news:
+        if self.log.needs_delivery:
             self.log.deliver_soon()
         return result
 
-    def call_keeper(self) -> None:
+    def wake_monitor(self) -> None:
         if not self.is_inherited():
-            self.keeper_calls.put(None)
+            self.monitor_wakeups.put(None)
 
     # The caller of all further methods holds the mutex. After `submit` and `release` it must see to a `flush`.
 
@@ -92,7 +93,7 @@ class Connection:
             request.fail(LocksClosedError())
         elif self.failure is not None:
             request.fail(self.failure)
-        elif self.greeted and request.op not in self._ops:
+        elif self.received_hello and request.op not in self._ops:
             request.fail(self.program.lacks(request.op))
         elif self.channel.unsent_bytes > _MAX_UNSENT_BYTES:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
@@ -138,7 +139,7 @@ class Connection:
             request.lose("dlock_ended", cause)
             if request.over:
                 self.withdraw(request)
-        self.call_keeper()
+        self.wake_monitor()
 
     def verify(self, request: Request) -> bool:
         """Brings `request.error` up to date. Returns False if the caller must ask again in a moment."""
@@ -149,7 +150,7 @@ class Connection:
         return request.error is not None or clock() < request.deadline
 
     def enforce_deadline(self, request: Request, now: float) -> None:
-        """`now` is from before the latest `read`, or a pause in between would look like a loss."""
+        """`now` must be from before the latest `read`. Otherwise a pause between the two would be mistaken for a loss."""
         if now < request.deadline or request.error is not None:
             return
         renewal_may_follow = request.deadline <= self._backlog_read_at and now < self._backlog_read_at + _BACKLOG_SECONDS
@@ -192,10 +193,10 @@ class Connection:
             self._backlog_read_at = clock()
         if not is_open:
             self._stop_sending()
-            if self.greeted:  # Otherwise the keeper reports the exit code.
+            if self.received_hello:  # Otherwise the monitor thread reports the exit code.
                 self.fail(DlockError("The dlock process has ended. Try again: the next request starts a new one."))
             self.output_ended = True
-            self.call_keeper()
+            self.wake_monitor()
 
     def read_prompt_answer(self) -> None:
         """Waits for a moment with the mutex held, which costs less than a wait that others can join."""
@@ -213,8 +214,8 @@ class Connection:
     def _handle(self, line: bytes) -> None:
         event, _ = _DECODER.raw_decode(line.decode())
         kind = event["event"]
-        if not self.greeted:
-            self._handle_greeting(event)
+        if not self.received_hello:
+            self._handle_first_event(event)
             return
         if kind == "warning":
             self.log.add(event["message"])
@@ -227,21 +228,21 @@ class Connection:
             self._forget(request)
         elif kind == "released" and request.error is not None and not request.has_outcome:
             self._close_request(request)  # A lost lease may never be released, and open requests are limited.
-        elif request.deadline < self.keeper_wakes_at:
-            self.call_keeper()
+        elif request.deadline < self.monitor_wakes_at:
+            self.wake_monitor()
         if kind == "renewed" and clock() >= self._clock_sent_at + 1:
             self._clock_sent_at = clock()
             self._send(b'{"op":"clock","clock":%.6f}\n' % self._clock_sent_at)
 
-    def _handle_greeting(self, event: dict[str, Any]) -> None:
+    def _handle_first_event(self, event: dict[str, Any]) -> None:
         if event["event"] == "error":
             self.fail(self.program.refusal(event))
         elif event["event"] == "hello" and event["protocol"] == 1:
             self.uses_default_store = event.get("default_store") is True
             self._ops.update(event.get("ops") or ())
             self._refuse_unknown_ops()
-            self.greeted = True
-            self.call_keeper()
+            self.received_hello = True
+            self.wake_monitor()
         else:
             raise ValueError("The greeting is unknown.")
 
@@ -253,9 +254,9 @@ class Connection:
                 self._forget(request)
 
     def flush(self) -> None:
-        """The keeper sends what does not fit now."""
+        """The monitor thread sends what does not fit now."""
         if not self.send_unsent():
-            self.call_keeper()
+            self.wake_monitor()
 
     def send_unsent(self) -> bool:
         """Returns whether nothing is left to send."""
@@ -286,4 +287,4 @@ class Connection:
     def _forget(self, request: Request) -> None:
         self.requests.pop(request.id, None)
         if self.closing or self.failure is not None:
-            self.call_keeper()
+            self.wake_monitor()

@@ -1,6 +1,7 @@
-"""A socket that is used only while its number still names it.
+"""A socket that is used only while its file descriptor still refers to it.
 
-A program can close all descriptors, as a daemon does, and then get the same numbers for its own files.
+A program can close all descriptors, as a daemon does, and the kernel then reuses them for the program's own files. So
+each use first checks the identity of the socket.
 """
 
 from __future__ import annotations
@@ -15,8 +16,8 @@ from functools import partial
 
 from ._process import current_process
 
-_SO_COOKIE = 57  # Linux: a number that no other socket has.
-_FIRST_NUMBER = 3  # A program that has closed its standard streams may still write to them.
+_SO_COOKIE = 57  # Linux: an ID that no other socket has.
+_LOWEST_FD = 3  # A program that has closed its standard streams may still write to them.
 
 
 class DescriptorLost(Exception):
@@ -27,7 +28,7 @@ class _Socket(_socket.socket):
     """gevent and eventlet do not patch `_socket`."""
 
     def __del__(self) -> None:
-        self.detach()  # The inherited finalizer would close the number, whoever has it now.
+        self.detach()  # The inherited finalizer would close the fd, even if it has been reused for another file.
 
 
 class Descriptor:
@@ -39,7 +40,7 @@ class Descriptor:
 
     def __init__(self, source: _socket.socket, *, blocking: bool = False) -> None:
         """Duplicates `source`."""
-        self._socket = _Socket(fileno=fcntl.fcntl(source, fcntl.F_DUPFD_CLOEXEC, _FIRST_NUMBER))
+        self._socket = _Socket(fileno=fcntl.fcntl(source, fcntl.F_DUPFD_CLOEXEC, _LOWEST_FD))
         self._socket.setblocking(blocking)
         self._identify = _identifier(self._socket)
         self._identity = self._identify()

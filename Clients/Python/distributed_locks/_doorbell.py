@@ -1,4 +1,4 @@
-"""Lets a thread or greenlet sleep until the child writes, or another thread rings."""
+"""Lets a thread or greenlet sleep until the child process (`dlock serve`) writes, or another thread rings."""
 
 from __future__ import annotations
 
@@ -40,9 +40,9 @@ class Doorbell:
     def wait(self, scheduler: Scheduler, for_output: bool, seconds: float) -> None:
         try:
             bell = self._bell.socket().fileno()
-            numbers = [bell, self._output.socket().fileno()] if for_output else [bell]
+            fds = [bell, self._output.socket().fileno()] if for_output else [bell]
             self._bell.watched_by_hub = self._output.watched_by_hub = scheduler.thread is not None
-            self._rung = bell in scheduler.wait_readable(numbers, seconds)
+            self._rung = bell in scheduler.wait_readable(fds, seconds)
         except DescriptorLost:
             self.broken = True
         finally:

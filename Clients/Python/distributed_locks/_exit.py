@@ -13,7 +13,7 @@ from types import FrameType
 
 from ._channel import Channel
 from ._green import native_sleep, native_waitpid
-from ._keeper import Keeper, running_keepers
+from ._monitor import MonitorThread, running_monitors
 
 _WAIT_SECONDS = 6.0  # dlock gives the store 5 s to confirm a release.
 
@@ -27,7 +27,7 @@ class _AfterExitHandlers:
     def __del__(self) -> None:
         if sys._getframe().f_back is not None:  # The program has cleared the handlers, and goes on.
             return
-        children = [child for keeper in list(running_keepers) if (child := keeper.own_child()) is not None]
+        children = [child for monitor in list(running_monitors) if (child := monitor.own_child()) is not None]
         if children and not _other_threads_live():
             # `sys` is cleared after all other modules, whose files and finalizers may still write under a lock.
             vars(sys)["_distributed_locks_exit"] = _AfterModules(children)
@@ -62,7 +62,7 @@ class _AfterModules:
 def _other_threads_live() -> bool:
     """A daemon thread may work under its lock until the process ends. Unlike `threading`, this sees all threads."""
     outermost = [_outermost(frame).f_code for frame in sys._current_frames().values()]
-    own = (Keeper.run.__code__, _AfterExitHandlers.__del__.__code__)
+    own = (MonitorThread.run.__code__, _AfterExitHandlers.__del__.__code__)
     return any(code not in own for code in outermost)
 
 

@@ -1,6 +1,6 @@
 """Keeps the client independent of the patches of gevent and eventlet, which may come before or after the import.
 
-The keeper is always a native thread, and the mutexes are native too: no greenlet yields while it holds one. Only a
+The monitor thread is always a native thread, and the mutexes are native too: no greenlet yields while it holds one. Only a
 caller's wait goes through the hub.
 """
 

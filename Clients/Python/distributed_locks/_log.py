@@ -27,18 +27,18 @@ class Log:
 
     def __init__(self) -> None:
         self.process = current_process()
-        self.has_news = False
+        self.needs_delivery = False
         self._messages: deque[str] = deque(maxlen=_MAX_WARNINGS)
         self._turn = [True]  # Empty while somebody delivers.
 
     def add(self, message: str) -> None:
         """Calls no handler. Somebody must call `deliver_soon`."""
         self._messages.append(message)
-        self.has_news = True
+        self.needs_delivery = True
 
     def deliver_soon(self) -> None:
         """The caller holds no mutex."""
-        self.has_news = False
+        self.needs_delivery = False
         if in_uwsgi_master():  # It can fork at any time, so it must have no further thread.
             self._deliver()
         elif self._turn:

@@ -60,7 +60,7 @@ class Program:
                 channel.close_child_ends()
 
     def refusal(self, event: dict[str, Any]) -> LockError:
-        """The error for a first line that is no greeting."""
+        """The error for a child whose first event is `error` instead of `hello`."""
         if self._url is not None and "url_problem" in event:
             event = {**event, "message": f"The URL passed to Locks() is wrong: {event['url_problem']}"}
         return error_from(event["error"], event)

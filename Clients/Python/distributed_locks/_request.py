@@ -177,7 +177,7 @@ class Request:
         self.wake()
 
     def abandon(self) -> None:
-        """Asks the keeper to end it. Needs no mutex."""
+        """Marks the request, so that the monitor thread ends it. Needs no mutex."""
         self.abandoned = True
 
     def pass_time(self, seconds: float) -> None:

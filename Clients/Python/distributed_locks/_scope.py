@@ -43,7 +43,7 @@ class _Scope(Generic[_Request]):
             raise self._request.named(InvalidRequestError(message)) from None
 
     def __del__(self) -> None:
-        # No `try` can catch a KeyboardInterrupt at the first instruction of __exit__. The keeper then releases.
+        # No `try` can catch a KeyboardInterrupt at the first instruction of __exit__. The monitor thread then releases.
         if hasattr(self, "_request"):  # An interrupt can also end __init__.
             self._request.abandon()
 

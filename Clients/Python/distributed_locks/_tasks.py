@@ -1,4 +1,4 @@
-"""How tasks wait for an answer."""
+"""How asyncio tasks wait for an answer of the child process, `dlock serve`: their event loop reads its output."""
 
 from __future__ import annotations
 
@@ -78,17 +78,17 @@ class _LoopReader:
         self._connection = connection
         self._read_once = partial(connection.read, once=True)
         self._output = connection.channel.copy_output()
-        self._number = self._output.socket().fileno()
+        self._fd = self._output.socket().fileno()
         weakref.finalize(self, self._output.close).atexit = False
-        loop.add_reader(self._number, self._read)
+        loop.add_reader(self._fd, self._read)
 
     def _read(self) -> None:
         if self._connection.is_inherited():
             return
         self._connection.locked(self._read_once)
-        # The loop would not have called this if the program had replaced the reader of that number.
+        # The loop would not have called this if the program had replaced the reader of that fd.
         if self._connection.output_ended or not self._output.is_own():
-            self._loop.remove_reader(self._number)
+            self._loop.remove_reader(self._fd)
 
 
 def _wake_task(woken: asyncio.Future[None]) -> None:

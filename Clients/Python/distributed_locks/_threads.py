@@ -1,4 +1,4 @@
-"""How threads and greenlets wait for an answer."""
+"""How threads and greenlets wait for an answer of the child process, `dlock serve`: one of them reads for all."""
 
 from __future__ import annotations
 
@@ -129,7 +129,7 @@ class _Line:
             try:
                 self._doorbell = Doorbell(self._connection.channel)
             except DescriptorLost:
-                self._connection.call_keeper()
+                self._connection.wake_monitor()
             except OSError as error:
                 raise cannot_open(error) from error
         return self._doorbell

@@ -1,7 +1,7 @@
-"""Pauses the keeper between the calls of a uWSGI master.
+"""Pauses the client's background thread (the monitor thread) between the lock calls of a uWSGI master.
 
 The master forks from C at any time. If another thread has the GIL or waits for it then, the worker hangs. Without
-`--enable-threads` the master never gives up the GIL, so one tick of the keeper would hang all later workers.
+`--enable-threads` the master never gives up the GIL, so one tick of the monitor thread would hang all later workers.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from collections.abc import Callable
 from ._child import Child
 from ._connection import Connection, clock
 from ._green import native_sleep
-from ._keeper import Keeper
+from ._monitor import MonitorThread
 from ._process import in_uwsgi_master
 from ._request import ANSWER_TIMEOUT, Request
 from ._watch import Watch
@@ -21,8 +21,8 @@ from ._watch import Watch
 _POLL_SECONDS = 0.001
 
 
-class PausingKeeper(Keeper):
-    """A held lease needs no keeper: `check` reads the channel itself."""
+class PausingMonitorThread(MonitorThread):
+    """A held lease needs no monitor thread: `check` reads the channel itself."""
 
     def __init__(self, connection: Connection, on_close: Callable[[], None]) -> None:
         super().__init__(connection, on_close)
@@ -52,11 +52,11 @@ class PausingKeeper(Keeper):
         if any(request.needs_timer for request in connection.requests.values()):
             return False
         self._should_pause = True
-        connection.call_keeper()
+        connection.wake_monitor()
         return True
 
-    def _wait_for_call(self, seconds: float) -> None:
-        super()._wait_for_call(seconds)
+    def _wait_for_wakeup(self, seconds: float) -> None:
+        super()._wait_for_wakeup(seconds)
         while self._should_pause and self._connection.locked(self._has_no_work):
             self._paused = True
             self._resumes.get()
@@ -66,54 +66,54 @@ class PausingKeeper(Keeper):
 
 
 class MasterChild(Child):
-    _keeper_class = PausingKeeper
-    _keeper: PausingKeeper
+    _monitor_class = PausingMonitorThread
+    _monitor: PausingMonitorThread
 
     def acquire(self, request: Request) -> None:
         super().acquire(request)  # After an exception, `abandon` follows.
-        self._keeper.pause()
+        self._monitor.pause()
 
     async def acquire_async(self, request: Request) -> None:
         await super().acquire_async(request)
-        asyncio.get_running_loop().call_soon(self._keeper.pause)  # By then, a block has bound its task.
+        asyncio.get_running_loop().call_soon(self._monitor.pause)  # By then, a block has bound its task.
 
     def release(self, request: Request) -> None:
         super().release(request)
-        self._keeper.pause()
+        self._monitor.pause()
 
     async def release_async(self, request: Request) -> None:
         await super().release_async(request)
-        self._keeper.pause()
+        self._monitor.pause()
 
     def abandon(self, request: Request) -> None:
         super().abandon(request)
-        self._keeper.pause()
+        self._monitor.pause()
 
     def close(self) -> bool:
         ends_now = super().close()
-        self._keeper.pause()
+        self._monitor.pause()
         return ends_now
 
     def _submit(self, request: Request, flush: Callable[[], None]) -> None:
-        self._keeper.resume()
+        self._monitor.resume()
         super()._submit(request, flush)
 
     def _send_release(self, request: Request, flush: Callable[[], None]) -> bool:
-        self._keeper.resume()
+        self._monitor.resume()
         return super()._send_release(request, flush)
 
     def _begin_watch(self, watch: Watch) -> None:
-        self._keeper.resume()
+        self._monitor.resume()
         super()._begin_watch(watch)
 
     def _end_watch(self, watch: Watch) -> None:
         super()._end_watch(watch)
-        self._keeper.pause()
+        self._monitor.pause()
 
     def _withdraw(self, request: Request) -> None:
-        self._keeper.resume()
+        self._monitor.resume()
         super()._withdraw(request)
 
     def _fail_waits(self) -> bool:
-        self._keeper.resume()
+        self._monitor.resume()
         return super()._fail_waits()

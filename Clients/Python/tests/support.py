@@ -19,8 +19,8 @@ from pathlib import Path
 from unittest import mock
 
 from distributed_locks import Locks
-from distributed_locks._keeper import running_keepers
 from distributed_locks._log import current_log
+from distributed_locks._monitor import running_monitors
 
 DLOCK = os.environ.get("DLOCK", "dlock")
 WAIT = 120
@@ -102,7 +102,7 @@ class LocksTest(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         self.store = str(self.folder / "store")
         self.dlock = self.script("dlock", f'echo $$ >"$0.pid"; echo "$@" >"$0.arguments"; exec {shlex.quote(DLOCK)} "$@"')
-        self.earlier_keepers = set(running_keepers)
+        self.earlier_monitors = set(running_monitors)
         self.threads = ThreadPoolExecutor(16)
         self.addCleanup(self.threads.shutdown)
         self.locks = self.open(self.dlock)
@@ -126,14 +126,14 @@ class LocksTest(unittest.TestCase):
 
     def stop_ticks(self):
         """A missed wake-up then hangs the test, where a tick would hide it."""
-        self.patch("_keeper.TICK_SECONDS", 10 * WAIT)
+        self.patch("_monitor.TICK_SECONDS", 10 * WAIT)
         self.patch("_threads.TICK_SECONDS", 10 * WAIT)
 
     def child(self):
         return int((self.folder / "dlock.pid").read_text())
 
-    def wait_for_keepers_to_end(self):
-        wait_until(lambda: running_keepers <= self.earlier_keepers)
+    def wait_for_monitors_to_end(self):
+        wait_until(lambda: running_monitors <= self.earlier_monitors)
 
     def kill_child(self):
         os.kill(self.child(), signal.SIGKILL)

@@ -1,3 +1,5 @@
+"""The synchronous API of `Locks`: its kinds of locks, its options and its errors."""
+
 import math
 import os
 import pickle
@@ -29,20 +31,20 @@ class APITests(LocksTest):
                 self.assertRaises(LockTimeoutError, self.locks.acquire, "a", timeout=0.05)
         self.assertIn("not re-entrant", caught[0])
 
-    def test_readers_and_permits(self):
+    def test_readers_and_permits_can_be_acquired(self):
         with self.locks.lock("a", shared=True), self.locks.lock("a", shared=True):
             self.assert_held("a")
         with self.locks.lock("b", permits=2), self.locks.lock("b", permits=2):
             self.assertIsNone(self.locks.try_acquire("b", permits=2))
 
-    def test_several_names_of_any_bytes(self):
+    def test_several_names_of_any_bytes_can_be_acquired(self):
         with self.locks.lock(['é"\n', b"\xff\x00"]) as lease:
             self.assertEqual(len(lease.tokens), 2)
             self.assertIsNone(lease.resource)
             self.assert_held('é"\n'.encode())
             self.assert_held(b"\xff\x00")
 
-    def test_a_pool(self):
+    def test_a_resource_of_a_pool_can_be_acquired(self):
         with self.locks.lock("gpu", one_of=["0", "1", "2"], count=2) as two:
             self.assertEqual(two.resources, ("0", "1"))
             with self.locks.lock("gpu", one_of=["0", "1", "2"], pick="random") as one:

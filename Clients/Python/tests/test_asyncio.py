@@ -1,3 +1,5 @@
+"""Locks in asyncio tasks: their order, cancellation, and loss."""
+
 import asyncio
 import functools
 import subprocess
@@ -27,7 +29,7 @@ async def for_ever():
 
 class AsyncioTests(LocksTest):
     @in_loop
-    async def test_the_explicit_forms(self):
+    async def test_a_task_can_acquire_and_release_without_a_block(self):
         async with self.locks as locks:
             lease = await locks.try_acquire_async("a")
             self.assertIsNone(await locks.try_acquire_async("a"))
@@ -84,7 +86,7 @@ class AsyncioTests(LocksTest):
             async with self.locks.lock("a"):
                 order.append(number)
 
-        for _ in range(2):  # Before and after the greeting.
+        for _ in range(2):  # Before and after the child's `hello`.
             await asyncio.gather(*map(work, range(30)))
         self.assertEqual(order, list(range(30)) * 2)
 
@@ -134,10 +136,10 @@ class AsyncioTests(LocksTest):
 
     @in_loop
     async def test_a_deadline_cancels_the_block_without_the_child(self):
-        self.patch("_keeper.TICK_SECONDS", 0.01)
+        self.patch("_monitor.TICK_SECONDS", 0.01)
         with self.assertRaises(LockLostError) as caught:
             async with self.locks.lock("a", hold_at_most=3600):
                 with self.stopped_child():
-                    self.patch("_keeper.clock", lambda: clock() + 7200)
+                    self.patch("_monitor.clock", lambda: clock() + 7200)
                     await for_ever()
         self.assertEqual(caught.exception.reason, "held_too_long")

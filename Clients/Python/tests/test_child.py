@@ -1,3 +1,5 @@
+"""The client when its `dlock` process cannot start, stops, dies, or is closed."""
+
 import asyncio
 import os
 
@@ -28,7 +30,7 @@ class ChildTests(LocksTest):
             self.assertTrue(exists(self.child()))
 
     def test_a_silent_start_is_given_up(self):
-        self.patch("_keeper.START_TIMEOUT", 0.01)
+        self.patch("_monitor.START_TIMEOUT", 0.01)
         with self.assertRaisesRegex(DlockError, "does not answer"):
             self.open(self.script("silent", "read line")).acquire("a")
 
@@ -83,7 +85,7 @@ class ChildTests(LocksTest):
         lease = Locks(self.store, dlock=self.dlock).acquire("a")
         self.assertTrue(self.status("a")["held"])
         asyncio.run(lease.release_async())
-        self.wait_for_keepers_to_end()
+        self.wait_for_monitors_to_end()
         self.assertFalse(exists(self.child()))
         self.assertLessEqual(len(os.listdir("/dev/fd")), descriptors)
 

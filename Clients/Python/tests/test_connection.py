@@ -6,7 +6,7 @@ from unittest import mock
 
 from distributed_locks import AccessDeniedError, InvalidRequestError, LockError, RunNotRecordedError, StoreError
 from distributed_locks._connection import Connection
-from distributed_locks._keeper import Keeper
+from distributed_locks._monitor import MonitorThread
 from distributed_locks._operations import JobRequest
 from distributed_locks._program import Program
 from distributed_locks._request import Request, nothing
@@ -15,13 +15,13 @@ from distributed_locks._request import Request, nothing
 class ConnectionTests(unittest.TestCase):
     def setUp(self):
         self.now = 0
-        for module in ("_connection", "_keeper"):
+        for module in ("_connection", "_monitor"):
             patch = mock.patch(f"distributed_locks.{module}.clock", lambda: self.now)
             patch.start()
             self.addCleanup(patch.stop)
         self.connection = Connection(Program(None, None))
         self.addCleanup(self.connection.channel.close)
-        self.keeper = Keeper(self.connection, on_close=nothing)
+        self.monitor = MonitorThread(self.connection, on_close=nothing)
         self.submit()
         self.emit("hello", protocol=1, ops=["acquire", "once"])
         self.tick()
@@ -33,7 +33,7 @@ class ConnectionTests(unittest.TestCase):
         self.connection.submit(self.request)
 
     def tick(self):
-        self.keeper._tick(process=None)
+        self.monitor._tick(process=None)
 
     def emit(self, event, times=1, **fields):
         line = json.dumps({"event": event, "id": self.request.id, **fields}) + "\n"
@@ -48,7 +48,7 @@ class ConnectionTests(unittest.TestCase):
     def test_a_deadline_is_final(self):
         self.assertEqual(self.state_at(9.9), "held")
         self.tick()
-        self.assertEqual(self.connection.keeper_wakes_at, 10)
+        self.assertEqual(self.connection.monitor_wakes_at, 10)
         self.assertEqual(self.state_at(10), "expired")
         self.emit("renewed", deadline=20)
         self.assertEqual(self.state_at(10), "expired")

@@ -1,4 +1,4 @@
-"""The program forks from C, or closes the client's descriptors and gets their numbers again."""
+"""The program forks from C, or closes the client's file descriptors and reuses them."""
 
 import textwrap
 
@@ -7,32 +7,32 @@ from .support import LocksTest
 HELPERS = """
     import asyncio, ctypes, gc, socket, stat, types
     from concurrent.futures import ThreadPoolExecutor
-    from distributed_locks._keeper import running_keepers
+    from distributed_locks._monitor import running_monitors
 
     def sockets():
-        numbers = map(int, os.listdir("/dev/fd"))
-        paths = {number: f"/dev/fd/{number}" for number in numbers if number > 2}
-        return [number for number, path in paths.items() if os.path.exists(path) and stat.S_ISSOCK(os.stat(path).st_mode)]
+        fds = map(int, os.listdir("/dev/fd"))
+        paths = {fd: f"/dev/fd/{fd}" for fd in fds if fd > 2}
+        return [fd for fd, path in paths.items() if os.path.exists(path) and stat.S_ISSOCK(os.stat(path).st_mode)]
 
-    def take_over(number):
-        "Gives the number to a socket with unread data. Returns a function that tells whether it was left alone."
+    def take_over(fd):
+        "Reuses the fd for a socket with unread data. Returns a function that tells whether it was left alone."
         own, peer = socket.socketpair()
         peer.send(b"mine")
-        os.dup2(own.fileno(), number)
+        os.dup2(own.fileno(), fd)
 
         def is_untouched():
             peer.send(b"!")
-            os.write(number, b"first")
-            return os.read(number, 100) == b"mine!" and peer.recv(100) == b"first" and own.fileno() >= 0
+            os.write(fd, b"first")
+            return os.read(fd, 100) == b"mine!" and peer.recv(100) == b"first" and own.fileno() >= 0
 
         return is_untouched
 
-    def take_over_all(numbers):
+    def take_over_all(fds):
         with locks._child._connection.mutex:  # Otherwise the client would free some of them meanwhile.
-            return [take_over(number) for number in numbers]
+            return [take_over(fd) for fd in fds]
 
-    def wait_for_keepers():
-        while running_keepers:
+    def wait_for_monitors():
+        while running_monitors:
             time.sleep(0.01)
         gc.collect()
 
@@ -40,7 +40,7 @@ HELPERS = """
         return ctypes.PyDLL(None).fork()
 
     def be_uwsgi_master():
-        "Without its hooks, a fork is only safe while the keeper pauses."
+        "Without its hooks, a fork is only safe while the monitor thread pauses."
         sys.modules["uwsgi"] = types.SimpleNamespace(worker_id=lambda: 0, masterpid=lambda pid=os.getpid(): pid)
 """
 
@@ -72,7 +72,7 @@ class DescriptorTests(LocksTest):
         """)
         self.assertEqual(words, ["0", "False", "ok"])
 
-    def test_a_fork_from_c_leaves_reused_numbers_alone(self):
+    def test_a_fork_from_c_leaves_reused_fds_alone(self):
         words = self.run_program("""
             be_uwsgi_master()
             locks.acquire("a").release()
@@ -88,7 +88,7 @@ class DescriptorTests(LocksTest):
     def test_no_thread_of_a_uwsgi_master_wants_the_gil_between_its_calls(self):
         words = self.run_program("""
             be_uwsgi_master()
-            sys.modules["distributed_locks._keeper"].TICK_SECONDS = 0.001
+            sys.modules["distributed_locks._monitor"].TICK_SECONDS = 0.001
 
             def fork_survives():
                 ctypes.PyDLL(None).usleep(30_000)  # Keeps the GIL.
@@ -100,7 +100,7 @@ class DescriptorTests(LocksTest):
             async def block():
                 async with locks.lock("b"):
                     await asyncio.sleep(0.01)
-                    assert not locks._child._keeper._paused
+                    assert not locks._child._monitor._paused
 
             lease = locks.acquire("a")
             print(fork_survives())
@@ -110,7 +110,7 @@ class DescriptorTests(LocksTest):
             locks.close()
             print(outcome(lease.check), fork_survives())
             lease.release()
-            print(len(running_keepers))
+            print(len(running_monitors))
         """)
         self.assertEqual(words, ["True", "timed_out", "True", "True", "ok", "True", "0"])
 
@@ -126,7 +126,7 @@ class DescriptorTests(LocksTest):
         """)
         self.assertEqual(words, ["True", "dlock_ended", "ok"])
 
-    def test_reused_numbers_are_left_alone(self):
+    def test_reused_fds_are_left_alone(self):
         for cookie in ("57", "-1"):  # Without the cookie, a socket is known by its inode.
             words = self.run_program(f"""
                 sys.modules["distributed_locks._descriptor"]._SO_COOKIE = {cookie}
@@ -136,33 +136,33 @@ class DescriptorTests(LocksTest):
                 locks.acquire("a", timeout=WAIT).release()
                 locks.close()
                 del lease, locks
-                wait_for_keepers()
+                wait_for_monitors()
                 print(len(checks) >= 2, all(check() for check in checks))
             """)
             self.assertEqual(words, ["dlock_ended", "dlock_ended", "True", "True"])
 
-    def test_a_blocked_thread_fails_and_leaves_reused_numbers_alone(self):
+    def test_a_blocked_thread_fails_and_leaves_reused_fds_alone(self):
         words = self.run_program("""
             lease = locks.acquire("a")
-            numbers = sockets()
+            fds = sockets()
             rival = Locks(STORE, dlock=DLOCK).acquire("b")
             waiter = ThreadPoolExecutor().submit(outcome, locks.acquire, "b")
             wait_for_waiters("b", 1)
-            checks = take_over_all(numbers)
+            checks = take_over_all(fds)
             print(waiter.result(), outcome(lease.release), outcome(rival.release))
-            wait_for_keepers()
+            wait_for_monitors()
             print(all(check() for check in checks))
         """)
         self.assertEqual(words, ["dlock", "dlock_ended", "ok", "True"])
 
-    def test_the_finalizer_of_an_event_loop_leaves_a_reused_number_alone(self):
+    def test_the_finalizer_of_an_event_loop_leaves_a_reused_fd_alone(self):
         words = self.run_program("""
             locks.acquire("a").release()
             loop = asyncio.new_event_loop()
             before = sockets()
             lease = loop.run_until_complete(locks.acquire_async("a"))
-            (number,) = set(sockets()) - set(before)
-            check = take_over(number)
+            (fd,) = set(sockets()) - set(before)
+            check = take_over(fd)
             loop.close()
             gc.collect()
             print(check(), outcome(lease.release))
@@ -182,13 +182,13 @@ class DescriptorTests(LocksTest):
                     assert checked != "ok" or not is_free("a")
                     assert outcome(lease.release) == checked
                     locks.acquire("a", timeout=WAIT).release()
-                wait_for_keepers()
+                wait_for_monitors()
                 assert check()
                 print(checked)
         """)
         self.assertEqual(words, ["dlock_ended"] * 2 + ["ok"] * 3)
 
-    def test_the_numbers_of_closed_standard_streams_stay_free(self):
+    def test_the_fds_of_closed_standard_streams_stay_free(self):
         words = self.run_program("""
             os.close(0)
             with locks.lock("a"):

@@ -11,10 +11,10 @@ from distributed_locks import DlockError, LockLostError, LockReleasedError
 from .support import WAIT, LocksTest, exists, wait_until
 
 
-class FailedKeeperTests(LocksTest):
-    def break_keeper(self):
-        self.locks._child._keeper._tick = mock.Mock(side_effect=SystemExit("from outside"))
-        self.locks._child._connection.call_keeper()
+class FailedMonitorThreadTests(LocksTest):
+    def break_monitor(self):
+        self.locks._child._monitor._tick = mock.Mock(side_effect=SystemExit("from outside"))
+        self.locks._child._connection.wake_monitor()
 
     def test_a_failure_at_the_start_fails_the_request_with_its_cause(self):
         failure = AssertionError("no processes")
@@ -29,7 +29,7 @@ class FailedKeeperTests(LocksTest):
         child = self.child()
         waiter = self.threads.submit(self.locks.acquire, "a")
         self.wait_for_waiters("a", 1)
-        self.break_keeper()
+        self.break_monitor()
         self.assertRaisesRegex(DlockError, "from outside", waiter.result)
         self.assertRaisesRegex(LockLostError, "from outside", first.check)
         self.wait_for_waiters("a", 0)
@@ -44,7 +44,7 @@ class FailedKeeperTests(LocksTest):
     def test_a_failure_cancels_an_async_block(self):
         async def work():
             async with self.locks.lock("a"):
-                self.break_keeper()
+                self.break_monitor()
                 await asyncio.Event().wait()
 
         self.assertRaises(LockLostError, asyncio.run, work())
@@ -53,12 +53,12 @@ class FailedKeeperTests(LocksTest):
 class ClosedLoopTests(LocksTest):
     def setUp(self):
         super().setUp()
-        self.patch("_keeper.TICK_SECONDS", 0.01)
+        self.patch("_monitor.TICK_SECONDS", 0.01)
         self.loop = asyncio.new_event_loop()
         self.loop.set_exception_handler(lambda *_: None)  # A pending task is destroyed.
         self.addCleanup(self.loop.close)
 
-    def close_loop_and_wait_for_the_keeper(self):
+    def close_loop_and_wait_for_the_monitor_thread(self):
         """The wait of another task ends in the same pass."""
         self.addCleanup(self.rival.acquire("busy").release)
         self.waiter = self.loop.create_task(self.locks.acquire_async("busy"))
@@ -77,7 +77,7 @@ class ClosedLoopTests(LocksTest):
         self.task = self.loop.create_task(work())
         lease = self.loop.run_until_complete(entered)
         self.assert_held("a")
-        self.close_loop_and_wait_for_the_keeper()
+        self.close_loop_and_wait_for_the_monitor_thread()
         self.assert_becomes_free(["a", "b"])
         self.assertRaises(LockReleasedError, lease.check)
 
@@ -90,14 +90,14 @@ class ClosedLoopTests(LocksTest):
 
         self.task = self.loop.create_task(work())
         lease = self.loop.run_until_complete(acquired)
-        self.close_loop_and_wait_for_the_keeper()
+        self.close_loop_and_wait_for_the_monitor_thread()
         self.assert_held("a")
         lease.release()
 
     def test_a_block_that_a_finished_task_has_passed_on_outlives_the_loop(self):
         stack = AsyncExitStack()
         lease = self.loop.run_until_complete(stack.enter_async_context(self.locks.lock("a")))
-        self.close_loop_and_wait_for_the_keeper()
+        self.close_loop_and_wait_for_the_monitor_thread()
         lease.check()
         asyncio.run(stack.aclose())
         self.assert_becomes_free("a")

@@ -28,7 +28,7 @@ class Green:
     def assert_prints(self, expected, text):
         """Patches before the import, after it, and after a first lock. Without ticks, a missed wake-up hangs."""
         patch = PATCHES[self.library]
-        no_ticks = "for name in ('_keeper', '_threads'): sys.modules[f'distributed_locks.{name}'].TICK_SECONDS = 10 * WAIT\n"
+        no_ticks = "for name in ('_monitor', '_threads'): sys.modules[f'distributed_locks.{name}'].TICK_SECONDS = 10 * WAIT\n"
         text = textwrap.dedent(text)
         self.assertEqual(self.run_program(no_ticks + text, before_import=patch), expected)
         self.assertEqual(self.run_program(no_ticks + patch + text), expected)
@@ -48,7 +48,7 @@ class Green:
             print(waiters[2].get() if hasattr(waiters[2], "get") else waiters[2].wait())
         """)
 
-    def test_the_keeper_wakes_all_greenlets(self):
+    def test_the_monitor_thread_wakes_all_greenlets(self):
         self.assert_prints(["closed"] * 3, """
             lease = locks.acquire("a")
             waiters = [threading.Thread(target=lambda: print(outcome(locks.acquire, "a"))) for _ in range(3)]

@@ -1,3 +1,5 @@
+"""Leader election with `lead`, in threads and in tasks."""
+
 import asyncio
 import gc
 import itertools
@@ -127,7 +129,7 @@ class LeadTests(LocksTest):
         self.assert_becomes_free(["leader", "standby"])
 
     def test_an_interrupt_at_any_step_leaks_no_term(self):
-        self.patch("_keeper.TICK_SECONDS", 0.01)
+        self.patch("_monitor.TICK_SECONDS", 0.01)
         self.locks.connect()
         for step in itertools.count():
             with at_step(step, interrupt) as reached, suppress(KeyboardInterrupt):

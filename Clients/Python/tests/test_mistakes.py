@@ -141,10 +141,10 @@ class NestingTests(LocksTest):
 
 class DefaultStoreTests(LocksTest):
     def warnings_of(self, arguments, *, is_default=True):
-        """The child greets as told, but always uses the test's folder."""
+        """The child's `hello` reports a default store if `is_default`, but the child always uses the test's folder."""
         field = ',"default_store":true' if is_default else ""
-        greeting = f"""echo '{{"event":"hello","protocol":1{field}}}'"""
-        dlock = self.script("greeter", f'{greeting}; DLOCK_STORE={self.store} exec {DLOCK} "$@"')
+        hello = f"""echo '{{"event":"hello","protocol":1{field}}}'"""
+        dlock = self.script("fake-hello", f'{hello}; DLOCK_STORE={self.store} exec {DLOCK} "$@"')
         self.patch("_warnings._has_warned_of_store", False)
         with recorded_warnings() as caught:
             for _ in range(2):

@@ -1,3 +1,5 @@
+"""Jobs that run once in a period, with `once`."""
+
 import asyncio
 import itertools
 from contextlib import suppress
@@ -96,7 +98,7 @@ class OnceTests(LocksTest):
         self.assertRaisesRegex(InvalidRequestError, "if run:", bool, scope)
 
     def test_an_interrupt_at_any_step_leaks_no_lock_and_records_no_false_success(self):
-        self.patch("_keeper.TICK_SECONDS", 0.01)
+        self.patch("_monitor.TICK_SECONDS", 0.01)
         self.locks.connect()
         for step in itertools.count():
             name = f"job-{step}"

@@ -1,3 +1,5 @@
+"""Locks under threads, interrupts, signal handlers and forks."""
+
 import asyncio
 import itertools
 import sys
@@ -77,7 +79,7 @@ class ThreadTests(LocksTest):
             self.addCleanup(waiter.result(WAIT).release)
 
     def test_an_interrupt_at_any_step_leaks_no_lock_and_ends_no_other(self):
-        self.patch("_keeper.TICK_SECONDS", 0.05)
+        self.patch("_monitor.TICK_SECONDS", 0.05)
         with self.locks.lock("other"):
             for step in itertools.count():
                 with at_step(step, interrupt) as reached, suppress(KeyboardInterrupt), self.locks.lock("a"):

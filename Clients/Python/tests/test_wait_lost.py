@@ -1,3 +1,5 @@
+"""Waiting for the loss of a lease, and simulating a loss in a test."""
+
 import asyncio
 import subprocess
 
@@ -45,7 +47,7 @@ class WaitLostTests(LocksTest):
         connection = self.locks._child._connection
         with self.stopped_child():
             lease._request.deadline = 0
-            connection.call_keeper()
+            connection.wake_monitor()
             self.assert_results(waiters, True)
         with self.assertRaises(LockLostError) as caught:
             lease.release()

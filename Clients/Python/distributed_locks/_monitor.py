@@ -1,4 +1,10 @@
-"""The one background thread of a child. It starts and reaps the process, and is the timer of all requests."""
+"""The monitor thread: the one background thread for each child process, `dlock serve`.
+
+The thread starts and reaps the child. On each tick it reads the events that no caller has read, sends the lines that did
+not fit into the socket, and enforces the timeouts of requests and the deadlines of leases. The child renews the leases.
+
+Closing the child's input releases all its locks. So the thread closes it only when no request is open, even after a failure.
+"""
 
 from __future__ import annotations
 
@@ -17,11 +23,11 @@ from ._request import ANSWER_TIMEOUT, NO_ANSWER, START_TIMEOUT, Request
 _MAX_GAP_SECONDS = 2 * TICK_SECONDS
 _JOIN_POLL_SECONDS = 0.001
 
-running_keepers: set[Keeper] = set()
+running_monitors: set[MonitorThread] = set()
 
 
-class Keeper:
-    """Its thread is native, also under gevent and eventlet, and does not delay the exit."""
+class MonitorThread:
+    """A native thread, also under gevent and eventlet. It does not delay the exit of the program."""
 
     def __init__(self, connection: Connection, on_close: Callable[[], None]) -> None:
         """`on_close` is called with the mutex held, when the channel has been closed."""
@@ -52,14 +58,14 @@ class Keeper:
     def run(self) -> None:
         try:
             self._thread = get_native_id()
-            running_keepers.add(self)
-            self._keep()
+            running_monitors.add(self)
+            self._monitor_child()
         except BaseException as error:  # noqa: BLE001 (the callers get it)
             self._fail(error)
             self._outlast_leases()
         self._close()
 
-    def _keep(self) -> None:
+    def _monitor_child(self) -> None:
         connection = self._connection
         try:
             self._process = connection.program.start(self._popen, connection.channel)
@@ -73,8 +79,8 @@ class Keeper:
         self._deliver_warnings()
 
     def _deliver_warnings(self) -> None:
-        """This thread has no hub. After a patch, the next caller delivers them."""
-        if self._connection.log.has_news and not is_patched():
+        """Under gevent or eventlet the next caller delivers the warnings instead, since this thread has no hub."""
+        if self._connection.log.needs_delivery and not is_patched():
             self._connection.log.deliver_soon()
 
     def _fail(self, error: BaseException) -> None:
@@ -93,7 +99,7 @@ class Keeper:
                 connection.send_unsent()
                 if not connection.requests:
                     return
-            self._wait_for_call(TICK_SECONDS)
+            self._wait_for_wakeup(TICK_SECONDS)
 
     def _close(self) -> None:
         connection = self._connection
@@ -104,7 +110,7 @@ class Keeper:
             self._on_close()
         if self._process is not None:
             self._process.wait()
-        running_keepers.discard(self)
+        running_monitors.discard(self)
         self._finished = True
 
     def _tick(self, process: subprocess.Popen[bytes]) -> bool:
@@ -115,7 +121,7 @@ class Keeper:
             # A longer gap means that this process was blocked, which is not the child's fault.
             elapsed = min(now - self._ticked_at, _MAX_GAP_SECONDS)
             self._ticked_at = now
-            connection.keeper_wakes_at = now + TICK_SECONDS
+            connection.monitor_wakes_at = now + TICK_SECONDS
             connection.send_unsent()
             connection.read()
             connection.check_input()
@@ -137,12 +143,12 @@ class Keeper:
         self._start_timeout -= elapsed
         if connection.failure is not None:
             return
-        if connection.greeted:
+        if connection.received_hello:
             connection.become_ready()
         elif self._start_timeout <= 0:
             connection.fail(DlockError(NO_ANSWER))
         elif connection.output_ended:
-            connection.keeper_wakes_at = clock()
+            connection.monitor_wakes_at = clock()
             if process.poll() is not None:
                 connection.fail(connection.program.exited_at_start(process.returncode))
 
@@ -152,18 +158,18 @@ class Keeper:
             request.pass_time(elapsed)
         if request.held:
             connection.enforce_deadline(request, now)
-            connection.keeper_wakes_at = min(connection.keeper_wakes_at, request.deadline)
+            connection.monitor_wakes_at = min(connection.monitor_wakes_at, request.deadline)
 
     def _sleep(self) -> None:
         connection = self._connection
         if connection.channel.unsent_bytes:
-            self._wait_for_call(2 * RECHECK_SECONDS)
+            self._wait_for_wakeup(2 * RECHECK_SECONDS)
         else:
-            self._wait_for_call(max(connection.keeper_wakes_at - clock(), RECHECK_SECONDS))
+            self._wait_for_wakeup(max(connection.monitor_wakes_at - clock(), RECHECK_SECONDS))
 
-    def _wait_for_call(self, seconds: float) -> None:
-        calls = self._connection.keeper_calls
+    def _wait_for_wakeup(self, seconds: float) -> None:
+        wakeups = self._connection.monitor_wakeups
         with suppress(Empty):
-            calls.get(timeout=seconds)
-        while not calls.empty():
-            calls.get()
+            wakeups.get(timeout=seconds)
+        while not wakeups.empty():
+            wakeups.get()
