@@ -60,7 +60,7 @@ public final class SmallestStore: LockStore {
         }
     }
 
-    /// Gives back what this owner holds; nothing else.
+    /// Releases the lock only if this owner holds it.
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
         state.withLock { state in
             guard state.holders[claim.name]?.owner == claim.owner else { return .notFound }

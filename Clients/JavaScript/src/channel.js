@@ -4,7 +4,7 @@ import { NodeChild } from "./node-child.js";
 import { IS_DENO, sleep } from "./runtime.js";
 
 /** @import { Child, Command, Report } from "./child.d.ts" */
-/** @typedef {{type: "line", line: string} | Exclude<Report, {type: "output"}>} News */
+/** @typedef {{type: "line", line: string} | Exclude<Report, {type: "output"}>} ChannelEvent */
 
 /** A read stays current for this long. An empty read costs far more than the rest of `check()`. */
 const CURRENT_MS = 1;
@@ -16,7 +16,11 @@ const BACKLOG_MS = 1000;
 const BACKLOG_STEP_MS = 20;
 const BACKLOG_STEPS = BACKLOG_MS / BACKLOG_STEP_MS;
 
-/** The lines to and from a process. The event loop delivers them, and so do `refresh` and `catchUp`. */
+/**
+ * The lines to and from the `dlock serve` process. Its lines and its end reach the receiver as events, in order.
+ *
+ * The event loop delivers the events. `refresh` and `catchUp` do so synchronously, for callers that block the loop.
+ */
 export class Channel {
     /** @type {Child} */
     #child;
@@ -24,7 +28,7 @@ export class Channel {
     #receive;
     #decoder = new StringDecoder("utf8");
     #partialLine = "";
-    /** A receiver may call `refresh`, which must deliver these first. @type {News[]} */
+    /** A receiver may call `refresh`, which must deliver these first. @type {ChannelEvent[]} */
     #undelivered = [];
     #deliveredCount = 0;
     #unsent = "";
@@ -33,7 +37,10 @@ export class Channel {
     #currentUntil = -Infinity;
     #backlogEnd = -Infinity;
 
-    /** @param {Command} command @param {import("./clock.js").Clock} clock @param {(news: News) => void} receive */
+    /**
+     * @param {Command} command @param {import("./clock.js").Clock} clock
+     * @param {(event: ChannelEvent) => void} receive
+     */
     constructor(command, clock, receive) {
         this.#clock = clock;
         this.#receive = receive;
@@ -104,7 +111,7 @@ export class Channel {
     /** @param {Report} report */
     #receiveReport(report) {
         if (report.type === "output") {
-            this.#noteRead(report.bytes.length);
+            this.#recordRead(report.bytes.length);
             this.#split(report.bytes);
         } else {
             this.#undelivered.push(report);
@@ -113,7 +120,7 @@ export class Channel {
     }
 
     /** @param {number} count */
-    #noteRead(count) {
+    #recordRead(count) {
         const now = this.#clock.now();
         // More may wait behind a large or a late read: the end of the output, for example.
         const isComplete = count < BACKLOG_BYTES && now - this.#readAt < STALL_MS;
@@ -134,9 +141,9 @@ export class Channel {
 
     #deliver() {
         while (this.#deliveredCount < this.#undelivered.length) {
-            const news = this.#undelivered[this.#deliveredCount];
+            const event = this.#undelivered[this.#deliveredCount];
             this.#deliveredCount += 1;
-            this.#receive(news);
+            this.#receive(event);
         }
         this.#undelivered.length = 0;
         this.#deliveredCount = 0;

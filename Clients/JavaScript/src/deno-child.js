@@ -18,8 +18,8 @@ const ALIVE_MS = 10;
 /**
  * The child in Deno, which cannot read a pipe synchronously. A thread owns the pipes, and copies them to shared memory.
  *
- * Each side wakes the other with a bell: a cell that is 1 until the other side has looked. So lines that are written in
- * a row share a wake-up and a write, and none needs the writer's event loop.
+ * Each side wakes the other with a bell: a shared flag that stays 1 until the woken side clears it. So lines that are
+ * written in a row share a wake-up and a write, and none needs the writer's event loop.
  * @implements {Child}
  */
 export class DenoChild {

@@ -23,8 +23,10 @@ const TRY_OPTION_NAMES = ACQUIRE.options.filter((name) => name !== "timeoutMs");
 let hasWarnedOfURL = false;
 
 /**
- * Documented in mod.d.ts. `withLock` and `tryAcquire` go through `acquire`, which a subclass may override to change the
- * names. `once`, `lead` and `status` are other requests, and cannot.
+ * The entry point of the package: the locks of one store, held by a `dlock serve` process. mod.d.ts documents the API.
+ *
+ * `withLock` and `tryAcquire` go through `acquire`, which a subclass may override to change the names. `once`, `lead`
+ * and `status` are other requests, and cannot.
  * @implements {DeclaredLocks}
  */
 export class Locks {
@@ -186,7 +188,7 @@ export class Locks {
         if (this.#session?.isUsable) return this.#session;
         try {
             this.#session = new Session(this.#command, {
-                onHello: (hello) => this.#greet(hello),
+                onHello: (hello) => this.#warnOfDefaultStore(hello),
                 onWarning: this.#warn,
             });
         } catch (error) {
@@ -196,7 +198,7 @@ export class Locks {
     }
 
     /** @param {import("./protocol.js").Hello} hello */
-    #greet(hello) {
+    #warnOfDefaultStore(hello) {
         if (!this.#isURLUndefined || !hello.default_store || hasWarnedOfURL) return;
         hasWarnedOfURL = true;
         this.#warn(

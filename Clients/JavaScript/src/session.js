@@ -47,7 +47,7 @@ export class Session {
         this.#command = command;
         this.#listener = listener;
         try {
-            this.#channel = new Channel(command, this.#clock, (news) => this.#receive(news));
+            this.#channel = new Channel(command, this.#clock, (event) => this.#receive(event));
         } catch (error) {
             throw cannotStart(command, error);
         }
@@ -175,25 +175,25 @@ export class Session {
         this.#channel.send(`{"op":"clock","clock":${now / 1000}}`);
     }
 
-    /** @param {import("./channel.js").News} news */
-    #receive(news) {
-        switch (news.type) {
+    /** @param {import("./channel.js").ChannelEvent} event */
+    #receive(event) {
+        switch (event.type) {
             case "line":
-                this.#receiveLine(news.line);
+                this.#receiveLine(event.line);
                 return;
             case "end":
                 // During the start, the exit code says more.
-                if (this.#state === "ready") this.#fail(() => ended(news.cause));
+                if (this.#state === "ready") this.#fail(() => ended(event.cause));
                 return;
             case "exit":
                 this.#markExited();
                 if (this.#state === "ready") this.#fail(() => ended(undefined));
-                else this.#fail(() => earlyExit(this.#command, news.status));
+                else this.#fail(() => earlyExit(this.#command, event.status));
                 return;
             case "failure":
                 this.#markExited();
-                if (this.#state === "ready") this.#fail(() => ended(news.cause));
-                else this.#fail(() => cannotStart(this.#command, news.cause));
+                if (this.#state === "ready") this.#fail(() => ended(event.cause));
+                else this.#fail(() => cannotStart(this.#command, event.cause));
                 return;
         }
     }
@@ -202,12 +202,12 @@ export class Session {
     #receiveLine(line) {
         const event = parse(line);
         if (!event) this.#fail(() => wrongProtocol(this.#command));
-        else if (this.#state === "starting") this.#greet(event);
+        else if (this.#state === "starting") this.#receiveFirstEvent(event);
         else if (this.#state === "ready") this.#route(event);
     }
 
     /** @param {Hello | Refusal} event */
-    #greet(event) {
+    #receiveFirstEvent(event) {
         if (event.event === "error") return this.#fail(() => refusal(this.#command, event));
         if (event.protocol !== VERSION) return this.#fail(() => wrongProtocol(this.#command));
         this.#state = "ready";

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests pass wrong types on purpose.
+// The API of `Locks` for plain locks, with a real dlock process.
 
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
@@ -40,7 +41,7 @@ storeTest("a failing body and disposal release the lock", async (store) => {
     await locks.withLock("a", () => {});
 });
 
-storeTest("readers, permits, pools, several names and bytes", async (store) => {
+storeTest("readers, permits, pools, several names and names of bytes can be acquired", async (store) => {
     const locks = store.client();
     const leases = [];
     for (const [name, options] of Object.entries({ readers: { shared: true }, permits: { permits: 2 } })) {

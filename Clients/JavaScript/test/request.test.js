@@ -1,4 +1,5 @@
 // @ts-nocheck: tests pass wrong types on purpose.
+// One request, the ring buffer and the clock, without a dlock process.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -32,7 +33,7 @@ class SilentLink {
     }
 }
 
-test("a start, a try and a wait give up, and withdraw", async () => {
+test("a start, a try and a wait time out if dlock is silent, and withdraw", async () => {
     for (const [timeoutMs, limitMs] of [[undefined, 60_000], [0, 60_000], [2 ** 33, 2 ** 33 + 15_000]]) {
         const link = new SilentLink();
         const request = new Request(link, CALL);
@@ -44,7 +45,7 @@ test("a start, a try and a wait give up, and withdraw", async () => {
     }
 });
 
-test("a release gives up", async () => {
+test("a release times out after 15 s if dlock is silent", async () => {
     const link = new SilentLink();
     const request = new Request(link, CALL);
     request.receive(HELD);

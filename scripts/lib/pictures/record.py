@@ -3,7 +3,7 @@
 
     record.py DLOCK
 
-The terminals show names and numbers of the machine. This gives the recording some of its own:
+The terminals show the host name and pids of the machine. This command gives the recording a host name and pids of its own:
 
     sudo unshare --uts --pid --fork --mount-proc sh -c 'hostname db1; scripts/pictures --record'
 """

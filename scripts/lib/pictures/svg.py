@@ -75,12 +75,12 @@ class Picture:
         mono: bool = False,
     ) -> None:
         """A line of text that stands on `y`. In fixed width, each sign is 0.6 of `size` wide with every font."""
-        look = f' font-size="{size:g}"' if size != 13 else ""
-        look += f' text-anchor="{anchor}"' if anchor != "start" else ""
-        look += ' font-weight="600"' if bold else ""
+        attributes = f' font-size="{size:g}"' if size != 13 else ""
+        attributes += f' text-anchor="{anchor}"' if anchor != "start" else ""
+        attributes += ' font-weight="600"' if bold else ""
         if mono:
-            look += f' font-family="{MONO}" xml:space="preserve" textLength="{len(words) * size * 0.6:g}"'
-        self.shapes.append(f'<text class="{color}" x="{x:g}" y="{y:g}" fill="currentColor"{look}>{escape(words)}</text>')
+            attributes += f' font-family="{MONO}" xml:space="preserve" textLength="{len(words) * size * 0.6:g}"'
+        self.shapes.append(f'<text class="{color}" x="{x:g}" y="{y:g}" fill="currentColor"{attributes}>{escape(words)}</text>')
 
     def __str__(self) -> str:
         light = " ".join(f".{name} {{ color: {value} }}" for name, (value, _) in COLORS.items())
