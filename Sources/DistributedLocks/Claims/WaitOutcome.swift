@@ -11,7 +11,7 @@ package enum WaitOutcome<Granted: Sendable>: Sendable {
     /// The acquire throws this error.
     case failed(any Error)
 
-    /// The claim has been given back.
+    /// The claim was released while it waited.
     package static var withdrawn: Self { .failed(CancellationError()) }
 
     /// The store has been closed.

@@ -10,8 +10,8 @@ public struct HoldRecord: Hashable, Sendable {
         case lost
         /// The work was stopped at ``LockOptions/holdAtMost``.
         case heldTooLong
-        /// The lease has ended, and no end is recorded: the holder has died, or could not reach the store. A
-        /// command also looks so for a moment after its release.
+        /// The lease has ended, and no end is recorded: the holder has died, or could not reach the store. The record
+        /// of a command also has this outcome for a moment after its release.
         case interrupted
     }
 

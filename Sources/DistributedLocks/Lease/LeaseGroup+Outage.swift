@@ -1,6 +1,8 @@
+// Releases that wait through an outage of the store. A process that is about to exit needs them, since it cannot retry
+// in the background.
+
 extension LeaseGroup {
-    /// Gives the locks back like ``release()``, for a process that is about to exit: waits for the store until
-    /// ``OutagePolicy/releaseDeadline(of:)``.
+    /// Releases the locks like ``release()``, but waits for the store until ``OutagePolicy/releaseDeadline(of:)``.
     ///
     /// After ``LockConfiguration/releaseTimeout`` a refusal, or a cancellation, ends the wait.
     ///

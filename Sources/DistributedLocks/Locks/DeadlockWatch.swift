@@ -4,10 +4,10 @@ import Synchronization
 /// Notices a deadlock of two tasks: this one waits for a lock whose holder waits for a lock that this task holds.
 ///
 /// An owner id shows inside which other claim it was made (``OwnerID/isInside(_:)``), so the status of the locks shows
-/// which holder waits for which lock. A task that holds a lock and has waited for another one for a second looks at the
-/// status, and then more and more seldom. It finds the deadlock if one of the two tasks has asked for the second lock
-/// directly inside the first. Permits are ignored, since another holder may return one. With a pool among the
-/// locks, ``WaitGraph`` decides.
+/// which holder waits for which lock. A task that holds a lock and has waited for another one for a second polls that
+/// status, at growing intervals. It finds the deadlock if one of the two tasks has asked for the second lock directly
+/// inside the first. Permits are ignored, since another holder may release one. With a pool among the locks,
+/// ``WaitGraph`` decides.
 final class DeadlockWatch: Sendable {
     private struct Held: Sendable {
         let store: any LockStore
@@ -25,7 +25,7 @@ final class DeadlockWatch: Sendable {
         var hasEnded = false
     }
 
-    /// The result of a look.
+    /// A deadlock that one poll has found.
     private struct Finding {
         let deadlock: Contention.Deadlock
         /// Whether the request of this task is younger than the other one. Both tasks compare the same texts in the
@@ -97,7 +97,7 @@ final class DeadlockWatch: Sendable {
         let follower = StatusFollower(lock.service, polls: Self.polls)
         while (try? await follower.waitForPoll()) != nil {
             do {
-                let finding = try await look()
+                let finding = try await findDeadlock()
                 let last = state.withLock { state in
                     defer { state.found = finding?.deadlock }
                     return state.found
@@ -106,7 +106,7 @@ final class DeadlockWatch: Sendable {
                 if last == nil { report(finding.deadlock) }
                 if finding.isYounger { giveUp(finding) }
             } catch {
-                // The next look may succeed.
+                // The next poll may succeed.
             }
         }
     }
@@ -119,9 +119,11 @@ final class DeadlockWatch: Sendable {
         cancel?()
     }
 
-    private func look() async throws -> Finding? {
+    private func findDeadlock() async throws -> Finding? {
         let status = try await lock.service.store.status(of: lock.name)
-        if list != nil || status.hasPoolEntries || held.contains(where: isResource) { return try await lookAtPools() }
+        if list != nil || status.hasPoolEntries || held.contains(where: isResource) {
+            return try await findPoolDeadlock()
+        }
         let holders = status.holders.compactMap(\.owner).filter { owner in
             // A task that waits for its own lock gets another warning.
             !held.contains { $0.owner == owner }
@@ -146,7 +148,7 @@ final class DeadlockWatch: Sendable {
         PoolLayout(ofPart: own.name).map { pool in held.contains { $0.name == pool.name } } ?? false
     }
 
-    private func lookAtPools() async throws -> Finding? {
+    private func findPoolDeadlock() async throws -> Finding? {
         var places = [(store: lock.service.store, name: lock.name)]
         for own in held where !isResource(own) {
             let isKnown = places.contains { $0.name == own.name && $0.store.label == own.store.label }

@@ -1,3 +1,6 @@
+// Reads and erases the record of a job's last run. That record is in the note, a small text that the store keeps beside
+// the lock. A run without a recorded end is under way if its owner still holds the lock, and interrupted otherwise.
+
 extension DistributedLock {
     /// The last run of work that runs once in a slot, in whatever state; see
     /// ``once(per:from:guarantee:timeout:_:)-5kf6a``.
@@ -67,7 +70,7 @@ extension LockStore {
 }
 
 extension OnceRun {
-    /// The run, after a look whether its client still holds the lock.
+    /// Corrects a run that has no recorded end: it is under way, not interrupted, if its client still holds the lock.
     func settled(isUnderWay: Bool) -> OnceRun {
         guard isInterrupted, isUnderWay else { return self }
         var run = self

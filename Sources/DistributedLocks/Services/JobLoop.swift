@@ -1,6 +1,8 @@
 import Logging
 
-/// One `run()` of a ``PeriodicJobService``.
+/// One `run()` of a ``PeriodicJobService``: sleeps until the job is due by the store's clock, acquires the lock, and
+/// runs the body unless the period has had its run. An error of the body, or a temporary error of the store, is logged
+/// and does not end the loop.
 struct JobLoop: Sendable {
     typealias Body = @isolated(any) @Sendable (Lease, JobPeriod) async throws -> Void
 
@@ -114,7 +116,8 @@ struct JobLoop: Sendable {
         }
     }
 
-    /// Throws unless the job is due at the time of the look under the lock, which may have been granted much later.
+    /// Throws unless the job is due at `storeTime`, which was read under the lock. The lock may have been granted long
+    /// after the period `expected`.
     private func admit(at storeTime: UnixTime, under lease: Lease, expecting expected: JobPeriod) async throws {
         let period = timetable.period(at: storeTime)
         guard timetable.dueTime(in: period) <= storeTime else { throw NotDueYet() }

@@ -1,4 +1,4 @@
-/// The facet of a store that can give a held claim back without a task. No cancellation can stop such a release.
+/// A store that can release a held claim without starting a task. No cancellation can stop such a release.
 package protocol PromptReleasing: AnyObject, LockStore {
     /// Makes one attempt at ``LockStore/release(_:)``, without blocking.
     ///

@@ -1,8 +1,8 @@
 package import DistributedLocks
 import NIOCore
 
-/// Opens one connection by one ``ConnectionRace``, for a protocol without a greeting. The first address wins whose
-/// connection is open, TLS included. Lives on one event loop.
+/// Opens one connection by one ``ConnectionRace``, for a protocol that has no handshake of its own. The first address
+/// whose connection is open, TLS included, wins. An opener lives on one event loop.
 package final class ConnectionOpener {
     /// The winner of the race.
     package struct Opened {

@@ -64,7 +64,7 @@ final class HolderWatch: Sendable {
 
     func end(_ holder: ClaimRecord) {
         state.withLock { state in
-            // Another claim of this client may hold the name already, before this claim is given back.
+            // Another claim of this client may already hold the name, before this claim is released.
             guard !state.watches.isEmpty, state.watches[holder.name]?.holder === holder else { return }
             state.watches[holder.name] = nil
         }

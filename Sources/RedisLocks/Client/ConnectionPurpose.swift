@@ -1,4 +1,5 @@
-/// What a connection is for. That decides how the server is greeted, and which server is good enough.
+/// What a connection to Redis is for. The purpose decides the commands of the handshake, and which kind of server is
+/// accepted.
 enum ConnectionPurpose: Hashable, Sendable {
     /// Scripts, and the messages on the channel of the client.
     case scripts(channel: String)
@@ -6,7 +7,7 @@ enum ConnectionPurpose: Hashable, Sendable {
     case commands
     /// Questions to one server, which may be a replica.
     case inspection
-    /// The first slot map of a cluster, which comes with the greeting.
+    /// The first slot map of a cluster, which is read during the handshake.
     case slotMap
     /// Questions to a sentinel, and its messages about failovers.
     case sentinel

@@ -134,7 +134,7 @@ final class ClusterRouter: SlotRouter {
     /// Changes the map, and reports the slots that have another primary now.
     ///
     /// The client of a node without slots is closed, and so is one without a connection that has lost slots. The
-    /// requests that wait for these clients then look for their primaries anew.
+    /// requests that wait for these clients are then routed again by the new map.
     func changeMap(_ change: (inout SlotMap?) -> Void) {
         let changed = state.withLock { state -> (old: SlotMap?, new: SlotMap, unneeded: [RedisClient])? in
             let old = state.map

@@ -35,7 +35,7 @@ struct CommandProbe {
 
     /// The findings, and whether `replicas=` can work. A replica runs no script that writes, so it is only asked
     /// directly.
-    func run(_ server: Interview, isPrimary: Bool) async throws -> (findings: [Finding], canWait: Bool) {
+    func run(_ server: ServerProbe, isPrimary: Bool) async throws -> (findings: [Finding], canWait: Bool) {
         let scripting = isPrimary ? try await refusal(in: server.ask([script("")])[0]) : nil
         let usesScripts = isPrimary && scripting == nil
         let harmless = NeededCommand.harmless(
@@ -59,7 +59,8 @@ struct CommandProbe {
         return (findings, canWait)
     }
 
-    private func lacking(among commands: [NeededCommand], _ server: Interview, usesScripts: Bool) async throws -> [Lack]
+    private func lacking(among commands: [NeededCommand], _ server: ServerProbe, usesScripts: Bool) async throws
+        -> [Lack]
     {
         let calls = usesScripts ? commands.compactMap(\.script) : []
         // One write, so that a cancellation cannot come between making a key and deleting it.

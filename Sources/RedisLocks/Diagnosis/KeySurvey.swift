@@ -1,8 +1,8 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Looks through the names of a primary's keys for locks that never end, for locks of other libraries, and for other
-/// data. It reads no value, and changes no key's time of last use.
+/// Scans the key names of a primary for locks that never expire, for locks of other libraries, and for other data. The
+/// scan reads no value, and changes no key's time of last use.
 struct KeySurvey {
     /// How libraries that do not use the bare name of a lock begin its key.
     private static let libraries = [
@@ -23,7 +23,7 @@ struct KeySurvey {
     /// An estimate: each fence stands for one key that is our lock.
     private var foreignKeys = 0
 
-    static func run(_ server: Interview, prefix: String) async throws -> [Finding] {
+    static func run(_ server: ServerProbe, prefix: String) async throws -> [Finding] {
         var (survey, cursor) = (KeySurvey(prefix: prefix), "0")
         for _ in 0..<steps {
             let reply = try await server.ask([RedisCommand("SCAN", cursor, "COUNT", "1000")])[0].elements ?? []
@@ -32,14 +32,14 @@ struct KeySurvey {
                     $0.unseen("the server does not list its keys", remedy: "Give the user +scan.")
                 }
             }
-            try await survey.look(at: keys.compactMap { KeyBytes($0) }, server)
+            try await survey.classify(keys.compactMap { KeyBytes($0) }, server)
             cursor = next
             if cursor == "0" { break }
         }
         return survey.findings(among: cursor == "0" ? "" : " among the first \(steps),000 keys")
     }
 
-    private mutating func look(at keys: [KeyBytes], _ server: Interview) async throws {
+    private mutating func classify(_ keys: [KeyBytes], _ server: ServerProbe) async throws {
         var locks: [KeyBytes] = []
         for key in keys {
             let library = Self.libraries.first { key.bytes.starts(with: $0.prefix.utf8) }

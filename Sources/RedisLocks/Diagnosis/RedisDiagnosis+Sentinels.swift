@@ -1,6 +1,8 @@
 import DistributedLocks
 import NetworkSupport
 
+// The part of a diagnosis that collects each sentinel's view of the primary, for `SentinelRules` to judge.
+
 extension RedisDiagnosis {
     /// Asks the sentinels of the URL, and all others that these name. Returns `nil` without sentinels, or if none names
     /// a primary: then the finding of the connection says why.
@@ -40,7 +42,7 @@ extension RedisDiagnosis {
             return nil
         }
         let platform = platform.dialing(by: sentinelDialer).rotatingAddresses(by: round)
-        return try await interview(sentinel, own, for: .sentinel, on: platform) {
+        return try await withProbe(sentinel, own, for: .sentinel, on: platform) {
             let replies = try await $0.ask(SentinelView.commands(primaryName: name))
             return try SentinelView(sentinel, primaryName: name, replies, $0.announcements)
         }

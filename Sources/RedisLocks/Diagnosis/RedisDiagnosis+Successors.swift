@@ -1,10 +1,13 @@
 import DistributedLocks
 import NetworkSupport
 
+// The part of a diagnosis that checks a primary's successors: the servers that a failover may promote. A missing right
+// or a bad setting there is only a warning, since locks work until that server takes over.
+
 extension RedisDiagnosis {
     /// The servers that may take over, under the names that a failover would give this client. Only those get its
     /// password, and their certificates are for those names.
-    func successors(of primary: Interview, _ facts: ServerFacts, slot: Int, _ sentinels: SentinelRules?) async throws
+    func successors(of primary: ServerProbe, _ facts: ServerFacts, slot: Int, _ sentinels: SentinelRules?) async throws
         -> [ServerName]
     {
         guard configuration.topology == .cluster else {
@@ -33,7 +36,7 @@ extension RedisDiagnosis {
         var (findings, allFacts): ([Finding], [ServerFacts]) = ([], [])
         for server in successors.prefix(8) {
             do {
-                try await interview(server, configuration, for: .inspection, on: platform) { replica in
+                try await withProbe(server, configuration, for: .inspection, on: platform) { replica in
                     let facts = try await replica.facts()
                     allFacts.append(facts)
                     var own = try await CommandProbe(configuration, keys).run(replica, isPrimary: false).findings

@@ -70,7 +70,7 @@ struct RedisDiagnosis: Sendable {
         do {
             let keys = try store.keys(of: names[0])
             let target = try await store.calls.router.connectedTarget(for: keys.slot, .oneRound(until: connectDeadline))
-            let primary = Interview(try await target.client.connection(.oneRound(until: connectDeadline)), self)
+            let primary = ServerProbe(try await target.client.connection(.oneRound(until: connectDeadline)), self)
             if configuration.topology != .server || configuration.namesGroup { server = primary.name?.description }
             let facts = try await primary.facts()
             findings = [Finding.Check.connection.ok(facts.version), try await roundTrip(primary)]
@@ -107,25 +107,25 @@ struct RedisDiagnosis: Sendable {
     /// The client takes an active replica for a read-only one, which is not the reason to avoid it.
     private func activeReplicas() async -> [Finding] {
         guard configuration.topology == .server, let server = configuration.serverNames.first else { return [] }
-        let facts = try? await interview(server, configuration, for: .inspection, on: platform) { try await $0.facts() }
+        let facts = try? await withProbe(server, configuration, for: .inspection, on: platform) { try await $0.facts() }
         return facts.flatMap { ServerRules($0, configuration, ttl: checkup.ttl).primaries }.map { [$0] } ?? []
     }
 
     /// Whether a client without a password may delete a lock. A user for the locks does not close the default user.
-    private func isOpen(_ primary: Interview, _ keys: LockKeys) async -> Bool {
+    private func isOpen(_ primary: ServerProbe, _ keys: LockKeys) async -> Bool {
         guard configuration.tls?.certificateChain == nil else { return false }
         guard configuration.credentials != nil, let server = primary.name else {
             return configuration.credentials == nil
         }
         var anonymous = configuration
         anonymous.credentials = nil
-        let replies = try? await interview(server, anonymous, for: .inspection, on: platform) {
+        let replies = try? await withProbe(server, anonymous, for: .inspection, on: platform) {
             try await $0.ask([RedisCommand("DEL", keys.lock.text)])
         }
         return replies == [.integer(0)]
     }
 
-    private func roundTrip(_ primary: Interview) async throws -> Finding {
+    private func roundTrip(_ primary: ServerProbe) async throws -> Finding {
         .roundTrip(
             try await checkup.medianTime { _ = try await primary.ask([]) },
             limit: min(configuration.requestTimeout, checkup.ttl / 3),
@@ -133,7 +133,7 @@ struct RedisDiagnosis: Sendable {
         )
     }
 
-    private func trial(of names: [LockName], _ store: RedisStore, _ primary: Interview) async throws -> Finding {
+    private func trial(of names: [LockName], _ store: RedisStore, _ primary: ServerProbe) async throws -> Finding {
         // The last tokens would stay for an hour.
         let removals = try names.map { name in
             var removal = RedisCommand("DEL")
@@ -147,18 +147,18 @@ struct RedisDiagnosis: Sendable {
 
     private var connectDeadline: LeaseClock.Instant { platform.clock.now.advanced(by: configuration.connectTimeout) }
 
-    /// Connects to one server for as long as the body runs.
-    func interview<Value>(
+    /// Connects to one server, and passes a probe of it to `body`. The connection is closed when `body` ends.
+    func withProbe<Value>(
         _ server: ServerName,
         _ configuration: RedisConfiguration,
         for purpose: ConnectionPurpose,
         on platform: ClientPlatform,
-        _ body: (Interview) async throws -> Value
+        _ body: (ServerProbe) async throws -> Value
     ) async throws -> Value {
         let client = RedisClient(configuration, to: [server], for: purpose, on: platform)
         defer { client.close() }
         do {
-            return try await body(Interview(try await client.connection(.oneRound(until: connectDeadline)), self))
+            return try await body(ServerProbe(try await client.connection(.oneRound(until: connectDeadline)), self))
         } catch let failure as RequestFailure {
             throw failure.lockError(store: configuration.label)
         }

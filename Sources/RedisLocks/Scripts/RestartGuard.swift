@@ -3,7 +3,9 @@ import Logging
 import NetworkSupport
 import Synchronization
 
-/// The client's part of ``RedisConfiguration/restartGrace``. The scripts enforce it: see grace.lua.
+/// The client's part of ``RedisConfiguration/restartGrace``: the time in which a server that may have lost its locks
+/// grants none. The scripts enforce the grace (see grace.lua), by a key that is called the restart mark. This class
+/// names that key in each call that can grant, logs a new grace once, and starts it in all hash slots of a cluster.
 final class RestartGuard: Sendable {
     /// The slots are marked in this many rounds. Each round takes every 64th slot, and so reaches all nodes.
     private static let rounds = 64
@@ -52,19 +54,19 @@ final class RestartGuard: Sendable {
     /// Logs a new grace, and marks all slots.
     func noteGrace(endingIn remaining: Duration, of keys: LockKeys, _ calls: ScriptCalls) {
         let now = platform.clock.now
-        let isNews = knownEnd.withLock { end in
+        let isNewGrace = knownEnd.withLock { end in
             guard end ?? now <= now else { return false }
             // The server knows its start only to a second, so the end can move.
             end = now.advanced(by: remaining + .seconds(2))
             return true
         }
-        if isNews {
+        if isNewGrace {
             platform.logger.warning(
                 "the server may have lost locks, so it grants none for \(remaining.shortText) (restart-grace)"
             )
         }
         let isNewServer = mayHaveLostMarks.exchange(false, ordering: .relaxed)
-        guard isNews || isNewServer else { return }
+        guard isNewGrace || isNewServer else { return }
         marking.start { await self.markAllSlots(beside: keys, calls) }
     }
 

@@ -1,5 +1,8 @@
 import CRedisScripts
 
+// The Lua scripts of the Redis store. Their texts are in the module CRedisScripts. Each `sha1` must be the digest of
+// the text with its includes expanded, because a call sends only the digest to a server that knows the script.
+
 extension Script {
     /// Takes the lock, or joins the queue for it.
     static let acquire = Script(
@@ -13,11 +16,11 @@ extension Script {
         dlock_heartbeat_lua,
         sha1: "1bec096cd05e07496ea99c51c8170cdbcf80e1cd"
     )
-    /// Takes free locks, and gives back locks that no other claim waits for.
+    /// Acquires free locks, and releases locks that no other claim waits for.
     static let free = Script("free", dlock_free_lua, sha1: "11461b2c6fc018cdf9a6bb4a22784917e8a5c5a6")
     /// The same for the readers, or the permits, of one lock.
     static let share = Script("share", dlock_share_lua, sha1: "034a058a900ce0346096978546cc1e7102efe732")
-    /// Gives the lock back, or leaves the queue.
+    /// Releases the lock, or leaves the queue.
     static let release = Script(
         "release",
         dlock_release_lua,

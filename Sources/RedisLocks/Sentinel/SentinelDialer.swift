@@ -4,7 +4,7 @@ import NIOCore
 import NetworkSupport
 import Synchronization
 
-/// The network of a client whose server is named by sentinels: every name stands for the present primary.
+/// The network of a client whose server is named by sentinels: every name stands for the current primary.
 ///
 /// A former primary may go on taking writes, and still calls itself a primary. So connections are opened only to the
 /// server that the sentinels have named last, and are closed as soon as one sentinel reports another one.
@@ -26,7 +26,7 @@ final class SentinelDialer: Dialer {
         var clients: [RedisClient] = []
         /// How many regular checks there have been; `nil` before the first primary is found.
         var checks: Int?
-        /// Whether a poll for news is under way, and whether another one has to follow it.
+        /// Whether a background poll of the sentinels is under way, and whether another one has to follow it.
         var review: (isRunning: Bool, isDue: Bool) = (false, false)
     }
 
@@ -48,7 +48,7 @@ final class SentinelDialer: Dialer {
         self.platform = platform
         tasks = platform.tasks
         timers = Timers(clock: platform.clock, executor: platform.executor)
-        sentinels.listen { [weak self] in self?.heard($0) }
+        sentinels.listen { [weak self] in self?.handle($0) }
     }
 
     /// The open connections to the sentinels.
@@ -150,8 +150,8 @@ final class SentinelDialer: Dialer {
         }
     }
 
-    private func heard(_ news: SentinelLink.News) {
-        guard case .switched(let primary) = news else { return review() }
+    private func handle(_ notification: SentinelLink.Notification) {
+        guard case .switched(let primary) = notification else { return review() }
         let clients = state.withLock { state in
             state.lastSwitch = (primary, state.lastSwitch.count + 1)
             if state.trusted != primary { state.trusted = nil }

@@ -14,7 +14,7 @@ final class SentinelGroup: Sendable {
         var peers: [String: HostAddress] = [:]
         /// The earliest time of the next search behind the addresses of the URL.
         var nextSearch: LeaseClock.Instant?
-        var onNews: (@Sendable (SentinelLink.News) -> Void)?
+        var onNotification: (@Sendable (SentinelLink.Notification) -> Void)?
         var isClosed = false
     }
 
@@ -42,8 +42,10 @@ final class SentinelGroup: Sendable {
     /// The open connections.
     var connections: [RedisConnection] { state.withLock { $0.links }.compactMap(\.connection) }
 
-    /// Sets the receiver of the news, which is called on the event loop.
-    func listen(_ onNews: @escaping @Sendable (SentinelLink.News) -> Void) { state.withLock { $0.onNews = onNews } }
+    /// Sets the receiver of the sentinels' notifications, which is called on the event loop.
+    func listen(_ onNotification: @escaping @Sendable (SentinelLink.Notification) -> Void) {
+        state.withLock { $0.onNotification = onNotification }
+    }
 
     /// The primary on which more than half of the known sentinels agree.
     func primary() async throws(ConnectionFailure) -> HostAddress {
@@ -63,11 +65,13 @@ final class SentinelGroup: Sendable {
         return primary
     }
 
-    /// Asks each sentinel whether it still names the same primary; a change comes as news.
+    /// Asks each sentinel whether it still names the same primary. A change goes to the receiver of ``listen(_:)``.
     func check(trusted: HostAddress) {
         let deadline = platform.clock.now.advanced(by: configuration.connectTimeout * 2 / 5)
         for link in state.withLock({ $0.links }) {
-            tasks.start { if let news = await link.check(trusted: trusted, until: deadline) { self.report(news) } }
+            tasks.start {
+                if let notification = await link.check(trusted: trusted, until: deadline) { self.report(notification) }
+            }
         }
     }
 
@@ -82,7 +86,9 @@ final class SentinelGroup: Sendable {
 
     private var isSearchDue: Bool { state.withLock { $0.nextSearch }.map { $0 <= platform.clock.now } ?? true }
 
-    private func report(_ news: SentinelLink.News) { state.withLock { $0.onNews }?(news) }
+    private func report(_ notification: SentinelLink.Notification) {
+        state.withLock { $0.onNotification }?(notification)
+    }
 
     /// Connects to the sentinels that were named last, and drops those that are neither named nor answer.
     ///

@@ -4,9 +4,9 @@ import Synchronization
 
 /// The connection to one sentinel: asks it, and reports when it names another primary.
 final class SentinelLink: Sendable {
-    /// What a sentinel makes known between polls.
-    enum News: Hashable, Sendable {
-        /// It has changed its mind: this is the primary now.
+    /// A change that one sentinel reports between two polls of all sentinels.
+    enum Notification: Hashable, Sendable {
+        /// The sentinel names this server as the new primary.
         case switched(to: HostAddress)
         /// Something else has changed, or messages may have been missed: all sentinels have to be asked.
         case doubt
@@ -19,7 +19,7 @@ final class SentinelLink: Sendable {
         case names(HostAddress?)
 
         /// What this answer means after the one before it, for a client of the primary `trusted`.
-        func news(after last: Answer?, trusted: HostAddress) -> News? {
+        func notification(after last: Answer?, trusted: HostAddress) -> Notification? {
             guard self != last ?? .names(trusted) else { return nil }
             // A sentinel that was silent may only be behind the others.
             guard case .names(let primary?) = self, primary != trusted, case .names? = last else { return .doubt }
@@ -34,15 +34,15 @@ final class SentinelLink: Sendable {
     private let client: RedisClient
     private let state = Mutex<(last: Answer?, isAsking: Bool)>((nil, false))
     private let wasAsked = Atomic(false)
-    private let firstGreeting = Latch<ServerProfile>()
+    private let firstHandshake = Latch<ServerProfile>()
 
-    /// Makes a link that connects when it is first asked. `onNews` is called on the event loop.
+    /// Makes a link that connects when it is first asked. `onNotification` is called on the event loop.
     init(
         to name: ServerName,
         primaryName: String,
         _ configuration: RedisConfiguration,
         _ platform: ClientPlatform,
-        onNews: @escaping @Sendable (News) -> Void
+        onNotification: @escaping @Sendable (Notification) -> Void
     ) {
         self.name = name
         self.primaryName = primaryName
@@ -51,14 +51,14 @@ final class SentinelLink: Sendable {
         let handlers = RedisClient.Handlers(
             onPush: { message in
                 switch SentinelEvent(message, primaryName: primaryName) {
-                case .primary(let primary): onNews(.switched(to: primary))
-                case .peer: onNews(.doubt)
+                case .primary(let primary): onNotification(.switched(to: primary))
+                case .peer: onNotification(.doubt)
                 case nil: break
                 }
             },
-            onConnect: { [firstGreeting] profile in
-                guard firstGreeting.current == nil else { return onNews(.doubt) }
-                firstGreeting.open(profile)
+            onConnect: { [firstHandshake] profile in
+                guard firstHandshake.current == nil else { return onNotification(.doubt) }
+                firstHandshake.open(profile)
             }
         )
         client = RedisClient(configuration, to: [name], for: .sentinel, on: platform, handlers: handlers)
@@ -70,7 +70,7 @@ final class SentinelLink: Sendable {
     func close() { client.close() }
 
     /// Asks for the primary alone, unless the last such question is still open.
-    func check(trusted: HostAddress, until deadline: LeaseClock.Instant) async -> News? {
+    func check(trusted: HostAddress, until deadline: LeaseClock.Instant) async -> Notification? {
         let isFree = state.withLock { state in
             defer { state.isAsking = true }
             return !state.isAsking
@@ -88,7 +88,7 @@ final class SentinelLink: Sendable {
         }
         return state.withLock { state in
             defer { state = (answer, false) }
-            return answer.news(after: state.last, trusted: trusted)
+            return answer.notification(after: state.last, trusted: trusted)
         }
     }
 
@@ -115,11 +115,12 @@ final class SentinelLink: Sendable {
     }
 
     private func readReport(until deadline: LeaseClock.Instant) async throws -> SentinelReport {
-        // An answer must not be older than its poll. Only the first poll is certain to precede the greeting.
+        // A report must not be older than the poll that asks for it. So only the first poll, which is certain to
+        // precede the handshake, may reuse the handshake's replies.
         let isFirst = !wasAsked.exchange(true, ordering: .relaxed)
         let connection = try await client.connection(.oneRound(until: deadline))
-        if isFirst, let greeting = firstGreeting.current {
-            return try SentinelReport(greeting.sentinelReplies, greeting.announcements)
+        if isFirst, let handshake = firstHandshake.current {
+            return try SentinelReport(handshake.sentinelReplies, handshake.announcements)
         }
         let commands = SentinelReport.commands(primaryName: primaryName)
         let replies = try await replies(to: commands, on: connection, until: deadline)

@@ -1,7 +1,8 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Gives a lock back if no other claim waits for it. Answers whether it has; if not, it needs a ``ReleaseRequest``.
+/// The fast path of a release: frees a lock if no other claim waits for it. The reply says whether the lock was freed.
+/// If not, the claim needs a ``ReleaseRequest``.
 struct FreeRequest: PromptRequest {
     let record: ClaimRecord
     let store: RedisStore

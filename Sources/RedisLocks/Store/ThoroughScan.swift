@@ -1,11 +1,11 @@
 import DistributedLocks
 import Synchronization
 
-/// When all keys of a server were looked through last, and which locks were found then.
+/// Remembers when all keys of a server were last scanned for locks, and which locks that scan found.
 ///
-/// Locks are found by the keys beside them. A lock that a client of an older version has held for more than an hour has
-/// none, and is looked for among all keys. That takes the server much longer, so it is done once a minute, however
-/// often locks are listed.
+/// A listing finds locks by their companion keys. A lock that a client of an older version has held for more than an
+/// hour has none, so only a scan of all keys finds it. That scan takes the server much longer, so it runs at most once
+/// a minute, however often locks are listed.
 final class ThoroughScan: Sendable {
     private struct State {
         var next: LeaseClock.Instant?
@@ -15,20 +15,20 @@ final class ThoroughScan: Sendable {
     private static let interval = Duration.seconds(60)
     private let state = Mutex(State())
 
-    /// Makes a record of none.
+    /// Starts without a scan, so that the first one is due at once.
     init() {}
 
-    /// What the last one has found.
+    /// The locks that the last scan found.
     var found: Set<KeyBytes> { state.withLock { $0.found } }
 
-    /// Whether it is time for the next one.
+    /// Whether the next scan is due.
     func isDue(at now: LeaseClock.Instant) -> Bool {
         state.withLock { state in state.next.map { $0 <= now } ?? true }
     }
 
-    /// Notes what one has found.
+    /// Records the result of a scan.
     ///
-    /// - Returns: The same.
+    /// - Returns: `found`.
     func finished(with found: Set<KeyBytes>, at now: LeaseClock.Instant) -> Set<KeyBytes> {
         state.withLock { $0 = State(next: now.advanced(by: Self.interval), found: found) }
         return found

@@ -1,17 +1,18 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Looks at the contenders of the locks right below the path of a URL: for those that never end, and for those of
-/// programs that pass over our nodes. It reads the data of no node.
+/// Scans the locks directly below the path of a URL for two kinds of contender nodes: those that are not ephemeral, and
+/// so never go away, and those of programs whose recipe ignores our nodes. The scan reads the data of no node.
 struct NodeSurvey {
-    /// What stands before the number in the nodes of other programs, and the recipes whose nodes these wait for.
+    /// The text before the sequence number in the node names of other programs, and the recipes whose nodes these
+    /// programs wait for.
     private static let programs: [(mark: String, name: String, recipes: [ZooKeeperRecipe])] = [
         ("-lock-", "Curator's mutex (recipe=curator)", [.curator, .both]),
         ("__lock__", "kazoo (recipe=kazoo)", [.kazoo, .both, .kazooSemaphore]),
         ("__WRIT__", "Curator's read/write lock (recipe=curator-rw)", [.curatorReadWrite]),
         ("-latch-", "Curator's LeaderLatch (recipe=curator-latch)", [.curatorLatch]),
     ]
-    /// How many locks, and how many contenders, are looked at.
+    /// At most this many locks, and this many contenders, are checked.
     private static let limit = 1_000
 
     private let root: ZooKeeperStore

@@ -1,7 +1,7 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The checks of a ZooKeeper store: asks the servers, looks at the nodes, and tries a lock.
+/// The checks of a ZooKeeper store: queries the servers, scans the nodes, and tries a lock.
 ///
 /// The path of the URL is not made. If it is missing, all happens below the last node on the way that exists.
 struct ZooKeeperDiagnosis: Sendable {

@@ -1,11 +1,17 @@
 import DistributedLocks
 import NetworkSupport
 
+// How a claim leaves the queue of a ZooKeeper lock without getting it: it deletes its nodes, and reads the holders'
+// nodes to tell its caller who is in the way.
+//
+// A claim that does not wait (`isImpatient`) must not give up for another such claim that is about to leave, or both
+// would miss a free lock. So it stays in the queue until a node ahead of it proves to be a holder's.
+
 extension Contender {
     /// How many holders are named to a caller that cannot have the lock.
     static let describedHolders = 16
 
-    /// Looks whether the first in the queue holds the lock.
+    /// Reads the nodes at the head of the queue, to check whether their claims hold the lock.
     mutating func ask(_ order: ContenderOrder, _ blocker: String) -> Step {
         let holders = order.holders.prefix(Self.describedHolders)
         guard !holders.isEmpty else { return leave(order) }
@@ -32,7 +38,7 @@ extension Contender {
         }
     }
 
-    /// Deletes the nodes, and looks for the holders and the waiters ahead.
+    /// Deletes the claim's nodes, and finds out who holds the lock and how many waiters are ahead.
     ///
     /// - Parameters:
     ///   - order: The contenders ahead, if they are known.
@@ -48,28 +54,28 @@ extension Contender {
     }
 
     mutating func leaving(_ order: ContenderOrder?, _ holders: [String], _ outcomes: [Outcome]) throws(Detour) -> Step {
-        let looks = holders.count
-        for outcome in order == nil ? outcomes.dropLast() : outcomes.dropFirst(looks) {
+        let reads = holders.count
+        for outcome in order == nil ? outcomes.dropLast() : outcomes.dropFirst(reads) {
             _ = try answer(outcome) { $0.leave(order, describing: holders) }.reply()
         }
         let nodes = (own?.paths ?? []).map(plan.node)
         own = nil
-        if isImpatient, !isStaying, looks > 0, order != nil, !outcomes.prefix(looks).contains(where: Self.showsHolder) {
+        if isImpatient, !isStaying, reads > 0, order != nil, !outcomes.prefix(reads).contains(where: Self.showsHolder) {
             isStaying = true
             return begin()
         }
         if let order {
             contention.ahead = order.waitersAhead
-            return described(outcomes.prefix(looks))
+            return described(outcomes.prefix(reads))
         }
         guard case .success(let answer)? = outcomes.last, case .success(.children(let children)) = answer.result,
             let order = ContenderOrder(before: nodes, in: answer.derived({ ContenderList(children) }))
         else { return .left(contention) }
         contention.ahead = order.waitersAhead
-        let present = order.holders.prefix(Self.describedHolders)
-        guard !present.isEmpty else { return .left(contention) }
+        let current = order.holders.prefix(Self.describedHolders)
+        guard !current.isEmpty else { return .left(contention) }
         phase = .describing
-        return .send(present.map { .getData(path: plan.path($0)) })
+        return .send(current.map { .getData(path: plan.path($0)) })
     }
 
     mutating func described(_ outcomes: some Sequence<Outcome>) -> Step {
@@ -79,7 +85,7 @@ extension Contender {
 }
 
 extension Contention {
-    /// Notes what is in the nodes of the holders; what was known before counts if none could be read.
+    /// Records the holders that the nodes describe. If no node could be read, the holders that were known before stay.
     mutating func describe(_ outcomes: some Sequence<RequestBatch.Outcome>) {
         let holders = outcomes.compactMap { outcome -> Holder? in
             guard case .success(.data(let data, let stat)) = outcome.answered else { return nil }

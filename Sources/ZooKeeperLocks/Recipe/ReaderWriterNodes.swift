@@ -1,9 +1,10 @@
 import DistributedLocks
 
-/// The nodes that one claim has as a reader, and those that it has as the writer.
+/// The nodes that one claim has as a reader, those that it has as the writer, and the transactions that switch between
+/// them.
 ///
-/// They have the same numbers, so that the claim keeps its place in the queue: as in Curator, where the reader that a
-/// writer becomes has the writer's number (https://issues.apache.org/jira/browse/CURATOR-621).
+/// Both sets have the same sequence numbers, so that the claim keeps its place in the queue. Curator does the same when
+/// a writer becomes a reader (https://issues.apache.org/jira/browse/CURATOR-621).
 struct ReaderWriterNodes: Hashable, Sendable {
     /// The paths of the reader's nodes.
     let reader: [String]
@@ -37,8 +38,8 @@ struct ReaderWriterNodes: Hashable, Sendable {
 
     /// Makes a reader of the writer.
     ///
-    /// A waiter may hold the lock as soon as the writer's node is gone. So its data is changed first: the waiter gets
-    /// an event of that, and looks again.
+    /// A waiter may assume that it holds the lock as soon as the writer's node is gone. So the transaction first
+    /// changes the node's data: the waiter gets that event instead of the deletion, and checks the queue again.
     ///
     /// - Parameters:
     ///   - data: What is written into the reader's nodes.
@@ -61,16 +62,16 @@ struct ReaderWriterNodes: Hashable, Sendable {
         )
     }
 
-    /// Leaves the writer's nodes alone.
+    /// Completes an upgrade: deletes the reader's nodes, and keeps the writer's.
     ///
-    /// It writes into them, so that they tell afterwards whether this has happened, or the reader's nodes have gone
-    /// otherwise.
+    /// The transaction also writes into the writer's nodes. Their version then shows whether it was carried out, or the
+    /// reader's nodes have gone for another reason.
     func becomeWriter(_ data: [UInt8]) -> Operation {
         .multi(
             reader.map { .delete(path: $0, version: 0) } + writer.map { .setData(path: $0, data: data, version: 0) }
         )
     }
 
-    /// Leaves the reader's nodes alone.
+    /// Abandons an upgrade: deletes the writer's nodes, and keeps the reader's.
     func stayReader() -> Operation { .multi(writer.map { .delete(path: $0) }) }
 }

@@ -1,7 +1,8 @@
 import DistributedLocks
 import Synchronization
 
-/// The holders lose their locks with the session, and it is kept alive for them.
+/// The claims that hold a lock: their nodes, and the report of their loss. A lock is lost when another client deletes
+/// or revokes one of its nodes, or when its session ends. So the session is kept alive while there are holders.
 extension ZooKeeperClaims {
     /// What is known of a claim that is held.
     struct Holding: Sendable {
@@ -13,7 +14,7 @@ extension ZooKeeperClaims {
         /// Fires when another client deletes one of the nodes.
         let watch: Watch
         /// The timer that makes the store set that watch.
-        let firstLook: Timers.Ticket
+        let watchTimer: Timers.Ticket
         /// Removes the remaining nodes once the lock is lost.
         let clear: @Sendable (ClaimNodes, LossReason) -> Void
     }

@@ -3,9 +3,9 @@ import Synchronization
 
 /// The claims of a store. A claim has an entry for as long as the ensemble may have nodes of it.
 final class ZooKeeperClaims: Sendable {
-    /// What has to be looked for when a claim is given back.
+    /// Which nodes the release of a claim has to delete.
     enum Nodes: Hashable, Sendable {
-        /// Nodes may have been made that bear the owner's number.
+        /// Nodes may have been created. A release has to search for the owner's ID in the node names.
         case uncertain
         /// These nodes were made.
         case known([String])
@@ -19,7 +19,7 @@ final class ZooKeeperClaims: Sendable {
         var budget: SessionBudget
         /// The holders by the paths of their nodes.
         var owners: [String: OwnerID] = [:]
-        /// Whose turn it is to be looked at.
+        /// Where the next sample of the holders' nodes starts.
         var nextSample = 0
         /// How often the client has connected.
         var connections = 0
@@ -101,7 +101,7 @@ extension ZooKeeperClaims {
         state.withLock { if $0.table[owner]?.wait != nil { $0.table[owner]?.state = .pending } }
     }
 
-    /// Access is denied: all present waits end.
+    /// Access is denied: all current waits end.
     func failWaiters(_ error: LockError) {
         for entry in state.withLock({ $0.table.inOrder }) { entry.wait?.yield(.failed(error)) }
     }

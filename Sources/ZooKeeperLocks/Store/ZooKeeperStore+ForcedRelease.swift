@@ -1,6 +1,8 @@
 public import DistributedLocks
 import Synchronization
 
+// Removes other clients' claims from a ZooKeeper lock: holders by a forced release, and single waiters.
+
 extension ZooKeeperStore {
     /// Deletes the nodes of the holders of a name; see `LockStore.forceRelease`.
     ///
@@ -47,9 +49,9 @@ extension ZooKeeperStore {
             holder.paths.map { (Operation.setData(path: $0, data: NodeText.revoked(holder.data)), Watch?.none) }
         }
         // On a node that is gone already, this sets no watch.
-        let looks = zip(holders, watches).map { (Operation.getData(path: $0.paths[0], watch: true), Watch?.some($1)) }
+        let reads = zip(holders, watches).map { (Operation.getData(path: $0.paths[0], watch: true), Watch?.some($1)) }
         defer { for (holder, watch) in zip(holders, watches) { client.forget(watch, at: [holder.paths[0]]) } }
-        let outcomes = try await client.send(notices + looks, until: requestDeadline)
+        let outcomes = try await client.send(notices + reads, until: requestDeadline)
         // Without an answer a holder may know nothing, and must not be cut off yet.
         let haveNotice = try outcomes.prefix(notices.count).map { outcome in
             if case .success = try outcome.get().result { true } else { false }

@@ -25,7 +25,7 @@ extension ZooKeeperStore {
             if !isShown { self?.show(owner) }
             self?.watchNodes(of: owner)
         }
-        let holding = ZooKeeperClaims.Holding(nodes: nodes, holder: holder, watch: watch, firstLook: firstLook) {
+        let holding = ZooKeeperClaims.Holding(nodes: nodes, holder: holder, watch: watch, watchTimer: firstLook) {
             [weak self] nodes, reason in self?.clear(owner, nodes, after: reason)
         }
         // The session may have ended since it was looked at, before this holder was known to the store.
@@ -42,7 +42,7 @@ extension ZooKeeperStore {
     @discardableResult
     func giveUp(_ owner: OwnerID) -> ZooKeeperClaims.Nodes? {
         let claim = claims.giveUp(owner)
-        timers.cancel(claim?.holding?.firstLook)
+        timers.cancel(claim?.holding?.watchTimer)
         return claim?.nodes
     }
 

@@ -1,6 +1,10 @@
 public import DistributedLocks
 import NetworkSupport
 
+// Upgrades and downgrades of a held ZooKeeper lock. Each replaces the claim's nodes by those of the other mode
+// (`ReaderWriterNodes`), and the claim has nodes in the queue throughout. A request whose reply is lost is repeated, so
+// each step also recognizes the result of an earlier attempt.
+
 /// A held claim that is about to have other nodes.
 private struct ChangingClaim {
     let owner: OwnerID
@@ -20,8 +24,8 @@ private enum Change {
 extension ZooKeeperStore {
     /// Upgrades or downgrades a held claim; see `LockStore.changeMode(of:to:)`.
     ///
-    /// Both have their own nodes, with the same number, so that the claim keeps its place. It is unavailable shortly
-    /// before the sequence numbers of the lock overflow, after two billion claims.
+    /// A reader and a writer have different nodes with the same sequence number, so that the claim keeps its place. A
+    /// change is unavailable shortly before the sequence numbers of the lock overflow, after two billion claims.
     public func changeMode(of claim: LockClaim, to mode: LockMode) async throws -> ModeChange {
         let (owner, feature) = (claim.owner, "upgrading or downgrading this lock")
         guard capabilities.changesModes else { throw LockError.unsupported(store: label, feature: feature) }
@@ -82,7 +86,7 @@ extension ZooKeeperStore {
         }
     }
 
-    /// Adds the writer's nodes, so that claims that come from now on wait, and looks whether there are others.
+    /// Adds the writer's nodes, so that later claims wait, and then checks whether the lock has other claims.
     ///
     /// - Returns: `nil` to be called again.
     private func upgrade(_ claim: ChangingClaim, until deadline: LeaseClock.Instant) async throws -> Change? {
@@ -106,12 +110,12 @@ extension ZooKeeperStore {
             }
         }
         let writer = Change.held(ClaimNodes(sessionID: session, czxid: made.czxid, paths: modes.writer, version: 1))
-        let present = Set(children.filter { ContenderNode($0) != nil }.map { "\(directory)/\($0)" })
+        let existing = Set(children.filter { ContenderNode($0) != nil }.map { "\(directory)/\($0)" })
         // Another client has deleted one of them.
-        guard present.isSuperset(of: modes.writer) else { return .lost(.removed) }
+        guard existing.isSuperset(of: modes.writer) else { return .lost(.removed) }
         // An earlier request has been carried out, or another client has deleted the reader's nodes.
-        if present.isDisjoint(with: modes.reader) { return made.version > 0 ? writer : .lost(.removed) }
-        let isAlone = present.isSubset(of: modes.all)
+        if existing.isDisjoint(with: modes.reader) { return made.version > 0 ? writer : .lost(.removed) }
+        let isAlone = existing.isSubset(of: modes.all)
         let removal = isAlone ? modes.becomeWriter(data) : modes.stayReader()
         switch try failure(in: try await ask([removal], deadline)[0]) {
         case nil: return isAlone ? writer : .held(claim.nodes, isRefused: true)

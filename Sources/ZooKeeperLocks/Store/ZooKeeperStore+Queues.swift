@@ -1,5 +1,7 @@
 import DistributedLocks
 
+// Reads the holders and waiters of locks and semaphores from their nodes. These functions only read.
+
 extension ZooKeeperStore {
     /// Where the nodes of a name are, and what is below its ``LockNodes/queue``.
     typealias ListedLock = (place: LockNodes, nodes: [String])
@@ -53,8 +55,9 @@ extension ZooKeeperStore {
         return try await describe(paths).map(\.first)
     }
 
-    /// Whether the claim with the latest permit still waits for it. A client of Curator makes the node of its permit
-    /// first, and keeps the mutex until others have given theirs back.
+    /// Whether the claim with the latest permit still waits for it. A client of Curator creates the node of its permit
+    /// first, and keeps the semaphore's mutex until enough others have released their permits. `guardian` holds that
+    /// mutex.
     private static func isWaiting(_ latest: LockQueue.Claim, guardian: LockQueue.Claim) -> Bool {
         guardian.stat.ephemeralOwner == latest.stat.ephemeralOwner && guardian.stat.czxid < latest.stat.czxid
     }

@@ -30,7 +30,7 @@ extension LockDirectory {
         try? file.setMode(mode | S_ISVTX)
     }
 
-    /// Creates a file that no other process looks for yet.
+    /// Creates a file under a name that no other process opens yet, such as a draft that is renamed later.
     func create(_ name: String, in parent: Descriptor, makeRoom: (() -> Void)? = nil) throws(PlatformErrno)
         -> Descriptor
     {
@@ -39,7 +39,7 @@ extension LockDirectory {
         return file
     }
 
-    /// The same for the named pipe of a session.
+    /// Creates the named pipe of a session.
     func createPipe(_ name: String) throws(PlatformErrno) -> Descriptor {
         _ = try PlatformErrno.check { sessions.withNumber { mkfifoat($0, name, 0o600) } }
         // A member of the group may have replaced it.

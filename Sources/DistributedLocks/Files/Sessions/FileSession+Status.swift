@@ -1,3 +1,6 @@
+// What a session of the file store does besides locking: it reads the status of a lock, signals changes to the readers
+// of that status, and removes waiters or holders by force.
+
 extension FileSession {
     /// The holders and waiters with live sessions.
     ///
@@ -63,9 +66,8 @@ extension FileSession {
 
     /// Takes the name away from the holders that match.
     ///
-    /// The sessions concerned get a message before the change: this process may be killed between the change and the
-    /// messages after it, and no session watches for its end. They find the file busy until the change is done, and
-    /// look again.
+    /// The affected sessions get their message before the change, because this process may be killed right after the
+    /// change, and no session watches for its death. They find the lock file busy until the change is done, and retry.
     func removeHolders(of name: LockName, meantBy condition: HolderCondition) throws(LockError) -> Section<[Holder]> {
         var users: [UInt32?] = []
         let section = try attempt(name, creating: false) { queue, step throws(LockError) -> [Holder] in

@@ -5,6 +5,7 @@ import Testing
 @testable import RedisTestSupport
 @testable import TestSupport
 
+/// How the replies and messages of Redis sentinels decide which server is the primary.
 @Suite struct SentinelPollTests {
     private static let (old, new) = (HostAddress(host: "old", port: 1), HostAddress(host: "new", port: 1))
 
@@ -32,7 +33,7 @@ import Testing
         return poll
     }
 
-    @Test func `More than half of the sentinels decide`() {
+    @Test func `The primary is the server that more than half of the sentinels name`() {
         #expect(Self.poll(["a": Self.old]).primary == nil)
         #expect(Self.poll(["a": Self.old, "b": Self.new]).primary == nil)
         #expect(Self.poll(["a": Self.old, "b": Self.new, "c": Self.new]).primary == Self.new)
@@ -57,7 +58,7 @@ import Testing
         #expect(Self.poll(tilted: "abc", ["a": Self.old, "b": Self.old, "c": Self.old]).primary == Self.old)
     }
 
-    @Test func `A failure lasts only if it leaves no majority`() {
+    @Test func `A poll is denied only if too few sentinels are left for a majority`() {
         var poll = Self.poll(["a": Self.old])
         poll.note(.failure(ConnectionFailure(.denied, "b")), of: Self.name("b"))
         #expect(poll.failure.kind == .passing)
@@ -71,7 +72,10 @@ import Testing
         ("main 10.0.0.1 6379 ::1 7000", "[::1]:7000"), ("other 10.0.0.1 6379 10.0.0.2 7000", nil),
         ("main 10.0.0.1 6379 a/b 7000", nil), ("main 10.0.0.1 6379 10.0.0.2 70000", nil), ("main", nil),
     ])
-    func `A message names the new primary`(_ text: String, _ primary: String?) {
+    func `A switch-master message names the new primary, unless it is malformed or for another one`(
+        _ text: String,
+        _ primary: String?
+    ) {
         let message = ["message", "+switch-master", text].map(RESPValue.text)
         let event = SentinelEvent(message, primaryName: "main")
         #expect(event.map { if case .primary(let address) = $0 { "\(address)" } else { "" } } == primary)
@@ -83,20 +87,24 @@ import Testing
         ("+sentinel", "sentinel abc h 2 @ main old 1", .peer), ("+sentinel", "sentinel abc h 2 @ other old 1", nil),
         ("+sdown", "main old 1 new 1", nil),
     ])
-    func `Other events are read`(_ channel: String, _ text: String, _ event: SentinelEvent?) {
+    func `Monitor and sentinel messages are parsed only for our primary`(
+        _ channel: String,
+        _ text: String,
+        _ event: SentinelEvent?
+    ) {
         #expect(SentinelEvent(["message", channel, text].map(RESPValue.text), primaryName: "main") == event)
     }
 
-    @Test func `A sentinel that changes its mind ends the connection, and one that was silent only starts a poll`() {
-        func news(_ answer: SentinelLink.Answer, after last: SentinelLink.Answer?) -> SentinelLink.News? {
-            answer.news(after: last, trusted: Self.old)
+    @Test func `A sentinel that names a new primary causes a switch, but after a silence only a poll`() {
+        func result(_ answer: SentinelLink.Answer, after last: SentinelLink.Answer?) -> SentinelLink.Notification? {
+            answer.notification(after: last, trusted: Self.old)
         }
-        #expect(news(.names(Self.new), after: .names(Self.old)) == .switched(to: Self.new))
-        #expect(news(.names(Self.new), after: .names(nil)) == .switched(to: Self.new))
-        #expect(news(.names(Self.new), after: .silence) == .doubt && news(.names(Self.new), after: nil) == .doubt)
-        #expect(news(.silence, after: .names(Self.old)) == .doubt && news(.names(nil), after: nil) == .doubt)
-        #expect(news(.names(Self.old), after: nil) == nil && news(.silence, after: .silence) == nil)
-        #expect(news(.names(Self.new), after: .names(Self.new)) == nil)
+        #expect(result(.names(Self.new), after: .names(Self.old)) == .switched(to: Self.new))
+        #expect(result(.names(Self.new), after: .names(nil)) == .switched(to: Self.new))
+        #expect(result(.names(Self.new), after: .silence) == .doubt && result(.names(Self.new), after: nil) == .doubt)
+        #expect(result(.silence, after: .names(Self.old)) == .doubt && result(.names(nil), after: nil) == .doubt)
+        #expect(result(.names(Self.old), after: nil) == nil && result(.silence, after: .silence) == nil)
+        #expect(result(.names(Self.new), after: .names(Self.new)) == nil)
     }
 
     private static func report(id: String?, peers: [(id: String, host: String, port: Int)]) throws -> SentinelReport {
@@ -125,7 +133,7 @@ import Testing
         #expect(poll.primary == Self.old)
     }
 
-    @Test func `Two names agree only if they have an address in common`() {
+    @Test func `Votes for two host names add up only if the names share an address`() {
         let address = HostAddress(host: "10.0.0.1", port: 1)
         var poll = Self.poll(["a": Self.old, "b": Self.new, "c": address])
         poll.unite(by: [Self.old: [HostAddress(host: "10.0.0.2", port: 1)], Self.new: [], address: [address]])

@@ -1,8 +1,9 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The questions of a diagnosis to one server.
-struct Interview: Sendable {
+/// Sends the commands of a diagnosis to one Redis server, over one connection. The server's refusal of a command is
+/// returned as a reply, not thrown, so that the diagnosis can report it.
+struct ServerProbe: Sendable {
     private let connection: RedisConnection
     private let checkup: Checkup
     private let timeout: Duration
