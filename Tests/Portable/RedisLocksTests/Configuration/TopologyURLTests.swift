@@ -6,10 +6,11 @@ import Testing
 
 @testable import RedisLocks
 
+/// The URLs of Redis Sentinel and Redis Cluster.
 @Suite struct TopologyURLTests {
     private static let sentinels = ["a", "b"].map { RedisAddress.host($0, port: 26_379) }
 
-    @Test func `Sentinels have a port, a name and a database`() throws {
+    @Test func `A sentinel URL has a default port, the primary's name and a database`() throws {
         let meaning = RedisConfiguration(Self.sentinels) {
             ($0.topology, $0.database, $0.tls) = (.sentinel(RedisSentinels(primaryName: "my/main")), 2, RedisTLS())
         }
@@ -18,7 +19,7 @@ import Testing
         #expect(meaning.label == url)
     }
 
-    @Test func `A cluster has hosts`() throws {
+    @Test func `A cluster URL lists hosts, which get the default port`() throws {
         let meaning = RedisConfiguration([.host("a", port: 6_379)]) { $0.topology = .cluster }
         try RedisConfiguration.expect("valkey+cluster://a/0", means: meaning, publicURL: "redis+cluster://a:6379")
     }
@@ -54,7 +55,7 @@ import Testing
         ("redis+sentinel://a/m?sentinel-tls=off&sentinel-ca=/x", "unless sentinel-tls is off"),
         ("redis+sentinel://a/m?sentinel-cert=/x", "for the sentinels: a TLS certificate needs its private key"),
     ])
-    func `Mistakes are named`(_ url: String, _ words: String) {
+    func `A wrong sentinel URL is refused with its reason`(_ url: String, _ words: String) {
         let error = #expect(throws: LockError.self) { try RedisConfiguration.read(url) }
         #expect(error?.invalidReason?.contains(words) == true, "\(String(describing: error))")
     }

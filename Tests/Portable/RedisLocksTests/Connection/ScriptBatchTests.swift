@@ -6,6 +6,7 @@ import Testing
 
 @testable import RedisLocks
 
+/// How script requests are combined into one call to Redis, and how its reply is divided among them.
 @Suite struct ScriptBatchTests {
     private let results = Shared<[Int: Result<RESPValue, RequestFailure>]>([:])
 
@@ -56,33 +57,33 @@ import Testing
         }
     }
 
-    @Test func `Requests for one script and one slot go together`() {
+    @Test func `Requests for the same script and hash slot share a batch`() {
         let requests = [request(0), request(1, .note), request(2, slot: 7), request(3), request(4, .note)]
         #expect(places(requests) == [[0, 3], [1, 4], [2]])
     }
 
-    @Test func `No request overtakes one that stands alone`() {
+    @Test func `Batching moves no request ahead of one that cannot be batched`() {
         #expect(places([request(0), request(1, nil), request(2), request(3)]) == [[0], [1], [2, 3]])
     }
 
-    @Test func `Readers go together by their lock, and keep their order with writers`() {
+    @Test func `Readers are batched by lock, and keep their order with writers`() {
         let names = [nil, "a", "b", "a", nil, nil, "a"]
         let requests = names.map { request(0, $0 == nil ? .free : .share, only: $0) }
         #expect(places(requests) == [[0], [1, 3], [2], [4, 5], [6]])
     }
 
-    @Test func `A batch is bounded`() {
+    @Test func `A batch has at most 32 requests`() {
         #expect(places((0..<70).map { request($0) }).map(\.count) == [32, 32, 6])
     }
 
-    @Test func `The command has the keys of all requests, and then their arguments`() {
+    @Test func `A batch's command has the keys of all requests, and then their arguments`() {
         expectSent(
             [request(0), request(1)],
             RedisCommand("EVALSHA", Script.free.sha1, "4", "k0", "l\r\n0", "k1", "l\r\n1", "0 true", "1 true")
         )
     }
 
-    @Test func `A request that travels alone calls its own script`() {
+    @Test func `A batch of one request calls the script of that request`() {
         expectSent([request(0)], RedisCommand("EVALSHA", Script.status.sha1, "2", "k0", "l\r\n0", "0 false"))
     }
 
@@ -93,7 +94,7 @@ import Testing
         )
     }
 
-    @Test func `Each request gets its own answer, and one that was cancelled spoils no other`() throws {
+    @Test func `Each request of a batch gets its own reply, even if another one was cancelled`() throws {
         let batch = try #require(ScriptBatch.batches(of: (0..<3).map { request($0) }[...]).first)
         batch.requests[0].fail(.cancelled)
         batch.deliver(.array([.integer(5), .integer(6), .integer(8)]))
@@ -102,7 +103,7 @@ import Testing
         )
     }
 
-    @Test func `One number answers all requests`() throws {
+    @Test func `A single integer reply answers all requests of a batch`() throws {
         try #require(ScriptBatch.batches(of: [request(0), request(1)]).first).deliver(.integer(7))
         #expect(results.withLock { $0 } == [0: .success(.integer(7)), 1: .success(.integer(7))])
     }
@@ -110,7 +111,7 @@ import Testing
     @Test(arguments: [
         ("MOVED 1 a:1", true), ("NOSCRIPT no", true), ("BUSY now", true), ("NOPERM key", false), ("ERR x", false),
     ])
-    func `Only an error that holds for all requests is passed on`(_ text: String, _ isPassedOn: Bool) throws {
+    func `A batch's error is passed on only if it holds for all requests`(_ text: String, _ isPassedOn: Bool) throws {
         let reply = RESPValue.error(RESPError(text: text))
         try #require(ScriptBatch.batches(of: [request(0), request(1)]).first).deliver(reply)
         for lock in 0..<2 {
@@ -119,7 +120,7 @@ import Testing
         }
     }
 
-    @Test func `A reply with too few answers answers no request`() throws {
+    @Test func `A reply with too few elements leaves all requests of the batch unanswered`() throws {
         try #require(ScriptBatch.batches(of: [request(0), request(1)]).first).deliver(.array([.integer(1)]))
         #expect(results.withLock { [$0[0], $0[1]] }.allSatisfy(isUnanswered))
     }

@@ -5,6 +5,7 @@ import Testing
 
 @testable import RedisLocks
 
+/// What a diagnosis of Redis advises about replicas, sentinels and the length of leases.
 @Suite struct FailoverRulesTests {
     private static let url = "redis+sentinel://s1,s2,s3/main"
 
@@ -34,7 +35,7 @@ import Testing
         }
     }
 
-    @Test func `The advice says if WAIT is missing, and sentinels need CONFIG`() throws {
+    @Test func `A diagnosis reports that replicas need WAIT, and that sentinels need CONFIG`() throws {
         #expect(try findings(replicas: 2, required: 0, canWait: false).remedy("replicas").contains("needs WAIT"))
         try findings(replicas: 2, required: 1, lacksConfig: true).expect(.warning, "failover", saying: "CONFIG")
     }

@@ -3,6 +3,7 @@ import Testing
 
 @testable import RedisLocks
 
+/// How the error texts of a Redis server are shortened and quoted.
 @Suite struct LongErrorTests {
     @Test(arguments: ["ERR ", "OOM ", "NOPERM ", ""])
     func `A few hundred bytes of a long error are quoted`(_ code: String) {
@@ -11,7 +12,7 @@ import Testing
         #expect(text.utf8.count < 700 && text.contains("\\u{1b}[2Jyyy") && text.contains("more bytes"), "\(text)")
     }
 
-    @Test func `A long error keeps its place in a script`() {
+    @Test func `A shortened error is still recognized as raised inside a script`() {
         let place = " script: \(String(repeating: "a", count: 40)), on @user_script:120."
         #expect(RESPError(text: "ERR " + String(repeating: "y", count: 9_000) + place).insideScript.isInsideScript)
     }
@@ -24,7 +25,7 @@ import Testing
         #expect(!RESPError(text: "ERR wrong password").repeats("my-password-1"))
     }
 
-    @Test func `A server cannot write a cause of its own`() {
+    @Test func `An errno in a server's error text does not become the cause of the error`() {
         #expect(RESPError(text: "proxy: [errno 28]").lockError(store: "s", doing: "x").cause == nil)
     }
 }

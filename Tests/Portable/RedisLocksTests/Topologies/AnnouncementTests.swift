@@ -7,6 +7,7 @@ import Testing
 @testable import RedisTestSupport
 @testable import TestSupport
 
+/// Which of the addresses that Redis servers announce a client accepts.
 @Suite struct AnnouncementTests {
     private static func rule(reachedAt ip: String, _ query: String = "") throws -> AnnouncementRule {
         let endpoint = try Endpoint(
@@ -23,7 +24,7 @@ import Testing
         ("10.0.0.1", true, true), ("fe80::1%eth0", true, true), ("localhost.example.org", true, true),
         ("127.example.org", true, true), ("redis-0", true, true),
     ])
-    func `Loopback is accepted only over loopback, and an unspecified address never`(
+    func `An announced loopback address is accepted only over loopback, and an unspecified one never`(
         _ host: String,
         overLoopback: Bool,
         fromAfar: Bool
@@ -39,7 +40,7 @@ import Testing
         #expect(redirection == (fromAfar ? .moved(to: address) : .down))
     }
 
-    @Test func `A translated address is accepted, and the map survives in the public URL`() throws {
+    @Test func `An address in address-map is accepted, and the public URL keeps the map`() throws {
         let query = "?address-map=127.0.0.1:7000=db1:7000,[::1]:7001=db2:7001"
         #expect(try Self.rule(reachedAt: "10.0.0.9", query).accepts(HostAddress(host: "::1", port: 7_001)))
         let configuration = try RedisConfiguration(url: "redis+cluster://node\(query)")

@@ -6,6 +6,7 @@ import Testing
 @testable import RedisTestSupport
 @testable import TestSupport
 
+/// The hash slots of Redis Cluster, the map from slots to primaries, and redirections.
 @Suite struct SlotMapTests {
     private static func node(_ port: Int, _ host: String = "h") -> HostAddress { HostAddress(host: host, port: port) }
 
@@ -22,7 +23,7 @@ import Testing
         #expect(HashSlot.of(Array(key.utf8)) == slot)
     }
 
-    @Test func `A node without a host is at the host that was asked, and nonsense has no primary`() {
+    @Test func `A slot map takes the asked host for a missing one, and skips invalid entries`() {
         let map = Self.map([
             (10, 19, .text(""), 2), (0, 9, .null, 1), (20, 29, .text("?"), 3), (30, 16_384, .text("h"), 4),
             (50, 40, .text("h"), 5), (5, 12, .text("h"), 6), (60, 60, .text("h"), 0), (70, 70, .text("::1"), 7),
@@ -32,7 +33,7 @@ import Testing
         #expect(map.primary(of: 70) == Self.node(7, "::1"))
     }
 
-    @Test func `A map follows moves as a plain table does, and knows who has lost slots`() {
+    @Test func `A slot map follows moves as a plain table does, and knows which primaries lost slots`() {
         var random = SeededGenerator(seed: 1)
         var map = Self.map([(0, 7, .text("h"), 1), (8, 16_383, .text("h"), 2)])
         let slots = Array(0..<12) + [16_382, 16_383]
@@ -53,7 +54,10 @@ import Testing
         ("MOVED 7 ?:7000", .down), ("MOVED 7", .down), ("CLUSTERDOWN The cluster is down", .down),
         ("TRYAGAIN Multiple keys", .later), ("CROSSSLOT Keys", nil),
     ])
-    func `Redirections are read`(_ text: String, _ redirection: Redirection?) {
+    func `MOVED, ASK, CLUSTERDOWN and TRYAGAIN errors are parsed as redirections`(
+        _ text: String,
+        _ redirection: Redirection?
+    ) {
         #expect(Redirection(RESPError(text: text), from: "asked") == redirection)
     }
 }

@@ -7,12 +7,13 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
+/// How concurrent requests for the children of one node share a single listing.
 @Suite struct SharedListsTests {
     private struct Request: Identifiable {
         let id: Int
     }
 
-    @Test func `A few are sent as they come, and the others wait for one together`() {
+    @Test func `Four listings of a path are sent at once, and further requests share a later one`() {
         var lists = SharedLists<Request>()
         let sent = (1...10).filter { lists.wants(Request(id: $0), of: "/a") }
         #expect(sent == [1, 2, 3, 4])
@@ -36,13 +37,13 @@ import Testing
         #expect(lists.isEmpty)
     }
 
-    @Test func `An end that was not asked for changes nothing`() {
+    @Test func `The end of a listing that was never requested changes nothing`() {
         var lists = SharedLists<Request>()
         let end = lists.ended(Request(id: 1), of: "/a")
         #expect(end.same.isEmpty && end.next == nil && lists.isEmpty)
     }
 
-    @Test func `Many readers in one client have the lock together, and few lists are made for them`() async throws {
+    @Test func `Many readers in one client hold the lock together, and need few listings`() async throws {
         try await FakeZooKeeperServer.with(FakeOptions(tick: .seconds(2))) { server in
             let store = try ZooKeeperStore("zookeeper://\(server.addresses)/locks?session-timeout=40s&timeout=60s")
             let count = 300

@@ -20,7 +20,7 @@ import Testing
         return (try #require(failure).isFull, try #require(failure).reason)
     }
 
-    @Test func `The reason names the limit`() throws {
+    @Test func `A connection that is reset during the handshake is blamed on maxClientCnxns`() throws {
         let reset = try Self.isFull(afterReset: true)
         #expect(reset.isFull && reset.reason.contains("maxClientCnxns"))
         let ended = try Self.isFull(afterReset: false)
@@ -52,7 +52,7 @@ import Testing
         return nil
     }
 
-    @Test func `It is waited for beyond connect-wait, and a server that is not there is not`() async throws {
+    @Test func `A request waits beyond connect-wait for a full server, but not for an absent one`() async throws {
         #expect(try await Self.end(isFull: true) == nil)
         guard case .unreachable(_, let reason)? = try await Self.end(isFull: false) else {
             Issue.record("it waits on")

@@ -3,7 +3,7 @@ import Testing
 
 @testable import ZooKeeperLocks
 
-/// Claims that do not want to wait, where the first in the queue may be another one of them that is about to leave.
+/// Try-locks: claims that do not wait. The first in the queue may be another try-lock that is about to leave.
 @Suite struct ContenderAskingTests {
     private typealias Script = ContenderScript
 
@@ -29,13 +29,13 @@ import Testing
         return script
     }
 
-    @Test func `It has the lock when the first in the queue has left`() {
+    @Test func `A try-lock gets the lock when the try-lock ahead of it has left`() {
         var script = Self.staying()
         let event = WatchEvent(kind: .deleted, path: "/app/" + Self.first)
         #expect(script.contender.woken(by: event) == Contender.holding)
     }
 
-    @Test func `It leaves as soon as the first in the queue shows that it holds the lock`() {
+    @Test func `A try-lock leaves as soon as the claim ahead shows that it holds the lock`() {
         var script = Self.staying()
         #expect(script.contender.unsure(on: 1) == .send([Self.read]))
         #expect(script.answer(Self.asking()) == .wait)
@@ -44,25 +44,25 @@ import Testing
         #expect(script.answer(.done()).leftContention?.holders.first?.host == "web-3")
     }
 
-    @Test func `It leaves when its time is up`() {
+    @Test func `A try-lock that stays behind another one leaves when its time is up`() {
         var script = Self.staying()
         #expect(script.contender.outOfTime() == .send([Self.delete, Script.listing]))
     }
 
-    @Test func `A holder that shows it, or has waited, is one at once`() {
+    @Test func `A try-lock leaves at once if the claim ahead is marked as holder, or is no try-lock`() {
         for holder in [Self.asking(showsHolder: true), .data(), .data("dlock host=web-3")] {
             let script = Script.listed(Self.first, Script.node, isImpatient: true)
             #expect(script.step(after: holder, .done()).leftContention != nil)
         }
     }
 
-    @Test func `If the holder is gone when it is looked at, the lock may be free`() {
+    @Test func `A try-lock starts again if the holder's node is gone when it is read`() {
         var script = Script.listed(Self.first, Script.node, isImpatient: true)
         #expect(script.answer(.error(.noNode), .done()).operations.last == Script.listing)
         #expect(script.answer(.made(), .children([Script.node])) == Contender.holding)
     }
 
-    @Test func `A claim of a permit in the way is a reason to leave`() {
+    @Test func `A try-lock leaves if the claim ahead is for a permit`() {
         var script = Self.staying()
         let event = WatchEvent(kind: .deleted, path: Script.path)
         _ = script.contender.woken(by: event)
@@ -72,7 +72,7 @@ import Testing
         #expect(script.answer(.done()) == .send([Self.delete]))
     }
 
-    @Test func `The text of a node says so`() {
+    @Test func `A node's text marks a try-lock only if this library has written it`() {
         let holder = Holder(host: "web-3", waitingSince: nil)
         #expect(NodeText(NodeText.bytes(Script.owner, holder, isAsking: true), Stat()).isAsking)
         #expect(!NodeText(NodeText.bytes(Script.owner, holder), Stat()).isAsking)

@@ -2,12 +2,13 @@ import Testing
 
 @testable import ZooKeeperLocks
 
+/// The client's side of a SASL DIGEST-MD5 login.
 @Suite struct DigestMD5Tests {
     private static func message(to challenge: String, user: String = "app") throws(SASLError) -> [UInt8] {
         try DigestMD5(user: user, password: "secret", clientNonce: "c").response(to: Array(challenge.utf8)).message
     }
 
-    @Test func `The example of RFC 2831 has its response and its proof`() throws {
+    @Test func `A login sends the response of the example in RFC 2831, and accepts its server's proof`() throws {
         let expected = """
             charset=utf-8,username="chris",realm="elwood.innosoft.com",nonce="OA6MG9tEQGm2hh",nc=00000001,\
             cnonce="OA6MHXh6VqTrRk",digest-uri="imap/elwood.innosoft.com",\
@@ -35,7 +36,7 @@ import Testing
         #expect(throws: error) { try login.received(Array(proof.utf8)) }
     }
 
-    @Test func `Directives may have spaces, empty elements, escapes and upper case`() throws {
+    @Test func `Digest directives may have spaces, empty elements, escapes and upper case`() throws {
         let directives = try DigestDirectives(Array(#" ,Realm = "a\"b,\\" ,, realm="", QOP="Auth-Int, auth" "#.utf8))
         #expect(directives.values["realm"] == [Array(#"a"b,\"#.utf8), []])
         #expect(try directives.keywords("qop") == ["auth-int", "auth"])

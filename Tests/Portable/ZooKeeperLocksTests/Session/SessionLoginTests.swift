@@ -6,6 +6,7 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
+/// How a ZooKeeper session logs in on each connection, before it sends anything else.
 @Suite struct SessionLoginTests {
     private static let attached = SessionLine.attached(SessionInfo(id: 77, timeout: .seconds(10)))
 
@@ -27,7 +28,7 @@ import Testing
     }
 
     @Test(arguments: ["", "rspauth=00000000000000000000000000000000", "\""])
-    func `A server without the right proof is not used`(_ proof: String) {
+    func `A server without the right SASL proof is not used`(_ proof: String) {
         var script = Self.loggingIn()
         _ = script.answer(1, with: SessionScript.challenge)
         #expect(script.answer(2, with: Array(proof.utf8)) == [.disconnect(1), .denied, .connect(2)])
@@ -42,13 +43,13 @@ import Testing
         #expect(scripts[3].wake() == retry)
     }
 
-    @Test func `A session that is closed during its login is ended after it`() {
+    @Test func `A session that is closed during its login sends closeSession after the login`() {
         var script = Self.loggingIn()
         #expect(script.close() == [])
         #expect(script.logIn(from: 1) == [.sent(3, .closeSession)])
     }
 
-    @Test func `A session that was given up is ended after a login`() {
+    @Test func `A session that was given up logs in before it sends closeSession`() {
         var script = Self.loggingIn()
         _ = script.logIn(from: 1)
         _ = script.lapse() + script.open()
@@ -56,7 +57,7 @@ import Testing
         #expect(script.logIn(from: 3) == [.sent(5, .closeSession)])
     }
 
-    @Test func `With the scheme digest the credentials come before the end, too`() {
+    @Test func `With the digest scheme, the credentials are sent before closeSession`() {
         var script = SessionScript.attached { $0.digest = [1] }
         _ = script.reply(Xid.auth, zxid: 0)
         _ = script.lapse() + script.open()

@@ -68,7 +68,7 @@ import Testing
         }
     }
 
-    @Test func `With the usual timeout a restart within ten seconds ends no work`() {
+    @Test func `With the default session timeout, a restart within ten seconds ends no work`() {
         #expect(ZooKeeperConfiguration().sessionTimeout / 3 >= .seconds(10))
         // What servers grant at the most, unless configured otherwise, is twenty ticks of two seconds.
         #expect(ZooKeeperConfiguration().sessionTimeout <= .seconds(40))

@@ -24,7 +24,8 @@ private struct RefusalLog: LogHandler {
     }
 }
 
-/// The least limit has room for six nodes with long names.
+/// A session is full when the paths of its nodes reach the option `session-bytes`. The tests use the smallest limit,
+/// which has room for six nodes with long names.
 @Suite(.timeLimit(.minutes(10))) struct FullSessionTests {
     private static let limit = "&session-bytes=20000"
 
@@ -69,7 +70,9 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `Waiters count until they are cancelled, and are served in a full session`() async throws {
+    @Test func `Waiters count against session-bytes until they are cancelled, and are served in a full session`()
+        async throws
+    {
         try await withService { service, store, _ in
             let lock = try service.lock(name)
             let holder = try await lock.acquire()
@@ -88,7 +91,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `A permit counts as two nodes`() async throws {
+    @Test func `A permit counts as two nodes against session-bytes`() async throws {
         try await withService { service, store, _ in
             let permit = try service.semaphore(name, permits: 10).permit
             var leases: [Lease] = []
@@ -113,7 +116,9 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `A node counts while its creation is unanswered, and until its deletion is confirmed`() async throws {
+    @Test func `A node counts against session-bytes from an unanswered creation until a confirmed deletion`()
+        async throws
+    {
         try await FakeStores.with(Self.limit) { store, server in
             _ = try await store.acquire(FakeStores.request("first"))
             let before = store.reservedBytes
@@ -141,7 +146,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `A forced release and an expiry give the room back`() async throws {
+    @Test func `A forced release and a session expiry free the reserved bytes`() async throws {
         try await withService { service, store, server in
             let leases = try await service.fillSession()
             let full = store.reservedBytes
@@ -157,7 +162,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `An expiry frees a claim that was never withdrawn`() async throws {
+    @Test func `A session expiry frees the bytes of a claim whose release has failed`() async throws {
         try await FakeStores.with(Self.limit) { store, server in
             let request = try FakeStores.request("a")
             _ = try await store.acquire(request)
@@ -170,7 +175,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `A group that does not fit fails, and keeps nothing`() async throws {
+    @Test func `A group that exceeds session-bytes fails, and keeps nothing`() async throws {
         try await withService { service, store, _ in
             let locks = try (0..<7).map { try service.lock(LockService.longName($0)) }
             await expectRefusal { try await LockGroup(locks).acquire() }
@@ -179,7 +184,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `A pool request that does not fit fails, and keeps nothing`() async throws {
+    @Test func `A pool request that exceeds session-bytes fails, and keeps nothing`() async throws {
         try await withService { service, store, _ in
             let pool = try service.pool(String(repeating: "/", count: 500), of: 0..<20)
             await expectRefusal { try await pool.withResources(count: 20) { _, _ in } }
@@ -188,7 +193,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `A candidate logs the refusal, and leads once there is room`() async throws {
+    @Test func `A candidate in a full session logs the refusal, and leads once there is room`() async throws {
         try await FakeStores.with(Self.limit) { store, _ in
             let log = RefusalLog()
             var configuration = LockConfiguration()
@@ -204,7 +209,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
-    @Test func `The least limit has room to upgrade the longest path`() async throws {
+    @Test func `The smallest session-bytes has room to upgrade the lock with the longest path`() async throws {
         try await FakeZooKeeperServer.with { server in
             let chroot = String(repeating: "c", count: ZooKeeperPath.maximumChrootLength - 1)
             let url = "zookeeper://\(server.addresses)/\(chroot)?timeout=30s&recipe=both\(Self.limit)"

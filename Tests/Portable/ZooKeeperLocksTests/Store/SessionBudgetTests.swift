@@ -3,6 +3,7 @@ import Testing
 
 @testable import ZooKeeperLocks
 
+/// How the bytes of a session's node paths are counted against the option `session-bytes`.
 @Suite struct SessionBudgetTests {
     private let first = OwnerID(high: 0, low: 1)
     private let second = OwnerID(high: 0, low: 2)
@@ -16,14 +17,18 @@ import Testing
     }
 
     @Test(arguments: [(60, true, 100), (61, false, 40)])
-    func `Claims can reach the limit, and a refused one takes nothing`(_ bytes: Int, _ fits: Bool, _ used: Int) {
+    func `Claims can fill the budget exactly, and a refused claim reserves nothing`(
+        _ bytes: Int,
+        _ fits: Bool,
+        _ used: Int
+    ) {
         var budget = makeBudget()
         let hasRoom = budget.beginAcquire(of: second, bytes: bytes)
         #expect(hasRoom == fits)
         #expect(budget.used == used)
     }
 
-    @Test func `A repeated request counts once, until the last one has ended`() {
+    @Test func `A repeated acquire reserves its bytes once, until its last attempt has ended`() {
         var budget = makeBudget()
         _ = budget.beginAcquire(of: first, bytes: 40)
         budget.endAcquire(of: first, mayHaveNodes: false)
@@ -32,7 +37,7 @@ import Testing
         #expect(budget.used == 0)
     }
 
-    @Test func `The end of a session frees all but the waiters, which queue again`() {
+    @Test func `The end of a session frees all bytes but those of waiters, which queue again`() {
         var budget = makeBudget()
         _ = budget.beginAcquire(of: second, bytes: 25)
         budget.endAcquire(of: second, mayHaveNodes: true)
@@ -42,7 +47,8 @@ import Testing
     }
 
     @Test(arguments: [(false, 0), (true, 40)])
-    func `A waiter that gives up after an expiry counts only in a new session`(_ isAttached: Bool, _ used: Int) {
+    func `A waiter that gives up after an expiry keeps its bytes only in a new session`(_ isAttached: Bool, _ used: Int)
+    {
         var budget = makeBudget()
         budget.sessionEnded()
         if isAttached { budget.attached() }
@@ -50,7 +56,7 @@ import Testing
         #expect(budget.used == used)
     }
 
-    @Test func `An upgrade counts twice until the mode is settled, however often it is tried`() {
+    @Test func `An upgrade doubles the reserved bytes until the mode is settled, however often it is tried`() {
         var budget = makeBudget()
         budget.endAcquire(of: first, mayHaveNodes: true)
         let attempts = [budget.beginUpgrade(of: first), budget.beginUpgrade(of: first)]
@@ -61,7 +67,7 @@ import Testing
     }
 
     @Test(arguments: ZooKeeperRecipe.allCases)
-    func `A writer reserves enough for the longest number, also as a reader`(_ recipe: ZooKeeperRecipe) {
+    func `A writer reserves enough bytes for the longest sequence number, also as a reader`(_ recipe: ZooKeeperRecipe) {
         let plan = ClaimPlan(
             directory: "/ü",
             semaphore: nil,

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ZooKeeperLocks
 
+/// What `ZooKeeperClaims` tells a waiting claim of reconnects, denials and releases.
 @Suite struct WaitingClaimsTests {
     private let claims = ZooKeeperClaims(label: "x", limits: ZooKeeperLimits())
     private let owner = OwnerID(high: 0, low: 1)
@@ -19,7 +20,7 @@ import Testing
         }
     }
 
-    @Test func `Waiting claims hear of each connection, and those that did not wait at that moment when they do`()
+    @Test func `A claim is told of a reconnect during its wait, or else when its next wait begins`()
         async throws
     {
         let heard = try await notices(knowing: 0) {
@@ -42,7 +43,7 @@ import Testing
         #expect(try await notices(knowing: 0) == ["\(closed)"])
     }
 
-    @Test func `The end of lost nodes removes their claim, unless it has asked for others`() throws {
+    @Test func `Deleting the nodes of a lost lock removes its claim, unless it has asked for new nodes`() throws {
         let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: owner)
         for (nodes, stays) in [
             (ZooKeeperClaims.Nodes.uncertain, true), (.known(["/a/2"]), true), (.known(["/a/1"]), false),
