@@ -24,6 +24,15 @@ import Testing
         try await run("test_classic.py", on: .zookeeper)
     }
 
+    static func pageFiles() throws -> [String] {
+        try FileManager.default.contentsOfDirectory(atPath: folder).filter { $0.hasPrefix("page_") }.sorted()
+    }
+
+    @Test(arguments: try ClientHostTests.pageFiles())
+    func `The examples of the manual run as they are printed`(_ file: String) async throws {
+        try await run(file, on: .folder)
+    }
+
     private func run(_ file: String, on store: TestedStore) async throws {
         try await store.withURL(.patient) { url in
             let variables = ["DLOCK=\(CommandLineTool.path)", "DLOCK_TEST_STORE=\(url)"]
