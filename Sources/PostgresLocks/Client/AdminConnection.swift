@@ -2,9 +2,13 @@ import DistributedLocks
 import NIOCore
 import NetworkSupport
 
-/// A short connection for the doctor or an upgrade. Opening it installs nothing.
+/// A short-lived connection for `dlock doctor` and `dlock schema --apply`.
+///
+/// Unlike the connection of a store, it never installs the schema by itself. It makes one round of attempts to connect,
+/// and its whole use has a timeout, so these commands do not hang on a server that is down.
 enum AdminConnection {
-    /// Connects to the primary while the body runs. A timeout or a cancellation ends the connection.
+    /// Connects to the primary, runs `body`, and disconnects. A timeout or a cancellation ends the connection, which
+    /// fails the statement that `body` waits for.
     static func with<Value>(
         _ configuration: PostgresConfiguration,
         on platform: ClientPlatform,

@@ -1,15 +1,20 @@
 import DistributedLocks
 import NetworkSupport
 
-/// A request on its way. It is completed once: by its answer, an error, its deadline or a cancellation.
+/// One request to the server, and the task that waits for its answer.
+///
+/// A ``Session`` queues the call and sends it in a batch. The answer, an error, the deadline and a cancellation compete
+/// to complete the call: the first one wins, and the others do nothing.
 final class Call: Sendable {
-    /// Notes what an answer says of waiters. It runs before any later message, and only if the task will get the
-    /// answer.
+    /// Updates the client's state from an answer, for example by adding a waiter that the server has queued.
+    ///
+    /// An inspector runs on the event loop before any later message is handled, so a message about that waiter finds
+    /// it. It does not run if the call has already failed, since no task would get the answer.
     typealias Inspector = @Sendable (Answer) throws -> Void
 
     let request: Request
     let deadline: CallDeadline
-    /// How long the server may be silent before the connection is replaced.
+    /// How long a batch may stay unanswered while this call is pending. After that the connection is replaced.
     let silenceLimit: Duration
     private let inspect: Inspector?
     private let slot = ReplySlot<Result<Answer, any Error>>()
@@ -20,6 +25,7 @@ final class Call: Sendable {
 
     var isDone: Bool { slot.isDone }
 
+    /// Parses the call's line of the batch's result, runs the inspector, and wakes the task.
     func succeed(_ line: Substring) {
         guard slot.markDone() else { return }
         let result = Result {
@@ -34,7 +40,7 @@ final class Call: Sendable {
         if slot.markDone() { slot.deliver(.failure(error)) }
     }
 
-    /// Only one task may wait.
+    /// Waits for the answer. Only one task may wait. A cancellation does not stop a request that has been sent.
     @discardableResult
     func reply() async throws -> Answer {
         let result = await withTaskCancellationHandler {

@@ -1,21 +1,24 @@
 import DequeModule
 import DistributedLocks
 
-/// The calls that wait for the next batch: a value without I/O.
+/// Queues the requests of one connection, and chooses those of the next batch: a value without I/O.
 ///
-/// The calls of one name leave in their order, so a release never overtakes its acquire. Names take turns, so a burst
-/// on one does not delay the others. Renewals go first.
+/// Lease renewals go first, since a late one loses a lock. The other calls of one lock name leave in their order, so a
+/// release never overtakes its acquire. Names are served round-robin, so a burst on one does not delay the others.
 struct CallQueue: Sendable {
-    /// A batch holds an advisory lock for each name, and the server's lock table has room for 64 a transaction.
+    /// The most calls in a batch. A batch holds an advisory lock for each name, and the server's lock table has room
+    /// for 64 per transaction.
     static let batchSize = 64
+    /// The most queued renewals, and separately the most other calls.
     static let capacity = 65_536
 
-    private var singles: Deque<Call> = []
+    /// The calls of a failed batch. Each is sent alone, before all other calls.
+    private var individualRetries: Deque<Call> = []
     private var renewals: Deque<Call> = []
     private var others = CallsByName()
 
-    var all: [Call] { Array(singles) + renewals + others.all }
-    var count: Int { singles.count + renewals.count + others.count }
+    var all: [Call] { Array(individualRetries) + renewals + others.all }
+    var count: Int { individualRetries.count + renewals.count + others.count }
 
     /// Returns `false` if the queue is full.
     mutating func add(_ call: Call) -> Bool {
@@ -25,21 +28,26 @@ struct CallQueue: Sendable {
         return true
     }
 
-    /// One bad request has failed its whole batch: each is sent again by itself.
-    mutating func retrySingly(_ batch: [Call]) { singles += batch }
+    /// Queues the calls of a batch that one bad request has failed. Each is sent alone, so that only the bad one fails.
+    mutating func retryIndividually(_ batch: [Call]) { individualRetries += batch }
 
-    /// Empty if no call waits. Calls that have ended are never sent.
+    /// Removes and returns the next batch; empty if no call waits. Calls that are already completed are dropped.
+    ///
+    /// - Parameters:
+    ///   - serverPostpones: Whether the schema limits the size of a batch's statuses, so that they can share one.
+    ///   - isDistant: Whether round trips cost more than the server's work, so that full batches are best.
+    /// - Returns: The calls, in the order in which the server is to run them.
     mutating func nextBatch(serverPostpones: Bool = true, isDistant: Bool = false) -> [Call] {
-        while let call = singles.popFirst() { if !call.isDone { return [call] } }
+        while let call = individualRetries.popFirst() { if !call.isDone { return [call] } }
         var batch: [Call] = []
         // Without a backlog, a near server gets half a batch, and works on it while the tasks of the other half run.
         let limit = isDistant || count > Self.batchSize ? Self.batchSize : Self.batchSize / 2
         while batch.count < limit, let call = renewals.first ?? others.first {
-            let isBulky = call.request.isBulky(serverPostpones: serverPostpones)
-            if isBulky, !call.isDone, !batch.isEmpty { break }
+            let goesAlone = call.request.mustBeSentAlone(serverPostpones: serverPostpones)
+            if goesAlone, !call.isDone, !batch.isEmpty { break }
             if renewals.popFirst() == nil { others.removeFirst() }
             guard !call.isDone else { continue }
-            if isBulky { return [call] }
+            if goesAlone { return [call] }
             batch.append(call)
         }
         return batch

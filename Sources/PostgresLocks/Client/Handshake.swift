@@ -2,15 +2,19 @@ import DistributedLocks
 import NIOCore
 import NetworkSupport
 
-/// Makes a connection ready for locks.
+/// Prepares a connection for lock requests, after its login.
+///
+/// The handshake checks that the server can hold locks, subscribes to the client's notifications unless it has to poll,
+/// and checks the version of the schema. No lock request is sent on a connection before its handshake has succeeded. A
+/// missing schema is not installed here: ``Procedure`` does that for the first request that needs it.
 struct Handshake: Sendable {
-    /// The round trips of a first connection after its login.
-    static let usualTrips = 2
+    /// The round trips of a first connection's handshake. The client estimates the latency from them.
+    static let roundTrips = 2
 
     let configuration: PostgresConfiguration
     let schema: PostgresSchema
     let platform: ClientPlatform
-    /// The address for messages, the same on every connection of a store.
+    /// The random ID to which the server addresses messages. All connections of a store use the same.
     let client: Int64
 
     init(_ configuration: PostgresConfiguration, on platform: ClientPlatform) throws(LockError) {
@@ -18,6 +22,7 @@ struct Handshake: Sendable {
         (schema, client) = (try PostgresSchema(named: configuration.schema), Int64(platform.random.next() >> 1))
     }
 
+    /// Runs the handshake. `epoch` is the number of the store's earlier connections.
     func run(on connection: ConnectionHandle, epoch: Int) async throws(ConnectionFailure) -> Procedure {
         do {
             let server = try await ServerState(on: connection, schema, timeout: configuration.queryTimeout)
@@ -33,14 +38,17 @@ struct Handshake: Sendable {
             let installed = try await listen(on: server, presence: presence) {
                 server.isInstalled ? try await server.checkSchema(sendingAlso: caller.preparation) : nil
             }
-            if let installed { try await procedure.use(installed, on: server) }
+            if let installed { try await procedure.finishHandshake(installed, on: server) }
             return procedure
         } catch {
             throw ConnectionFailure(inHandshake: error)
         }
     }
 
-    /// Listens for messages, in the same round trip as `step`. A connection without a presence polls instead.
+    /// Subscribes to the client's notifications, in the same round trip as `step`.
+    ///
+    /// `presence` is the key of an advisory lock that the connection takes, by which the server sees that the client is
+    /// alive. A connection without one polls, so only `step` runs.
     private func listen<Value>(on server: ServerState, presence: Int64?, during step: () async throws -> Value)
         async throws -> Value
     {
@@ -53,21 +61,23 @@ struct Handshake: Sendable {
         do {
             _ = try await reply.get()
         } catch let error as PostgresError where error.code == "42501" {
-            // The role may not use PL/pgSQL.
+            // The role may not use PL/pgSQL, so the plain LISTEN has to do.
             try await server.connection.rows(.simple(setup + "LISTEN dlock_\(client)"))
         }
         return value
     }
 
+    /// The SQL that sets the session's timeouts, and takes the presence lock.
     private func sessionSetup(on server: ServerState, presence: Int64) -> String {
-        // Keepalives free the connection of a machine that has vanished.
+        // TCP keepalives let the server close the connection of a machine that has vanished.
         var setup = Statement.safePath
         setup += """
             SET idle_session_timeout = 0; SET tcp_keepalives_idle = 60; SET tcp_keepalives_interval = 10;
             SELECT pg_advisory_lock(\(presence)), set_config('dlock.client', '\(client)', true);
             """
-        // It ends the wait for a standby well after the client has given up. Until then that wait blocks the client's
-        // `reconnect`, so that another host wins. A pooler could pass the setting to the application.
+        // The statement timeout ends a commit's wait for a missing standby, but only well after the client has given
+        // up. Until then that commit blocks the client's `reconnect` request on this server, so that another host wins.
+        // Behind a pooler the timeout is not set, since it could leak into the sessions of the application.
         if !server.isPooled {
             let limit = Int32(clamping: (configuration.requestTimeout * 4).milliseconds)
             setup += """

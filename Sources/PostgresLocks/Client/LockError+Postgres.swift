@@ -1,16 +1,23 @@
 import DistributedLocks
 import NetworkSupport
 
-extension PostgresError {
-    /// Whether one request of a batch may have caused it.
-    var isAboutData: Bool { ["22", "23"].contains(code.prefix(2)) }
+// Classifies the server's errors by their SQLSTATE, and translates all errors of the driver into `LockError`.
+//
+// An error that a retry or a new connection can cure becomes `unreachable`, a missing privilege `denied`, and any other
+// error of the server `storeFailed`. The codes that begin with DL are raised by the schema's own routines.
 
-    /// The server has become read-only, the schema is gone, or the connection has been replaced. Nothing was changed.
+extension PostgresError {
+    /// Whether this is a data exception or a constraint violation, which one bad request of a batch can cause.
+    var isDataError: Bool { ["22", "23"].contains(code.prefix(2)) }
+
+    /// Whether the server has become read-only, the schema is gone, or a newer connection of this client has replaced
+    /// this one. In each case the batch has changed nothing.
     var needsNewConnection: Bool { ["25006", "3F000", "DL003"].contains(code) }
 
-    /// The server has waited too long, for a lock or for its standby.
+    /// Whether the server has waited too long for a lock or for its synchronous standby.
     var isStall: Bool { ["40003", "55P03", "57014"].contains(code) }
 
+    /// What an operator can do about the error.
     fileprivate var remedy: String? {
         switch code {
         case "42501": "give this role the grants at the top of 'dlock schema'"
@@ -29,7 +36,7 @@ extension PostgresError {
 }
 
 extension LockError {
-    /// Any error of the driver, for users.
+    /// Translates any error of the driver for users.
     init(_ error: any Error, store: String) {
         switch error {
         case let error as LockError: self = error
@@ -46,6 +53,7 @@ extension LockError {
 }
 
 extension ConnectionFailure {
+    /// Makes any error of a handshake the failure of that connection attempt.
     init(inHandshake error: any Error) {
         self = error as? ConnectionFailure ?? ConnectionFailure(LockError(error, store: ""))
     }

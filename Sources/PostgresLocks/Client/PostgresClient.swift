@@ -2,18 +2,24 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Sends requests on the one connection of a store.
+/// Sends the requests of one ``PostgresStore`` on its single connection, and reports the server's messages as events.
+///
+/// The client outlives its connections; each of those is a ``Session``. A request is retried on the next connection
+/// only if it was certainly not carried out, or if a repeat gets the same answer. The client also keeps what must
+/// survive a reconnect: the positions of its waiters, and the holders that they have seen.
 final class PostgresClient: Sendable {
+    /// What the store has to react to.
     enum Event: Sendable {
         case message(Message)
-        /// Messages may have been lost, and the server may be another one.
+        /// A new connection is ready. Messages may have been lost, and the server may be another one.
         case reconnected
+        /// The server has denied the login.
         case denied(LockError)
-        /// A heartbeat was answered. The position is that of its first waiter.
+        /// A heartbeat was answered. The position is that of its first waiter that is still queued.
         case confirmed(QueuePosition)
     }
 
-    /// The tasks that wait for a connection.
+    /// Counts the tasks that wait for a connection, so that its first batch can wait for their requests.
     private final class Connecting: Sendable {
         let count = Mutex(0)
     }
@@ -22,9 +28,10 @@ final class PostgresClient: Sendable {
     let clock: LeaseClock
     let timers: Timers
     let connector: Connector<Session>
+    /// The queue position of each waiter, from the answer that queues it until its acquire ends.
     let positions = Mutex<[OwnerID: QueuePosition]>([:])
     let watched = Mutex(WatchedHolders())
-    let use = Mutex(RecentUse())
+    let recentUse = Mutex(RecentUse())
     private let connecting = Connecting()
     private let onEvent: @Sendable (Event) -> Void
 
@@ -54,7 +61,7 @@ final class PostgresClient: Sendable {
                     timers: timers,
                     onMessage: onMessage
                 )
-                let trip = start.duration(to: clock.now) / Handshake.usualTrips
+                let trip = start.duration(to: clock.now) / Handshake.roundTrips
                 session.expect(connecting.count.withLock { $0 }, afterTrip: trip)
                 return session
             },
@@ -66,22 +73,24 @@ final class PostgresClient: Sendable {
         connector = Connector(configuration, on: platform, timers: timers, handlers)
     }
 
+    /// The current connection; `nil` while there is none.
     var session: Session? { connector.gate.current }
+    /// The schema as the current connection has last seen it; `nil` without a connection or a schema.
     var installed: Procedure.Installed? { session?.procedure.installed }
 
-    /// Waits for a connection, in order to send a call.
+    /// Waits for a connection. The caller is expected to send a request next.
     func connect(_ wait: ConnectionWait) async throws -> Session {
         connecting.count.withLock { $0 += 1 }
         defer { connecting.count.withLock { $0 -= 1 } }
         return try await connector.connection(wait)
     }
 
-    /// Notes where a waiter stands, unless its wait has ended.
+    /// Records what the server has reported of a waiter. Returns its position; `nil` if its wait has ended.
     @discardableResult
-    func note(_ owner: OwnerID, ahead: Int, behind holders: SeenHolders?) -> QueuePosition? {
+    func updatePosition(_ owner: OwnerID, ahead: Int, behind holders: SeenHolders?) -> QueuePosition? {
         let (now, tables) = (clock.now, installed?.tables)
         return positions.withLock { positions in
-            positions[owner]?.note(ahead: ahead, at: now)
+            positions[owner]?.update(ahead: ahead, at: now)
             positions[owner]?.tables = tables
             positions[owner]?.holders = holders
             return positions[owner]
@@ -101,8 +110,9 @@ final class PostgresClient: Sendable {
     ///
     /// - Parameters:
     ///   - request: The request.
-    ///   - lease: The lease that depends on a timely answer.
-    ///   - limit: The deadline; by default the request timeout, without the time in a queue that moves.
+    ///   - lease: The lease that depends on a timely answer. A short one makes the client replace a silent connection
+    ///     sooner.
+    ///   - limit: The deadline. By default the request timeout, which restarts whenever the server makes progress.
     ///   - inspect: See ``Call/Inspector``.
     /// - Returns: The answer.
     /// - Throws: `RequestFailure`, `LockError`, ``PostgresError`` or ``MalformedAnswer``.
@@ -115,7 +125,7 @@ final class PostgresClient: Sendable {
     ) async throws -> Answer {
         let deadline = limit ?? movingDeadline
         let silenceLimit = lease.map { configuration.silenceLimit(for: [$0]) } ?? configuration.requestTimeout * 2
-        use.withLock { $0.note(request.operation, at: clock.now) }
+        recentUse.withLock { $0.record(request.operation, at: clock.now) }
         while true {
             let session =
                 if let session { session } else { try await connect(.usual(until: deadline.earliest)) }
@@ -130,14 +140,14 @@ final class PostgresClient: Sendable {
         }
     }
 
-    /// Sends a request that is worth no retry and no new connection.
+    /// Sends an optional request, such as a poll, on the given connection only. A failure is not retried.
     func call(_ request: Request, on session: Session) -> Call {
         let call = Call(request, until: fixedDeadline, silenceLimit: configuration.requestTimeout * 2)
         session.send(call)
         return call
     }
 
-    /// Like `send`, with errors for users. `read` returns `nil` for an answer that does not fit the request.
+    /// Like `send`, but throws errors for users. `read` returns `nil` for an answer that does not fit the request.
     func ask<Value>(_ request: Request, inspect: Call.Inspector? = nil, read: (Answer) -> Value?) async throws -> Value
     {
         do {
@@ -148,6 +158,7 @@ final class PostgresClient: Sendable {
         }
     }
 
+    /// The error for users: a `CancellationError` or a `LockError`.
     func translate(_ error: any Error) -> any Error {
         let isCancelled = error is CancellationError || error as? RequestFailure == .cancelled
         return isCancelled ? CancellationError() : LockError(error, store: configuration.label)
@@ -155,6 +166,10 @@ final class PostgresClient: Sendable {
 }
 
 extension PostgresClient: HeartbeatSending {
+    /// Keeps some waiters of one lock in the server's queue, and records their new positions.
+    ///
+    /// Each waiter repeats what it last saw of the holders, so that the server can tell whether a restore or a failover
+    /// has lost one.
     func send(_ heartbeat: Heartbeat) async throws {
         guard let session else { throw RequestFailure.notSent("there is no connection") }
         let call = heartbeat.compose { claimants, _ in
@@ -171,11 +186,11 @@ extension PostgresClient: HeartbeatSending {
                 guard case .places(let answer, let seen) = $0, answer.places.count == claimants.count else {
                     throw MalformedAnswer()
                 }
-                if let seen { session.procedure.note(tables: seen.tables) }
+                if let seen { session.procedure.update(tables: seen.tables) }
                 heartbeat.answered(answer, for: claimants, sent: sent)
                 let waiting = zip(claimants, answer.places).compactMap { claimant, place -> QueuePosition? in
                     guard case .queued(let ahead) = place else { return nil }
-                    return note(claimant.claim.owner, ahead: ahead, behind: seen?.holders)
+                    return updatePosition(claimant.claim.owner, ahead: ahead, behind: seen?.holders)
                 }
                 if let first = waiting.first { onEvent(.confirmed(first)) }
             }
@@ -185,6 +200,7 @@ extension PostgresClient: HeartbeatSending {
         try await call?.reply()
     }
 
+    /// Fails the waiters if the server keeps refusing their heartbeats with an error that a retry cannot cure.
     func outcome(ofRefusal error: any Error) -> WaitOutcome<ServerGrant>? {
         let isFinal =
             error is MalformedAnswer || error is ConnectionFailure || (error as? PostgresError)?.isTransient == false

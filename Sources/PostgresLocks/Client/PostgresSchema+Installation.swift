@@ -2,6 +2,11 @@ import DistributedLocks
 package import Logging
 import NetworkSupport
 
+// Installs or upgrades the schema: for `dlock schema --apply`, and for the first lock in a database that lacks it.
+//
+// Both run the same script in one transaction, so a failure changes nothing. Only the command upgrades: a client that
+// locks leaves an existing schema as it is.
+
 extension PostgresSchema {
     static let upgradeRights = "an upgrade runs as the owner of the routines, who needs CREATE on the schema"
     static let publicationAdvice =
@@ -48,13 +53,14 @@ extension ServerState {
     /// The version of the installed routines; `nil` if there are none. Any role can read it.
     func schemaVersion() async throws -> Int? { try await value(SchemaScript.installedVersion).flatMap { Int($0) } }
 
+    /// Runs the installation script, with `limit` as the server's statement timeout.
     func install(for caller: SchemaScript.Installer, subscribersAreReady: Bool = false, within limit: Duration)
         async throws
     {
         try await refuseStatementReplication()
         let script = schema.adapt(SchemaScript().sql(for: caller, subscribersAreReady: subscribersAreReady))
-        // The script sets its own search path, and leaves the session's to event triggers.
-        // An older snapshot would miss the installation that this one has waited for.
+        // The search path is not set here: the script sets its own, and leaves the session's to event triggers. READ
+        // COMMITTED lets the script see a concurrent installation that it has waited for. An older snapshot would not.
         try await connection.rows(.limited("SET TRANSACTION ISOLATION LEVEL READ COMMITTED;\n" + script, to: limit))
     }
 }

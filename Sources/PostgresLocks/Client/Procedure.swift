@@ -3,63 +3,90 @@ import NIOCore
 import NetworkSupport
 import Synchronization
 
-/// Calls `dlock.run` on one connection. Only a claim installs a missing schema; other requests find an empty store.
+/// Runs batches of lock requests on one connection, by calling the stored procedure `dlock.run`.
+///
+/// The server's lock logic is in that procedure: it takes a JSON array of requests, commits, and returns a line for
+/// each. It is part of a schema that the database may not have yet. (With `install=never`, ``Handshake`` has refused
+/// such a database.) While the schema is missing, each batch first checks for it again:
+///
+/// - If another client has installed the schema meanwhile, the batch runs.
+/// - Otherwise, if the batch has an acquire or a heartbeat, this client installs the schema, and the batch runs.
+/// - Any other batch is answered here, as an empty store would answer it. So reading a status never creates tables.
+///
+/// No batch reaches `dlock.run` before the schema's version has been checked and `finishHandshake` has succeeded.
 final class Procedure: Sendable {
+    /// What is known of the schema in the database.
     struct Installed {
-        /// At least this one.
+        /// A lower bound of the schema's version, since it can be upgraded while the client is connected.
         let version: Int
-        /// The mark of `dlock.tables()`, which changes when the tables are replaced.
+        /// The tables' mark: the value of `dlock.tables()`, which changes when they are truncated, dropped or restored.
+        /// Requests send it back, so that the server can tell that it may have lost holders.
         let tables: Int64
     }
 
+    /// Builds the `CALL` statement.
     let caller: Caller
+    /// The connection, and what the handshake has read about its server.
     let server: ServerState
     private let configuration: PostgresConfiguration
     private let platform: ClientPlatform
-    private let state = Mutex<Installed?>(nil)
-    private let installationStep = Mutex<LeaseClock.Instant?>(nil)
+    private let installedSchema = Mutex<Installed?>(nil)
+    private let installationProgress = Mutex<LeaseClock.Instant?>(nil)
 
     init(_ caller: Caller, on server: ServerState, _ configuration: PostgresConfiguration, _ platform: ClientPlatform) {
         (self.caller, self.server, self.configuration, self.platform) = (caller, server, configuration, platform)
     }
 
     /// The schema as this connection has last seen it; `nil` while there is none.
-    var installed: Installed? { state.withLock { $0 } }
+    var installed: Installed? { installedSchema.withLock { $0 } }
 
-    /// When this connection has begun to install the schema, or has finished.
-    var lastInstallationStep: LeaseClock.Instant? { installationStep.withLock { $0 } }
+    /// When this connection last began or finished an installation of the schema; `nil` if it never has. Both count as
+    /// progress of the server, and so extend the deadlines of queued requests.
+    var lastInstallationProgress: LeaseClock.Instant? { installationProgress.withLock { $0 } }
 
-    /// Whether the answer to many statuses is bounded. Without a schema they are empty.
-    var postpones: Bool { installed.map { $0.version >= PostgresSchema.oldestPostponingVersion } ?? true }
+    /// Whether several status requests may share a batch.
+    ///
+    /// One status can have many megabytes. A recent schema bounds the reply by answering `postponed` to further ones;
+    /// an older schema does not. Without a schema all statuses are empty, so they may share a batch too.
+    var canPostponeStatuses: Bool { installed.map { $0.version >= PostgresSchema.oldestPostponingVersion } ?? true }
 
-    /// Only version 3 and later report the mark. So an older schema has been upgraded since the handshake.
-    func note(tables: Int64) {
-        state.withLock { installed in
+    /// Records the tables' mark from the answer to a heartbeat.
+    ///
+    /// Only version 3 and later report the mark. So if the handshake found an older schema, it has been upgraded since.
+    func update(tables: Int64) {
+        installedSchema.withLock { installed in
             installed = installed.map { Installed(version: max($0.version, 3), tables: tables) }
         }
     }
 
-    /// Ends the handshake, once the schema is checked and the caller's statement is prepared.
-    func use(_ installed: Installed, on server: ServerState) async throws {
-        // The older `dlock.run` uses the path of the session. A pooler could pass the setting to the application.
+    /// Takes the last steps of the handshake, after which batches go straight to `dlock.run`.
+    ///
+    /// The schema must have been checked, and the statement of ``caller`` prepared. ``Handshake`` calls this if the
+    /// schema exists at the login; otherwise the first batch that finds or installs the schema does.
+    func finishHandshake(_ installed: Installed, on server: ServerState) async throws {
+        // An old `dlock.run` resolves names through the session's search path, where other roles could plant code.
+        // Behind a pooler the path is left alone, since the setting could leak into the sessions of the application.
         if installed.version < PostgresSchema.oldestSafeVersion, !caller.polls, !server.isPooled {
             try await server.connection.rows(.simple("SET search_path = pg_catalog, pg_temp"))
         }
-        // From now on the server refuses what is still on its way on earlier connections.
+        // After this request, the server refuses batches that are still in flight on this client's earlier connections.
         if caller.isReconnect { try await server.connection.rows(caller.statement([Request(.reconnect)])) }
-        state.withLock { $0 = installed }
+        installedSchema.withLock { $0 = installed }
     }
 
-    /// Runs one batch at a time. It is called on the event loop, and completes there.
+    /// Runs a batch, and completes with its result: a line for each request, then any messages for this client.
+    ///
+    /// Call it on the event loop, and only after the previous batch has completed. `completion` runs on the event loop.
     func call(_ requests: [Request], then completion: @escaping @Sendable (Result<String, any Error>) -> Void) {
         guard installed == nil else {
             return server.connection.bound.value.send(caller.statement(requests)) { reply in
+                // The result is the only column of the only row.
                 completion(reply.map { $0.first?.first.flatMap { $0 } ?? "" })
             }
         }
         platform.tasks.start { [self] in
             do {
-                let answers = try await findSchema(for: requests)
+                let answers = try await ensureSchema(for: requests)
                 platform.executor.onLoop {
                     if let answers { completion(.success(answers)) } else { self.call(requests, then: completion) }
                 }
@@ -69,42 +96,46 @@ final class Procedure: Sendable {
         }
     }
 
-    /// Returns the answers of an empty store; `nil` once the schema is there.
-    private func findSchema(for requests: [Request]) async throws -> String? {
-        var server = try await currentState()
+    /// Checks whether the schema exists by now, and installs it if one of the requests needs it.
+    ///
+    /// - Returns: `nil` if the schema is ready, and the batch is to be sent. Otherwise the answers of an empty store.
+    private func ensureSchema(for requests: [Request]) async throws -> String? {
+        var server = try await readServerState()
         if !server.isInstalled {
             let answers = requests.compactMap { $0.answerWithoutSchema(at: server.time) }
             if answers.count == requests.count { return answers.joined(separator: "\n") }
-            installationStep.withLock { $0 = platform.clock.now }
+            installationProgress.withLock { $0 = platform.clock.now }
             do {
                 try await server.install(for: .client, within: configuration.requestTimeout * 2)
             } catch let error as PostgresError where error.code == "42501" {
                 let reason = error.reason(server.schema.installationAdvice)
                 throw ConnectionFailure(.denied, "cannot install the schema: \(reason)")
             }
-            installationStep.withLock { $0 = platform.clock.now }
-            server = try await currentState()
+            installationProgress.withLock { $0 = platform.clock.now }
+            server = try await readServerState()
         }
-        return try await endingOnError {
+        return try await disconnectingOnError {
             let installed = try await server.checkSchema(sendingAlso: caller.preparation)
-            try await use(installed, on: server)
+            try await finishHandshake(installed, on: server)
             return nil
         }
     }
 
-    private func currentState() async throws -> ServerState {
-        try await endingOnError {
+    private func readServerState() async throws -> ServerState {
+        try await disconnectingOnError {
             try await ServerState(on: server.connection, server.schema, timeout: configuration.queryTimeout)
         }
     }
 
-    /// A late part of the handshake fails as an early one does: the client reconnects, perhaps to another host.
-    private func endingOnError<Value>(_ step: () async throws -> Value) async throws -> Value {
+    /// Runs a step that was left over from the handshake. An error ends the connection, as it would have in the
+    /// handshake, so that the client reconnects, perhaps to another host.
+    private func disconnectingOnError<Value>(_ step: () async throws -> Value) async throws -> Value {
         do {
             return try await step()
         } catch {
             let failure = ConnectionFailure(inHandshake: error)
             platform.executor.onLoop { self.server.connection.bound.value.end(failure) }
+            // After a transient failure the batch, which has not been sent, can be retried on the next connection.
             throw failure.kind == .passing ? RequestFailure.notSent(failure.reason) : failure
         }
     }

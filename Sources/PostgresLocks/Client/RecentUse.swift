@@ -1,23 +1,27 @@
 import DistributedLocks
 
-/// Whether a store is likely to need its connection soon, for more than its waiters: a value without I/O.
+/// Predicts from a store's recent requests whether it will need its connection again soon: a value without I/O.
+///
+/// A busy store does not park, which means to close its connection while it only waits for locks. The requests of
+/// waiting itself never make a store busy, or no waiter could park.
 struct RecentUse: Sendable {
     private var lastRead: LeaseClock.Instant?
-    private var end: LeaseClock.Instant?
+    private var busyUntil: LeaseClock.Instant?
 
-    func isBusy(at now: LeaseClock.Instant) -> Bool { now < end ?? now }
+    func isBusy(at now: LeaseClock.Instant) -> Bool { now < busyUntil ?? now }
 
-    mutating func note(_ operation: Request.Operation, at now: LeaseClock.Instant) {
+    /// Records a request that is being sent.
+    mutating func record(_ operation: Request.Operation, at now: LeaseClock.Instant) {
         let time: Duration
         switch operation {
         case .acquire, .heartbeat, .mail, .reconnect, .park, .connections: return
         case .watch: time = Request.watchTime
         case .release, .renew, .mode, .writeNote: time = .seconds(10)
         case .status, .list, .note, .force:
-            // One of these says nothing about the next.
+            // A single request of this kind predicts no further one. Only two within a short time count.
             time = .seconds(2)
             guard let last = exchange(&lastRead, with: now), last.duration(to: now) < time else { return }
         }
-        end = max(end ?? now, now.advanced(by: time))
+        busyUntil = max(busyUntil ?? now, now.advanced(by: time))
     }
 }

@@ -3,28 +3,35 @@ import NIOCore
 import NetworkSupport
 import Synchronization
 
-/// Sends the calls of one connection, one batch at a time. The calls that arrive meanwhile share the next commit.
+/// Sends the calls of one connection in batches, delivers their answers, and enforces their deadlines.
+///
+/// At most one batch is in flight. Calls that arrive meanwhile are queued, and share the next batch and its commit. A
+/// call that passes its deadline fails alone. A batch that stays unanswered for too long ends the connection.
+///
+/// Calls may come from any thread; batches are sent and answered on the connection's event loop.
 final class Session: Sendable {
     private struct State {
         var queue = CallQueue()
-        /// Whether a batch is under way, or about to be sent.
+        /// Whether a batch is in flight, or about to be sent.
         var isBusy = false
-        var gathering = Gathering()
-        /// Sends the next batch, unless the calls that it waits for come first.
-        var pause: Timers.Ticket?
+        var batchingDelay = BatchingDelay()
+        /// Sends the next batch at the end of its batching delay, unless the expected calls come first.
+        var delayTimer: Timers.Ticket?
         var isClosed = false
+        /// The batch in flight.
         var batch: [Call] = []
         var callCount = 0
-        /// When the server has last failed to complete a batch in time.
+        /// When the server last reported a timeout in a wait for a lock or for its standby.
         var lastStall: LeaseClock.Instant?
         var lastAnswer: LeaseClock.Instant?
-        /// The connection ends then, unless that batch is answered.
-        var silenceEnd: LeaseClock.Instant?
-        /// One timer serves all deadlines.
-        var check: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
+        /// When the connection is ended, unless the batch in flight has been answered.
+        var silenceDeadline: LeaseClock.Instant?
+        /// One timer serves all deadlines; it is set to the earliest.
+        var deadlineTimer: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
     }
 
     let procedure: Procedure
+    /// Whether the configuration names another server to fail over to.
     private let hasOtherHosts: Bool
     private let connection: ConnectionHandle
     private let clock: LeaseClock
@@ -46,15 +53,16 @@ final class Session: Sendable {
     /// When a batch was last answered.
     var lastAnswer: LeaseClock.Instant? { state.withLock { $0.lastAnswer } }
 
-    /// How many calls were made; `nil` while any is unanswered.
+    /// How many calls have been made on this connection; `nil` while any is unanswered.
     var completedCalls: Int? { state.withLock { $0.isBusy ? nil : $0.callCount } }
 
-    /// Lets the first batch wait a moment for the tasks that have waited for the connection.
+    /// Lets the first batch wait briefly for the `count` tasks that have waited for the connection.
     func expect(_ count: Int, afterTrip trip: Duration) {
-        state.withLock { $0.gathering.expect(count, afterTrip: trip, at: clock.now) }
+        state.withLock { $0.batchingDelay.expect(count, afterTrip: trip, at: clock.now) }
     }
 
-    /// Queues a call. It reads no answer in this step, so the caller may hold a mutex.
+    /// Queues a call. No answer is handled before this returns, so the caller may hold a mutex that its inspector
+    /// takes.
     func send(_ call: Call) {
         do {
             let mustFlush = try state.withLock { state throws(RequestFailure) in
@@ -63,12 +71,15 @@ final class Session: Sendable {
                     throw .refused("\(CallQueue.capacity) requests are waiting already")
                 }
                 state.callCount += 1
-                state.silenceEnd = state.silenceEnd.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
+                state.silenceDeadline = state.silenceDeadline.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
                 let deadline = call.deadline.earliest
-                scheduleCheck(at: min(deadline, state.silenceEnd ?? deadline), &state)
-                guard state.pause != nil else { return !exchange(&state.isBusy, with: true) }
-                guard state.gathering.pauseEnd(queued: state.queue.count, at: clock.now) == nil else { return false }
-                timers.cancel(state.pause.take())
+                scheduleCheck(at: min(deadline, state.silenceDeadline ?? deadline), &state)
+                guard state.delayTimer != nil else { return !exchange(&state.isBusy, with: true) }
+                // The next batch is being delayed. If this is the last call that it waits for, the batch is sent now.
+                guard state.batchingDelay.delayEnd(queued: state.queue.count, at: clock.now) == nil else {
+                    return false
+                }
+                timers.cancel(state.delayTimer.take())
                 return true
             }
             if mustFlush { connection.bound.eventLoop.execute { self.flush() } }
@@ -77,39 +88,41 @@ final class Session: Sendable {
         }
     }
 
-    /// Fails all calls, also later ones, without the event loop.
+    /// Fails all pending and later calls. This does not need the event loop, which may have shut down.
     func close() {
         let calls = state.withLock { state in
             state.isClosed = true
-            timers.cancel(state.pause.take())
+            timers.cancel(state.delayTimer.take())
             return state.batch + exchange(&state.queue, with: CallQueue()).all
         }
         for call in calls { call.fail(RequestFailure.closed) }
     }
 
+    /// Sends the next batch, or starts its batching delay. Runs on the event loop.
     private func flush() {
         let now = clock.now
         let batch = state.withLock { state -> [Call] in
-            if let end = state.gathering.pauseEnd(queued: state.queue.count, at: now) {
+            if let end = state.batchingDelay.delayEnd(queued: state.queue.count, at: now) {
                 state.batch = []
-                state.silenceEnd = nil
-                state.pause = timers.schedule(at: end) { self.endPause() }
+                state.silenceDeadline = nil
+                state.delayTimer = timers.schedule(at: end) { self.endDelay() }
                 return []
             }
             state.batch = state.queue.nextBatch(
-                serverPostpones: procedure.postpones,
-                isDistant: state.gathering.isDistant
+                serverPostpones: procedure.canPostponeStatuses,
+                isDistant: state.batchingDelay.isDistant
             )
             state.isBusy = !state.batch.isEmpty
-            state.silenceEnd = state.batch.lazy.map { $0.silenceLimit }.min().map(now.advanced(by:))
-            if let end = state.silenceEnd { scheduleCheck(at: end, &state) }
+            state.silenceDeadline = state.batch.lazy.map { $0.silenceLimit }.min().map(now.advanced(by:))
+            if let end = state.silenceDeadline { scheduleCheck(at: end, &state) }
             return state.batch
         }
         guard !batch.isEmpty else { return }
         procedure.call(batch.map { $0.request }) { reply in
             switch reply {
             case .success(let text):
-                self.noteAnswer(sent: now)
+                self.recordAnswer(sent: now)
+                // The next batch leaves first, so that the server works while these answers are handled.
                 self.flush()
                 self.answer(batch, text)
             case .failure(let error):
@@ -120,37 +133,38 @@ final class Session: Sendable {
         }
     }
 
-    private func endPause() {
-        guard state.withLock({ $0.pause.take() }) != nil else { return }
+    private func endDelay() {
+        guard state.withLock({ $0.delayTimer.take() }) != nil else { return }
         connection.bound.eventLoop.execute { self.flush() }
     }
 
-    private func noteAnswer(sent: LeaseClock.Instant) {
+    private func recordAnswer(sent: LeaseClock.Instant) {
         let now = clock.now
         state.withLock { state in
             state.lastAnswer = now
             let count = state.batch.count + state.queue.count
-            state.gathering.expect(count, afterTrip: sent.duration(to: now), at: now)
+            state.batchingDelay.expect(count, afterTrip: sent.duration(to: now), at: now)
         }
     }
 
     private func scheduleCheck(at due: LeaseClock.Instant, _ state: inout State) {
-        if let check = state.check, check.due <= due { return }
-        timers.cancel(state.check?.ticket)
-        state.check = (timers.schedule(at: due) { self.check() }, due)
+        if let timer = state.deadlineTimer, timer.due <= due { return }
+        timers.cancel(state.deadlineTimer?.ticket)
+        state.deadlineTimer = (timers.schedule(at: due) { self.checkDeadlines() }, due)
     }
 
-    private func check() {
+    /// Fails the calls that are overdue, ends the connection if the server has been silent, and sets the next timer.
+    private func checkDeadlines() {
         let now = clock.now
-        let progress = [lastAnswer, procedure.lastInstallationStep].compactMap(\.self).max()
+        let progress = [lastAnswer, procedure.lastInstallationProgress].compactMap(\.self).max()
         let (calls, isSilent) = state.withLock { state in
-            timers.cancel(state.check.take()?.ticket)
+            timers.cancel(state.deadlineTimer.take()?.ticket)
             let calls = state.batch + state.queue.all
             let deadlines = calls.map { $0.deadline.instant(lastProgress: progress) }
-            let times = (deadlines + [state.silenceEnd ?? now]).filter { $0 > now }
-            // Each check reads the whole queue.
+            let times = (deadlines + [state.silenceDeadline ?? now]).filter { $0 > now }
+            // Each check scans the whole queue, so checks are at least 10 ms apart.
             if let next = times.min() { scheduleCheck(at: max(next, now.advanced(by: .milliseconds(10))), &state) }
-            return (calls, state.silenceEnd.map { $0 <= now } ?? false)
+            return (calls, state.silenceDeadline.map { $0 <= now } ?? false)
         }
         for call in calls where call.deadline.instant(lastProgress: progress) <= now {
             call.fail(RequestFailure.overdue)
@@ -158,31 +172,35 @@ final class Session: Sendable {
         if isSilent { connection.end("the server was silent for too long") }
     }
 
+    /// Hands each call its line of the result. The lines after those are messages for this client.
     private func answer(_ batch: [Call], _ text: String) {
-        var lines = Words(text[...], separator: "\n")
+        var lines = WordReader(text[...], separator: "\n")
         for call in batch { call.succeed((try? lines.next()) ?? "") }
-        // Heartbeats make up for further messages.
-        for _ in 0..<Words.maximumCount {
+        // Messages beyond the limit are dropped. They are only hints, and heartbeats make up for them.
+        for _ in 0..<WordReader.maximumCount {
             guard !lines.isEmpty, let line = try? lines.next() else { return }
             onMessage(line)
         }
     }
 
+    /// Records a stall, and returns whether there was another in the last 30 s.
     private func isStallRepeated() -> Bool {
         let now = clock.now
         return state.withLock { exchange(&$0.lastStall, with: now) }.map { $0.duration(to: now) < .seconds(30) }
             ?? false
     }
 
+    /// Handles the error of a batch: retries its calls one by one, or fails them. Some errors also end the connection.
     private func fail(_ batch: [Call], _ cause: any Error) {
         var failure = cause
         if let error = cause as? PostgresError {
-            if error.isAboutData, batch.count > 1 { return state.withLock { $0.queue.retrySingly(batch) } }
+            if error.isDataError, batch.count > 1 { return state.withLock { $0.queue.retryIndividually(batch) } }
             if error.needsNewConnection {
                 connection.bound.value.end(ConnectionFailure(.passing, error.reason()))
                 failure = RequestFailure.notSent(error.reason())
             } else if error.isStall, hasOtherHosts, isStallRepeated() {
-                // A former primary without its standby stays writable, but commits nothing.
+                // A former primary without its standby stays writable, but commits nothing. Another host may be the new
+                // primary.
                 connection.bound.value.hasStalled = true
                 connection.bound.value.end(ConnectionFailure(.passing, error.reason()))
             }

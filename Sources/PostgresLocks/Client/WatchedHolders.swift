@@ -1,19 +1,25 @@
 import DistributedLocks
 
-/// The holders of pools as the last watch of each name has shown them: a value without I/O.
+/// Remembers the holders of resource pools that this client has seen in its watches: a value without I/O.
 ///
-/// The waiters of a pool do not queue behind its holders, so no heartbeat reminds the server of those. The next watch
-/// or acquire of the name does so instead. A placeholder on the name of a pool acts as a drain.
+/// A restore or a failover can make the server forget a holder that still runs. The heartbeats of queued waiters detect
+/// that, but the waiters of a pool only watch its holders. So the client sends what it saw with its next watch or
+/// acquire of the name. If the server has lost a holder, it blocks the name with a placeholder claim for the lease that
+/// was left. On the name of a pool, that placeholder acts as a drain: it admits no new holders.
+///
+/// A sighting is kept until the server has checked it, or until a holder that was lost must have stopped.
 struct WatchedHolders: Sendable {
+    /// What one watch has shown of the holders of a name.
     struct Sighting: Sendable {
-        /// See ``Procedure/Installed/tables``.
+        /// The tables' mark at that time; see ``Procedure/Installed/tables``.
         let tables: Int64
         let holders: SeenHolders
-        /// A waiter repeats its watch before that ends. So holders that were lost meanwhile have stopped by this time.
+        /// When the sighting expires. A waiter repeats its watch before the watch expires, so holders that were lost in
+        /// between have stopped one lease after that.
         let end: LeaseClock.Instant
     }
 
-    /// The schema keeps no placeholder for longer.
+    /// The longest time for which the schema keeps a placeholder.
     private static let longestLease = Duration.seconds(600)
 
     private(set) var sightings: [LockName: Sighting] = [:]
@@ -24,8 +30,8 @@ struct WatchedHolders: Sendable {
         return sighting
     }
 
-    /// Takes the answer to a watch.
-    mutating func note(_ status: LockStatus, tables: Int64, at now: LeaseClock.Instant) {
+    /// Records the answer to a watch. A status that shows no holder of a pool's resources clears the name's sighting.
+    mutating func record(_ status: LockStatus, tables: Int64, at now: LeaseClock.Instant) {
         sweep(at: now)
         let holders = SeenHolders(status.holders)
         guard let lease = holders.longestLease, status.showsHeldResources else { return forget(status.name) }
@@ -37,6 +43,7 @@ struct WatchedHolders: Sendable {
         sightings[name] = nil
     }
 
+    /// Removes expired sightings, at most once a minute.
     private mutating func sweep(at now: LeaseClock.Instant) {
         if let nextSweep, now < nextSweep { return }
         sightings = sightings.filter { now < $0.value.end }

@@ -1,13 +1,17 @@
 import NIOCore
 import NetworkSupport
 
-/// A connection that has logged in, for use from any thread.
+/// A thread-safe handle of a ``PostgresConnection`` that has logged in.
+///
+/// The connection itself may only be used on its event loop, so the methods here hop to that loop. They have no timeout
+/// and ignore cancellation: to stop waiting for a reply, end the connection.
 struct ConnectionHandle: Sendable {
+    /// The connection. Use its `value` only on the event loop.
     let bound: NIOLoopBound<PostgresConnection>
     let server: ServerName
     let usesTLS: Bool
     let method: Login.Method
-    /// See ``Login/process``.
+    /// The pid of the server process, as the login has announced it. A pooler makes one up.
     let process: Int32?
 
     init(_ connection: PostgresConnection, to server: ServerName, on eventLoop: any EventLoop) {
@@ -18,7 +22,7 @@ struct ConnectionHandle: Sendable {
     @discardableResult
     func rows(_ statement: Statement) async throws -> ReplyAssembler.Rows { try await rows([statement]) }
 
-    /// Sends statements without waiting in between, and returns their rows. It has no timeout: end the connection.
+    /// Pipelines the statements in one round trip, and returns the rows of all of them. Throws the first error.
     func rows(_ statements: [Statement]) async throws -> ReplyAssembler.Rows {
         let replies = statements.map { ($0, bound.eventLoop.makePromise(of: ReplyAssembler.Rows.self)) }
         bound.eventLoop.execute {
@@ -29,20 +33,21 @@ struct ConnectionHandle: Sendable {
         return rows
     }
 
-    /// Sends a statement. The next ones share its round trip.
+    /// Sends a statement without waiting for its reply, so that the next statements share its round trip.
     func start(_ statement: Statement) -> EventLoopFuture<ReplyAssembler.Rows> {
         let reply = bound.eventLoop.makePromise(of: ReplyAssembler.Rows.self)
         bound.eventLoop.execute { bound.value.send(statement) { reply.completeWith($0) } }
         return reply.futureResult
     }
 
-    /// The rows of a statement whose columns are a name and a value.
+    /// Runs a statement whose two columns are a name and a value. Null values are left out.
     func values(_ statement: Statement) async throws -> [String: String] {
         try await rows(statement).reduce(into: [:]) { values, row in
             if row.count == 2, let name = row[0] { values[name] = row[1] }
         }
     }
 
+    /// Closes the connection with a transient failure, so that its connector reconnects.
     func end(_ reason: String) {
         bound.eventLoop.execute { bound.value.end(ConnectionFailure(.passing, reason)) }
     }

@@ -3,11 +3,15 @@ import DistributedLocks
 import NIOCore
 import NetworkSupport
 
-/// One connection: TLS negotiation, the login, then pipelined statements. Lives on one event loop.
+/// One connection that speaks PostgreSQL's wire protocol: TLS negotiation, the login, then pipelined statements.
+///
+/// Replies come in the order of their statements, and each completion is called exactly once: with its reply, or with a
+/// failure when the connection ends. Any violation of the protocol ends the connection. Use it only on its event loop.
 final class PostgresConnection {
-    /// Gets the rows, a ``PostgresError`` or a `RequestFailure`.
+    /// Receives the rows, a ``PostgresError`` or a `RequestFailure`.
     typealias Completion = (Result<ReplyAssembler.Rows, any Error>) -> Void
 
+    /// Whether to ask for TLS, and whether to go on if the server has none.
     enum Encryption {
         case none, optional, required
     }
@@ -20,16 +24,16 @@ final class PostgresConnection {
     /// Called once, when the next statement has succeeded.
     var onServed: (() -> Void)?
     var onNotification: (String) -> Void = { _ in }
-    /// Called once, before the open statements fail.
+    /// Called once, before the pending statements fail.
     var onEnd: (ConnectionFailure) -> Void = { _ in }
-    /// Whether the server answers, but completes no request.
+    /// Whether the server answers, but completes no request. The session sets it, so that other hosts are tried first.
     var hasStalled = false
     private(set) var login: Login
     /// Whether the server has agreed to TLS.
     private(set) var usesTLS = false
-    /// Whether the server has refused the login by a rule of its `pg_hba.conf`, or the TLS handshake has failed. The
-    /// other kind of connection may work then.
-    private(set) var isKindRefused = false
+    /// Whether the server has refused the login by a rule of its `pg_hba.conf`, or the TLS handshake has failed. A
+    /// connection with the opposite choice, with or without TLS, may work then.
+    private(set) var isTLSChoiceRefused = false
 
     private let transport: any Transport
     private let encryption: Encryption
@@ -64,14 +68,15 @@ final class PostgresConnection {
         }
     }
 
-    /// Closes the connection, and fails its open statements.
+    /// Closes the connection, and fails its pending statements as unanswered: they may have been carried out.
     func end(_ cause: ConnectionFailure) {
         guard phase != .ended else { return }
         let wasIdle = phase == .ready && completions.isEmpty
-        if usesTLS, login.certificate == nil, cause.kind == .unusable { isKindRefused = true }
+        if usesTLS, login.certificate == nil, cause.kind == .unusable { isTLSChoiceRefused = true }
         phase = .ended
         if wasIdle { transport.write(.terminate) }
         transport.close()
+        // An error that the server has sent just before the end explains it best.
         let failure = replies.error.map { ConnectionFailure(.passing, $0.reason()) } ?? cause
         onEnd(failure)
         while let completion = completions.popFirst() {
@@ -79,8 +84,10 @@ final class PostgresConnection {
         }
     }
 
+    /// Handles the server's one-byte answer to the request for TLS, and starts the login.
     private func negotiated(_ bytes: ByteBuffer) throws(ConnectionFailure) {
-        // Further bytes would pass for encrypted ones (CVE-2021-23222). For the same reason an error is not shown.
+        // Further bytes came in plain text, but would pass for encrypted ones (CVE-2021-23222), so they are refused.
+        // The text of an error could be forged as well, so it is not shown.
         switch (bytes.readableBytesView.first.map { Unicode.Scalar($0) }, bytes.readableBytes) {
         case ("S", 1):
             try transport.startTLS()
@@ -98,7 +105,7 @@ final class PostgresConnection {
 
     private func handle(_ message: BackendMessage) throws(ConnectionFailure) {
         guard phase == .ready else {
-            if case .error(let error) = message { isKindRefused = error.code == "28000" }
+            if case .error(let error) = message { isTLSChoiceRefused = error.code == "28000" }
             switch try login.received(message) {
             case .wait: break
             case .send(let bytes): transport.write(bytes)

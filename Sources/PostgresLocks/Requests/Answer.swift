@@ -1,31 +1,46 @@
 import DistributedLocks
 import NetworkSupport
 
-/// One line of the result of `dlock.run`. docs/internals/postgres-schema.md lists them.
+/// The server's answer to one ``Request``: a parsed line of the result of the stored procedure `dlock.run`.
+///
+/// A line is a keyword and its values, separated by spaces; docs/internals/postgres-schema.md lists them. A line that
+/// cannot be parsed throws ``MalformedAnswer``, and never traps. The caller checks that the answer fits its request.
 enum Answer: Sendable {
     case granted(FencingToken)
+    /// The claim waits. `place` is its sort key in the queue, with which it can rejoin; `ahead` counts earlier waiters.
     case queued(place: Int64, ahead: Int, Blocker, SeenHolders)
+    /// The lock is not free, and the request was not to wait.
     indirect case busy(Contention)
+    /// The name is in use as a semaphore with this other number of permits.
     case limit(Int)
+    /// The answer to a heartbeat. `seen` is what the next heartbeat sends back, so that the server can detect a
+    /// restore.
     case places(HeartbeatAnswer, seen: (tables: Int64, holders: SeenHolders)?)
+    /// A release has removed a waiter from the queue.
     indirect case withdrawn(Contention)
+    /// The holder has the requested mode, with this token.
     case changed(FencingToken)
+    /// A forced release has ended these holders.
     case forced([Holder])
+    /// No holder has met the condition of a forced release; these hold the lock.
     case spared([Holder])
+    /// The holders and waiters. A watch also gets the tables' mark, which changes when they are replaced.
     case status([LockStatus.Participant], tables: Int64?)
     case list([LockStatus])
     case note(LockNote)
     case connections(used: Int32, limit: Int32)
+    /// The answers without a value. A renewal gets `held`, `awaited` (held, and another claim waits), `lost`, or
+    /// `replaced` (lost, and the tables were replaced). A `postponed` status did not fit into its batch's reply.
     case released, unknown, held, awaited, lost, replaced, refused, written, postponed, ok
 
     init(_ line: Substring) throws(MalformedAnswer) {
-        var words = Words(line)
+        var words = WordReader(line)
         switch try words.next() {
         case "granted": self = .granted(try words.token())
         case "released": self = .released
         case "held": self = .held
         case "queued":
-            let (place, check, ahead): (Int64, _, Int32) = try (words.number(), words.check(), words.number())
+            let (place, check, ahead): (Int64, _, Int32) = try (words.number(), words.duration(), words.number())
             let holders = try words.participants()
             let blocker = Blocker(handsOver: true, remaining: check, holders: holders.map { $0.holder })
             self = .queued(place: place, ahead: Int(ahead), blocker, SeenHolders(holders))
@@ -41,7 +56,7 @@ enum Answer: Sendable {
         case "list":
             var list: [LockStatus] = []
             while !words.isEmpty {
-                guard list.count < Words.maximumCount else { throw MalformedAnswer() }
+                guard list.count < WordReader.maximumCount else { throw MalformedAnswer() }
                 list.append(try LockStatus(words.name(), words.participants()))
             }
             self = .list(list)
@@ -62,16 +77,24 @@ enum Answer: Sendable {
     }
 }
 
-/// A message for a client. Any role can send a notification, so only the nonce makes one more than a hint.
+/// A message from the server to a client. It arrives as a notification, or as a line after the answers of a batch.
+///
+/// Any role can send a notification, so a message is only a hint to ask the server. The exception is a grant with the
+/// nonce of the waiter's last confirmed request.
 enum Message: Hashable, Sendable {
+    /// The lock was handed to a waiter.
     case granted(OwnerID, FencingToken, nonce: Int64)
+    /// A waiter is first in the queue, and should send a heartbeat.
     case first(OwnerID)
+    /// A holder was released by force.
     case revoked(OwnerID)
+    /// Another client has released a holder.
     case ended(OwnerID)
+    /// The holders of a watched name have changed.
     case changed(LockName)
 
     init(_ line: Substring) throws(MalformedAnswer) {
-        var words = Words(line)
+        var words = WordReader(line)
         switch try words.next() {
         case "granted": self = try .granted(words.owner(), words.token(), nonce: words.number())
         case "first": self = .first(try words.owner())
@@ -87,6 +110,7 @@ enum Message: Hashable, Sendable {
 struct MalformedAnswer: Error {}
 
 extension LockStatus {
+    /// Splits the claims of a status into holders, which have a token, and waiters.
     init(_ name: LockName, _ claims: [Participant]) {
         self.init(name: name, holders: claims.filter { $0.token != nil }, waiters: claims.filter { $0.token == nil })
     }

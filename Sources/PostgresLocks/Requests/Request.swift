@@ -1,7 +1,11 @@
 import DistributedLocks
 import NetworkSupport
 
-/// One request of `dlock.run`, as a JSON object. Users' bytes are written in hexadecimal, so nothing needs escaping.
+/// One request to the stored procedure `dlock.run`, encoded as a JSON object. A batch is an array of these.
+///
+/// The JSON is written directly, without an encoder. That is safe because all bytes from users (names, hosts, labels
+/// and notes) are written in hexadecimal, so nothing needs escaping. docs/internals/postgres-schema.md lists the
+/// fields.
 struct Request: Sendable {
     enum Operation: String {
         case acquire, heartbeat, release, renew, mode, force, status, watch, list, note, mail, reconnect
@@ -9,11 +13,12 @@ struct Request: Sendable {
         case writeNote = "write-note"
     }
 
-    /// How long the server keeps a watcher.
+    /// How long the server keeps a watch: the request to be notified of the next change of a lock.
     static let watchTime = Duration.seconds(60)
 
     let operation: Operation
     let name: LockName?
+    /// The JSON object without its closing brace, so that fields can be appended.
     private var fields: [UInt8] = []
     private var isPostponable = false
 
@@ -22,16 +27,18 @@ struct Request: Sendable {
         fields.reserveCapacity(400)
         append(#"{"op":""#, operation.rawValue, "\"")
         add("name", bytes: name?.bytes)
+        // Asks the server to name the process whose guarded transaction keeps an ended claim in place.
         if [.acquire, .status, .watch, .list, .force].contains(operation) { add("guards", true) }
     }
 
-    /// A request about a claim, with a time of 1 ms to ten years.
+    /// A request about a claim. `time` is limited to the range from 1 ms to ten years.
     init(_ operation: Operation, _ claim: LockClaim, for time: Duration? = nil) {
         self.init(operation, claim.name)
         add(claim.owner)
         add("ms", time.map { max(1, $0.expiryMilliseconds) })
     }
 
+    /// An acquire, or one waiter of a heartbeat. `sent` makes the nonce of this request unique.
     init(acquire claimant: Claimant, mayWait: Bool, sent: LeaseClock.Instant) {
         self.init(.acquire, claimant.claim, for: claimant.ttl)
         add("mode", claimant.claim.mode.number)
@@ -47,7 +54,7 @@ struct Request: Sendable {
     init(heartbeat name: LockName, _ waiters: [Request]) {
         self.init(.heartbeat, name)
         add("waiters", Self.array(waiters))
-        // Asks for the last token of the name.
+        // A token of 0 asks for the last token of the name.
         add("token", 0)
     }
 
@@ -75,7 +82,8 @@ struct Request: Sendable {
         add("note", bytes: note)
     }
 
-    /// Adds the tables in which the client last saw its claim, and the holders ahead of it.
+    /// Adds what the client last saw: the tables' mark, which changes when they are replaced, and the holders ahead of
+    /// it. From these the server can tell that a restore or a failover has lost a holder.
     func seen(in tables: Int64?, behind holders: SeenHolders? = nil) -> Request {
         var request = self
         request.add("tables", tables)
@@ -84,7 +92,7 @@ struct Request: Sendable {
         return request
     }
 
-    /// Lets a status share a batch: the server may answer `postponed` if the others have filled its answer.
+    /// Lets a status share a batch. The server may then answer `postponed`, if earlier statuses have filled the reply.
     func postponable() -> Request {
         var request = self
         request.isPostponable = true
@@ -108,8 +116,8 @@ struct Request: Sendable {
         }
     }
 
-    /// Whether it is sent alone, since it or its answer can be large.
-    func isBulky(serverPostpones: Bool) -> Bool {
+    /// Whether the request needs a batch of its own, since it or its answer can be large.
+    func mustBeSentAlone(serverPostpones: Bool) -> Bool {
         switch operation {
         case .status, .watch: !(isPostponable && serverPostpones)
         case .list, .force: true
@@ -117,9 +125,10 @@ struct Request: Sendable {
         }
     }
 
-    /// Whether a retry after a lost reply gets the answer that was lost.
+    /// Whether a retry after a lost reply gets the answer that was lost. A second release, for one, would find nothing.
     var isRepeatable: Bool { ![.acquire, .release, .force].contains(operation) }
 
+    /// The JSON array of at least one request.
     static func array(_ requests: [Request]) -> String {
         var bytes: [UInt8] = []
         for request in requests {
@@ -146,8 +155,8 @@ struct Request: Sendable {
 }
 
 extension Claimant {
-    /// The nonce of one request. The message about a grant repeats the last one that the server got. So a late message
-    /// about an earlier grant, which has expired, does not start a lease.
+    /// The nonce of the request that is sent at `sent`. The message about a grant repeats the last nonce that the
+    /// server got. So a late message about an earlier grant, which has expired, does not match, and starts no lease.
     func nonce(sent: LeaseClock.Instant) -> Int64 {
         Int64(bitPattern: nonce) ^ Int64(truncatingIfNeeded: sent.offset.attoseconds / 1_000_000_000)
     }

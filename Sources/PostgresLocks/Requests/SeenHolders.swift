@@ -1,10 +1,13 @@
 import DistributedLocks
 
-/// What a waiter has last seen of the holders ahead of it. If the server forgets them, the waiter reminds it.
+/// What a waiter last saw of the holders of its lock.
+///
+/// A restore or a failover can make the server forget a holder that still runs. The waiter sends these values with its
+/// next request, so that the server can detect the loss, and keep the lock blocked until that lease has ended.
 struct SeenHolders: Sendable {
-    /// What was left of their longest lease.
+    /// The longest remaining lease among the holders.
     let longestLease: Duration?
-    /// A token that the name has reached.
+    /// A fencing token that the lock has reached. If the server's last token is lower, it has lost a grant.
     let token: FencingToken?
 }
 

@@ -3,13 +3,17 @@ import Logging
 import NetworkSupport
 import Synchronization
 
-/// Asks the server whether claims are still held, and reports their losses.
+/// Renews or checks held claims on the server, and tells their holders of a loss or of a waiter.
+///
+/// Any role can send a notification, so a message about a released claim only triggers a check. A loss is reported only
+/// when the server's answer confirms it.
 final class LossChecks: Sendable {
     private let client: PostgresClient
     private let queue: QueueClient
     private let tasks: BackgroundTasks
     private let logger: Logger
-    /// The tables at the last grant; see ``Procedure/Installed/tables``.
+    /// The tables' mark at the last grant, by which the server tells whether a restore has caused a loss. It is cleared
+    /// by the warning about that, so that one restore gives one warning.
     private let tables = Mutex<Int64?>(nil)
 
     init(_ client: PostgresClient, queue: QueueClient, on platform: ClientPlatform) {
@@ -19,11 +23,15 @@ final class LossChecks: Sendable {
         logger = platform.logger
     }
 
-    func noteGrant() {
+    /// Remembers in which tables a lock has just been granted.
+    func recordGrant() {
         tables.withLock { $0 = client.installed?.tables }
     }
 
-    /// Asks the server about a claim, and raises its signals. Returns why it is lost; `nil` if it is held.
+    /// Asks the server whether a claim is held, and extends its lease if `ttl` is given. Raises the holder's signal for
+    /// a loss or a waiter.
+    ///
+    /// - Returns: Why the claim is lost; `nil` if it is held.
     @discardableResult
     func confirm(_ claim: LockClaim, extendingBy ttl: Duration? = nil) async throws -> LossReason? {
         let request = Request(.renew, claim, for: ttl).seen(in: tables.withLock { $0 })
@@ -40,18 +48,19 @@ final class LossChecks: Sendable {
         }
     }
 
-    /// A message says that a claim was released by force. If the check fails, the next renewal finds the loss.
+    /// Handles a message that a claim was released by force. If the check fails, the next renewal finds the loss.
     func wasRevoked(_ owner: OwnerID) {
         guard let record = queue.holder(owner), record.lossReason != .revoked else { return }
         record.markRevoked()
         check(record.claim)
     }
 
-    /// A message says that another client has released a claim.
+    /// Handles a message that another client has released a claim.
     func hasEnded(_ owner: OwnerID) {
         if let record = queue.holder(owner) { check(record.claim) }
     }
 
+    /// Checks every held claim, as after a reconnect, when messages may have been lost.
     func checkAll() {
         for record in queue.holders { check(record.claim) }
     }

@@ -2,15 +2,20 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Fetches a store's messages behind a pooler, where notifications do not arrive. One request serves all claims.
+/// Polls for a store's messages behind a connection pooler, where notifications do not arrive.
+///
+/// The server keeps such a client's messages (a waiter's turn, a forced release, a change of a watched lock) in the
+/// table `mail`. One request fetches them for all claims, and the session handles them like notifications. At most one
+/// poll is in flight, and polling stops when nothing in the store expects a message.
 final class MailPoller: Sendable {
     private struct State {
         var timer: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
         var isPolling = false
+        /// When the last watch of a status ends.
         var watchEnd: LeaseClock.Instant?
     }
 
-    /// For forced releases, and for the changes that a reader of a status waits for.
+    /// The interval for holders, which have to notice a forced release, and for watches of a status.
     private static let holderInterval = Duration.milliseconds(500)
 
     private let client: PostgresClient
@@ -24,7 +29,8 @@ final class MailPoller: Sendable {
         self.tasks = tasks
     }
 
-    /// Polls for as long as the store has holders, watches, or waiters whose turn can come soon.
+    /// Schedules a poll, unless an earlier one is due. Each poll schedules the next, for as long as the store has
+    /// holders, watches, or waiters whose turn can come soon. Does nothing on a connection that gets notifications.
     func schedule(for waiter: QueuePosition? = nil, watchingUntil end: LeaseClock.Instant? = nil) {
         guard client.session?.procedure.caller.polls == true else { return }
         let now = client.clock.now
@@ -41,6 +47,7 @@ final class MailPoller: Sendable {
         }
     }
 
+    /// The waiter with the shortest poll interval.
     private var mostUrgent: (waiter: QueuePosition, interval: Duration)? {
         let now = client.clock.now
         return client.positions.withLock { positions in
@@ -54,7 +61,8 @@ final class MailPoller: Sendable {
         state.withLock { ($0.timer, $0.isPolling) = (nil, true) }
         tasks.start { [self] in
             if let session = client.session {
-                // No message says that a waiter has moved up. A heartbeat does.
+                // No message says that a waiter has moved up, but the answer to a heartbeat does. `becameFirst` has one
+                // sent.
                 if let (waiter, interval) = mostUrgent, interval > QueuePosition.shortestPoll {
                     queue.becameFirst(waiter.claim.owner)
                 }

@@ -2,26 +2,30 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Gives up the connection of a store that only waits, while connections are scarce.
+/// Parks a store that only waits for locks: closes its connection while the server is short of connections.
 ///
-/// The server keeps the places of parked waiters, and a grant waits for their return. Any request reconnects at once.
+/// The server keeps the places of parked waiters, and a grant waits for their return. A timer reconnects when the first
+/// turn is expected, and any request reconnects at once. A store that holds a lock does not park, and the connection is
+/// closed only after the server has agreed to keep every waiter.
 final class Parking: Sendable {
     private struct State {
+        /// Whether an attempt to park is under way.
         var isRunning = false
         /// The earliest time of the next attempt.
-        var next: LeaseClock.Instant?
-        /// The timer of the return, from the first time that the store parks until it stays.
+        var nextAttempt: LeaseClock.Instant?
+        /// The timer that reconnects. It stays set after it has fired, until an attempt leaves the store connected.
         var timer: Timers.Ticket?
     }
 
-    /// How late a waiter may return.
-    private static let slack = Duration.seconds(10)
+    /// How long after its planned return the server still keeps a waiter's place.
+    private static let gracePeriod = Duration.seconds(10)
 
     private let client: PostgresClient
     private let queue: QueueClient
     private let platform: ClientPlatform
     private let state = Mutex(State())
-    /// Whether the server hides its statistics, or the connection occupies no server process of its own.
+    /// Whether the server has refused to count connections: it hides its statistics, or this connection occupies no
+    /// server process of its own. The store then never parks.
     private let isRefused = Atomic(false)
 
     init(_ client: PostgresClient, queue: QueueClient, on platform: ClientPlatform) {
@@ -30,35 +34,36 @@ final class Parking: Sendable {
         self.platform = platform
     }
 
-    /// Called when the server has confirmed a waiter.
+    /// Parks the store if it may, and connections are scarce. Called whenever the server has confirmed a waiter.
     func consider() {
-        guard let session = client.session, !parkable.isEmpty, canReturn(session.procedure) else { return }
+        guard let session = client.session, !parkable.isEmpty, canPark(session.procedure) else { return }
         let now = client.clock.now
-        let begins = state.withLock { $0.next ?? now <= now && !exchange(&$0.isRunning, with: true) }
+        let begins = state.withLock { $0.nextAttempt ?? now <= now && !exchange(&$0.isRunning, with: true) }
         guard begins else { return }
         platform.tasks.start { [self] in
-            let isScarce = await isScarce(session)
-            let absence = isScarce ? await park(session) : nil
+            let isScarce = await areConnectionsScarce(session)
+            let parkingTime = isScarce ? await park(session) : nil
             state.withLock { state in
                 let now = client.clock.now
                 client.timers.cancel(state.timer)
-                state = State(next: absence == nil ? now.advanced(by: .seconds(isScarce ? 0.5 : 3)) : nil)
-                state.timer = absence.map {
+                state = State(nextAttempt: parkingTime == nil ? now.advanced(by: .seconds(isScarce ? 0.5 : 3)) : nil)
+                state.timer = parkingTime.map {
                     client.timers.schedule(at: now.advanced(by: $0)) { [weak client] in client?.connector.start() }
                 }
             }
         }
     }
 
-    /// All waiters; none if the store has other work, or so many that it deserves its connection.
+    /// All waiters; none if the store has other work, or so many waiters that it deserves its connection.
     private var parkable: [QueuePosition] {
-        guard !client.use.withLock({ $0.isBusy(at: client.clock.now) }), !queue.hasHolders, !queue.isClosed else {
+        guard !client.recentUse.withLock({ $0.isBusy(at: client.clock.now) }), !queue.hasHolders, !queue.isClosed else {
             return []
         }
         return client.positions.withLock { $0.count <= CallQueue.batchSize ? Array($0.values) : [] }
     }
 
-    private func canReturn(_ procedure: Procedure) -> Bool {
+    /// Whether the schema supports parking, and the client can expect to log in again.
+    private func canPark(_ procedure: Procedure) -> Bool {
         guard procedure.installed?.version ?? 0 >= 3 else { return false }
         // A clear-text password may be a token that expires. Only a file or a closure gets a new one.
         return switch client.configuration.credentials?.secret.source {
@@ -67,36 +72,45 @@ final class Parking: Sendable {
         }
     }
 
-    private func isScarce(_ session: Session) async -> Bool {
+    /// Whether connections are so scarce that every waiter of this store should park.
+    private func areConnectionsScarce(_ session: Session) async -> Bool {
         guard client.configuration.pooler != .transaction, !isRefused.load(ordering: .relaxed) else { return false }
-        // The size of a pool is unknown, and in session mode a few waiters can fill it.
+        // The size of a pooler's pool is unknown, and in session mode a few waiters can fill it. So there a standstill
+        // of the queue decides, and the server's count does not.
         let isPooled = session.procedure.server.isPooled
         let hasParked = state.withLock { $0.timer != nil }
         let now = client.clock.now
-        guard !isPooled || parkable.allSatisfy({ $0.leavesPool(hasParked: hasParked, at: now) }) else { return false }
+        guard !isPooled || parkable.allSatisfy({ $0.shouldParkBehindPooler(hasParked: hasParked, at: now) }) else {
+            return false
+        }
         let answer = try? await client.call(Request(.connections), on: session).reply()
         if case .refused = answer { isRefused.store(true, ordering: .relaxed) }
         guard case .connections(let used, let limit) = answer else { return false }
-        return isPooled || parkable.allSatisfy { $0.givesWay(used: Int(used), of: Int(limit), at: now) }
+        return isPooled || parkable.allSatisfy { $0.shouldPark(used: Int(used), of: Int(limit), at: now) }
     }
 
-    /// Returns how long the store stays away; `nil` if it has kept its connection.
+    /// Asks the server to keep the waiters, and closes the connection.
+    ///
+    /// - Returns: The time until the store reconnects; `nil` if it has kept its connection.
     private func park(_ session: Session) async -> Duration? {
         let (earlierCalls, positions, now) = (session.completedCalls, parkable, client.clock.now)
-        let absences = positions.map { $0.absence(isPooled: session.procedure.server.isPooled, at: now) }
-        guard let earlierCalls, let absence = absences.min() else { return nil }
+        let parkingTimes = positions.map { $0.parkingTime(isPooled: session.procedure.server.isPooled, at: now) }
+        guard let earlierCalls, let parkingTime = parkingTimes.min() else { return nil }
         var parked = 0
-        for call in positions.map({ client.call(Request(.park, $0.claim, for: absence + Self.slack), on: session) }) {
+        let keptFor = parkingTime + Self.gracePeriod
+        for call in positions.map({ client.call(Request(.park, $0.claim, for: keptFor), on: session) }) {
             if case .ok = try? await call.reply() { parked += 1 }
         }
-        // A heartbeat in between would have tied its waiters to this connection again.
+        // No other call may have been made meanwhile: a heartbeat would have tied its waiters to this connection again,
+        // and they would count as dead once it closes.
         let isUndisturbed: @Sendable (Session) -> Bool = {
             $0 === session && $0.completedCalls == earlierCalls + positions.count
         }
         if parked == positions.count, await client.connector.park(if: isUndisturbed) {
-            // Waiters that have arrived together must not return together.
-            return absence - platform.random.jitter(upTo: absence / 4)
+            // Jitter keeps waiters that have arrived together from reconnecting together.
+            return parkingTime - platform.random.jitter(upTo: parkingTime / 4)
         }
+        // The store stays connected. Heartbeats undo the parking of the waiters for which it has succeeded.
         queue.confirmWaiters { _ in true }
         return nil
     }

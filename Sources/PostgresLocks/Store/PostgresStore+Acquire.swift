@@ -2,6 +2,12 @@ public import DistributedLocks
 package import NetworkSupport
 import Synchronization
 
+// Acquiring a lock. `QueueClient`, which other stores share, runs the retries, the wait and the heartbeats. This file
+// supplies its requests to PostgreSQL, and classifies their errors.
+//
+// A waiter is registered while its answer is read, before any later message, so that no message about a grant is
+// missed. A lease counts from the time before its request was sent, so a slow reply never makes it longer.
+
 extension PostgresStore: Interruptible {
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
@@ -16,7 +22,8 @@ extension PostgresStore: QueueStore {
 
     package func isConnected(for record: ClaimRecord) -> Bool { client.session != nil }
 
-    /// A server is not silent just because the client has parked.
+    /// When the server last answered. A parked store has closed its connection itself, which is no silence of the
+    /// server.
     package func lastAnswer(for record: ClaimRecord) -> LeaseClock.Instant? {
         client.connector.isParked ? clock.now : client.session?.lastAnswer
     }
@@ -25,14 +32,17 @@ extension PostgresStore: QueueStore {
         _ = try await client.connect(wait)
     }
 
+    /// Sends one acquire request, which takes the lock, joins its queue, or finds it busy.
     package func ask(_ record: ClaimRecord, _ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws
         -> QueueAnswer
     {
         let sent = clock.now
         let claimant = record.claimant.queued(at: attempt.queuedAt)
-        // It first tries without waiting: the server checks the number of permits only of a claim without a place.
+        // A claim that is to go to the front of the queue needs a special place. It first tries without waiting, since
+        // the server checks the number of permits only for a claim without a place.
         let lacksPlace = record.lacksNextPlace(attempt)
         let mayWait = record.mayWait && !lacksPlace
+        // The holders that a watch of this name has shown, if any. The server checks that it has not lost them.
         let sighting = client.watched.withLock { $0.sighting(of: record.name, at: sent) }
         let request = Request(acquire: claimant, mayWait: mayWait, sent: sent)
             .seen(in: sighting?.tables, behind: sighting?.holders)
@@ -42,7 +52,7 @@ extension PostgresStore: QueueStore {
             guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return }
             let position = QueuePosition(record.claim, deadline: record.effort.waitLimit.deadline)
             client.positions.withLock { $0[record.owner] = position }
-            client.note(record.owner, ahead: ahead, behind: holders)
+            client.updatePosition(record.owner, ahead: ahead, behind: holders)
             queue.admit(record, at: place, behind: blocker, ahead: ahead, sent: sent, on: self)
         }
         switch answer {
@@ -57,7 +67,8 @@ extension PostgresStore: QueueStore {
         }
     }
 
-    /// A wait keeps its limit. A lease counts from `sent`, so a grant must not come when most of it has passed.
+    /// A deadline that moves while the server answers other requests, but not beyond the caller's wait limit or half of
+    /// the lease. The lease counts from `sent`, so a grant must not come when most of it has passed.
     private func moving(_ deadline: LeaseClock.Instant, of record: ClaimRecord, sent: LeaseClock.Instant)
         -> CallDeadline
     {
@@ -66,14 +77,16 @@ extension PostgresStore: QueueStore {
         return .moving(deadline, timeout: client.configuration.requestTimeout, latest: latest)
     }
 
-    /// The server has checked the sighting. Sent again after a restore, it would renew the placeholder.
+    /// Forgets the watched holders, which the server has just checked. If they were sent again after a restore, the
+    /// server would extend the placeholder claim that stands for a lost holder.
     private func forgetSighting(of name: LockName, after answer: Answer) {
         client.watched.withLock { $0.forget(name) }
-        // Other waiters of this client need a new one. After a grant the server wakes them.
+        // Other waiters of this client have to watch again, to get a new sighting. After a grant the server wakes them.
         if case .granted = answer { return }
         observers.raise(name)
     }
 
+    /// A place before all ordinary waiters. Places are times of the server, which a `note` request reports.
     private func nextPlace(_ record: ClaimRecord, until deadline: CallDeadline) async throws -> Int64 {
         let answer = try await client.send(Request(.note, record.name), until: deadline)
         guard case .note(let note) = answer else { throw MalformedAnswer() }
@@ -90,8 +103,8 @@ extension PostgresStore: QueueStore {
         guard let error = error as? PostgresError else {
             return QueueRefusal(error, hasBeenConnected: client.connector.gate.hasBeenConnected)
         }
-        // Other errors can also come after the commit.
-        let isCertain = error.isAboutData || error.code.hasPrefix("42") || error.code == "55P03"
+        // Only these errors prove that the request was not carried out. Others can also come after the commit.
+        let isCertain = error.isDataError || error.code.hasPrefix("42") || error.code == "55P03"
         return QueueRefusal(error.isTransient ? .afterPause(warns: true) : .never, isCertain: isCertain)
     }
 

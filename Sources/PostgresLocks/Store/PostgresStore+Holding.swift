@@ -1,8 +1,13 @@
 public import DistributedLocks
 package import NetworkSupport
 
+// What a holder does: renew its lease, detach and attach it, change its mode, and write its note.
+//
+// A renewed lease counts from the time before its request was sent, so a slow reply never makes it longer. A
+// renewal that fails is `unknown`; only the server's answer makes it `refused`.
+
 extension PostgresStore {
-    /// Extends leases, 64 in one commit; see `LockStore.renew`.
+    /// Extends leases, up to 64 in one commit; see `LockStore.renew`.
     public func renew(_ requests: [RenewalRequest]) async -> [Renewal] {
         await withTaskGroup(of: (Int, Renewal).self) { group in
             for (index, request) in requests.enumerated() { group.addTask { (index, await self.renew(request)) } }
@@ -62,12 +67,12 @@ extension PostgresStore {
 
     package func holdBegan(_ record: ClaimRecord) {
         guard !record.isAttached else { return }
-        checks.noteGrant()
-        // The grant may have come just before the store parked.
+        checks.recordGrant()
+        // A holder needs a connection, and the grant may have come just before the store parked (closed it to wait).
         client.connector.start()
         poller.schedule()
     }
 
-    /// Messages report the losses, so there is no watch to end.
+    /// Does nothing: the server sends messages about losses unasked, so there is no watch to end.
     package func holdEnded(_ record: ClaimRecord) {}
 }

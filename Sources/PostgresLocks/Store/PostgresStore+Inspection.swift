@@ -1,8 +1,13 @@
 public import DistributedLocks
 import Synchronization
 
+// Reading locks: the status of one, a watch for its next change, the list of all, and notes.
+//
+// None of these installs the schema; without it, the store looks empty. The server announces only some changes, so a
+// timer also raises the signal of each watch. A reader may thus be woken without a change.
+
 extension PostgresStore {
-    /// The schema does not announce that a lease has become shorter.
+    /// How often a reader that cares about leases is woken. The server does not announce that one has become shorter.
     private static let leaseCheckInterval = Duration.seconds(5)
 
     /// The holders and waiters of `name`, at most 10,000 of each; see `LockStore.status`.
@@ -10,14 +15,14 @@ extension PostgresStore {
         try await status(of: name, Request(.status, name))
     }
 
-    /// The same, and a signal for the next change; see `LockStore.status(of:raising:)`.
+    /// The status of `name`, and a signal for its next change; see `LockStore.status(of:raising:)`.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
         observers.add(signal, for: name)
         let longest = signal.coversLeases ? Self.leaseCheckInterval : Request.watchTime
-        // Nothing announces the installation of the schema.
+        // No message announces the installation of the schema, so without one the reader polls every second.
         let limit = clock.now.advanced(by: client.installed == nil ? .seconds(1) : longest)
         let status = try await watch(name)
-        // Nothing announces an expiry.
+        // No message announces an expiry, so the reader is also woken when the first lease ends.
         let expiries = status.holders.compactMap { $0.remaining.map(clock.now.advanced(by:)) }
         let end = expiries.reduce(limit, min)
         client.timers.schedule(at: end) { [weak signal] in signal?.raise() }
@@ -32,6 +37,7 @@ extension PostgresStore {
             let last = all.last?.name
             let page = try await client.ask(Request(.list, last)) { answer -> [LockStatus]? in
                 guard case .list(let page) = answer else { return nil }
+                // A page that does not advance is malformed, and would make this loop endless.
                 return page.allSatisfy { status in last.map { $0 < status.name } ?? true } ? page : nil
             }
             guard !page.isEmpty else { return all.filter { !$0.isIdle } }
@@ -44,17 +50,20 @@ extension PostgresStore {
         try await client.ask(Request(.note, name)) { if case .note(let note) = $0 { note } else { nil } }
     }
 
+    /// Reads the status, and asks for a message at its next change. The request carries the holders that the last watch
+    /// of a pool has shown (its sighting), so that the server can tell whether a restore has lost one.
     private func watch(_ name: LockName) async throws -> LockStatus {
         let sighting = client.watched.withLock { $0.sighting(of: name, at: clock.now) }
-        // Any mark asks for the present one.
+        // The server reports the tables' mark, which changes in a restore, only if the request has one. 0 will do.
         let request = Request(watch: name).seen(in: sighting?.tables ?? 0, behind: sighting?.holders)
         return try await status(of: name, request) { [client] answer in
             // A dropped schema has no mark. The sighting then stays for the acquire, which installs it again.
             guard case .status(let claims, let tables?) = answer else { return }
-            client.watched.withLock { $0.note(LockStatus(name, claims), tables: tables, at: client.clock.now) }
+            client.watched.withLock { $0.record(LockStatus(name, claims), tables: tables, at: client.clock.now) }
         }
     }
 
+    /// Sends a status or a watch. If the server postpones it because the batch's reply is full, it is repeated alone.
     private func status(of name: LockName, _ request: Request, inspect: Call.Inspector? = nil) async throws
         -> LockStatus
     {

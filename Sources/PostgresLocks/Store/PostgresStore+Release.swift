@@ -1,6 +1,11 @@
 public import DistributedLocks
 import NetworkSupport
 
+// Releasing locks: at once, after a delay, when the store closes, or by force.
+//
+// A release names its claim's owner, so a repeat never ends another claim. Most releases do not wait for the disk, and
+// a crash or a failover can undo them. So the `repeater` remembers recent ones, and sends them again after a reconnect.
+
 extension PostgresStore {
     /// Releases a claim, or withdraws it; see `LockStore.release`.
     ///
@@ -26,6 +31,8 @@ extension PostgresStore {
         return removal
     }
 
+    /// Sends a release while the store closes. A store that has parked (closed its connection to wait) reconnects for
+    /// it; one that has lost its connection does not.
     package func sendLastRelease(of claim: LockClaim, keptFor kept: Duration?, until deadline: LeaseClock.Instant) async
         -> Bool
     {
@@ -33,7 +40,7 @@ extension PostgresStore {
         return (try? await client.send(Request(.release, claim, for: kept), until: .fixed(deadline))) != nil
     }
 
-    /// Forces the release of a lock; see `LockStore.forceRelease`. It does not end their guarded transactions.
+    /// Forces the release of a lock; see `LockStore.forceRelease`. The holders' guarded transactions are not ended.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         try await client.ask(Request(force: name, condition)) { answer -> Result<[Holder], LockError>? in
             switch answer {
@@ -46,9 +53,9 @@ extension PostgresStore {
 }
 
 extension PostgresClient {
-    /// See `ReleaseRepeater.Send`.
+    /// Repeats a release after a reconnect. Returns whether to retry; see `ReleaseRepeater.Send`.
     func repeatRelease(of claim: LockClaim, keptFor kept: Duration?) async -> Bool {
-        // The next connection starts anew.
+        // Without a connection there is no need to retry: the next one repeats all recent releases.
         guard session != nil else { return false }
         do {
             try await send(Request(.release, claim, for: kept))

@@ -9,7 +9,8 @@ import Synchronization
 /// Waiters form a queue in a table, and a release hands the lock to the first of them. `dlock.guard` checks a lease
 /// inside your own transaction; see ``PostgresGuard``.
 ///
-/// All locks share one connection. It is opened on first use. The first acquire installs a missing schema.
+/// All locks share one connection, which is opened on first use. A lease outlives that connection, so a reconnect
+/// within its time to live loses no lock. The first acquire installs a missing schema.
 public final class PostgresStore: LockStore {
     /// The servers and the database, without user or password.
     public let label: String
@@ -22,12 +23,19 @@ public final class PostgresStore: LockStore {
     private let loop: EventLoopExecutor
     private let shutdown: StoreShutdown
 
+    /// Owns the connection, and sends the requests.
     let client: PostgresClient
+    /// Tracks this store's holders and waiters, and sends the heartbeats of the waiters.
     let queue: QueueClient
+    /// Renews leases, and confirms their losses.
     let checks: LossChecks
+    /// Repeats recent releases after a reconnect.
     let repeater: ReleaseRepeater
+    /// Fetches messages behind a pooler, where notifications do not arrive.
     let poller: MailPoller
+    /// Closes the connection of a store that only waits, while the server is short of connections.
     private let parking: Parking
+    /// The readers that wait for a change of a lock.
     let observers = ChangeObservers<LockName>()
 
     /// Makes a store; connects when it is first used.
@@ -112,7 +120,7 @@ public final class PostgresStore: LockStore {
         observers.raiseAll()
     }
 
-    /// The server has queued or confirmed a waiter.
+    /// Called when the server has queued or confirmed a waiter, which may then have to poll, or may park.
     func waits(at position: QueuePosition) {
         poller.schedule(for: position)
         parking.consider()
@@ -121,6 +129,8 @@ public final class PostgresStore: LockStore {
     private func handle(_ event: PostgresClient.Event) {
         switch event {
         case .message(.granted(let owner, let token, let nonce)):
+            // Any role can send a notification. Without the nonce of its last confirmed request, the waiter asks the
+            // server.
             queue.granted(owner, token) { $0.claimant.nonce(sent: $0.confirmed) == nonce ? .believed : .doubted }
         case .message(.first(let owner)): queue.becameFirst(owner)
         case .message(.revoked(let owner)): checks.wasRevoked(owner)
@@ -129,9 +139,10 @@ public final class PostgresStore: LockStore {
         case .denied(let error): queue.failWaiters(error) { _ in true }
         case .confirmed(let position): waits(at: position)
         case .reconnected:
+            // Messages may have been lost, so every waiter, holder and reader checks again.
             queue.confirmWaiters { _ in true }
             checks.checkAll()
-            // A release does not wait for the disk, so a crash can undo it.
+            // Most releases do not wait for the disk, so a crash can undo them.
             repeater.serverChanged { _ in true }
             observers.raiseAll()
             poller.schedule()
@@ -139,7 +150,7 @@ public final class PostgresStore: LockStore {
     }
 }
 
-/// Lets the client, which is made first, reach its store.
+/// A weak reference by which the client, which is made first, reaches its store.
 private final class Receiver: Sendable {
     struct Reference {
         weak var store: PostgresStore?
@@ -161,6 +172,6 @@ extension PostgresStore: Reconnecting {
         }
     }
 
-    /// The errors of a failover are all `unreachable`.
+    /// Always `false`: the errors of a failover are all `unreachable` already.
     package func isPartOfFailover(_ failure: LockError) -> Bool { false }
 }

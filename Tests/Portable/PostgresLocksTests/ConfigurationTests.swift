@@ -49,7 +49,7 @@ import Testing
         #expect(try read("postgres://\(rest)").publicURL == "postgres://\(rest)")
     }
 
-    @Test func `Variables fill in what the URL leaves out`() throws {
+    @Test func `PG variables fill in what the URL leaves out`() throws {
         var variables = [
             "PGHOST": "h", "PGPORT": "1", "PGUSER": "u", "PGDATABASE": "d", "PGSSLMODE": "require", "PGPASSWORD": "pg",
         ]
@@ -72,7 +72,7 @@ import Testing
         ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=maybe", "sslmode"), ("[]", "IPv6"),
         ("db?sslfactory=any", "sslfactory"),
     ])
-    func `A mistake is named, and the password is not`(_ rest: String, _ words: String) async {
+    func `The error for an invalid URL names the mistake, but not the password`(_ rest: String, _ words: String) async {
         #expect(
             await !expectError("invalid", saying: words) { try read("postgres://u:hunter2@\(rest)") }.contains(
                 "hunter2"
@@ -80,7 +80,7 @@ import Testing
         )
     }
 
-    @Test func `A service in the environment is refused, since it may name another server`() async {
+    @Test func `PGSERVICE is refused, since it may name another server`() async {
         await expectError("invalid", saying: "PGSERVICE") {
             try read("postgres://u@db:1/x?sslmode=require", ["PGSERVICE": "prod"])
         }
@@ -90,7 +90,9 @@ import Testing
         ("postgres://u:a#b?c@db", "a#b?c"), (#"host=db password='a b\'&%\\'"#, #"a b'&%\"#),
         (#"password=a\ b;c=@ host=db"#, "a b;c=@"), ("jdbc:postgresql://db/?password=a+b%2B", "a b+"),
     ])
-    func `A password is read by the rules of its notation`(_ text: String, _ password: String) throws {
+    func `A password is unescaped by the rules of its kind of connection string`(_ text: String, _ password: String)
+        throws
+    {
         #expect(try read(text).credentials?.password == password && read(text).label == "postgres://db:5432")
     }
 
@@ -100,11 +102,11 @@ import Testing
         "host=db dbname= password=hunter2",
         "postgres://db:1?password=a@hunter2", "dbname=postgres://u:hunter2@db", "host=db user= password=hunter2",
     ])
-    func `A text that would show a password is refused`(_ text: String) async {
+    func `A connection string that would leak its password is refused`(_ text: String) async {
         #expect(await !expectError("invalid") { try read(text) }.contains("hunter2"))
     }
 
-    @Test func `Variables that are meant for the command do not stop the lock`() throws {
+    @Test func `PG variables that are meant for the locked command are ignored`() throws {
         let url = "postgres://u@db:1/x?sslmode=verify-full"
         let readOnly = "-c  default_transaction_read_only=on"
         let variables = ["PGSERVICE": "prod", "PGSSLCERT": "/nonexistent", "PGOPTIONS": readOnly]
@@ -116,7 +118,7 @@ import Testing
         ("u@db:1/x", "PGPORT", false), ("u@db/x", "PGPORT", true), ("", "PGPORT", false), ("u@db", "PGDATABASE", true),
         ("db/x", "PGDATABASE", false), ("db", "PGUSER", true), ("db/x", "PGUSER", false),
     ])
-    func `A variable that selects the locks of a named host gives a warning`(
+    func `A PG variable that selects the port or database of a named host gives a warning`(
         _ rest: String,
         _ name: String,
         warns: Bool
@@ -125,7 +127,7 @@ import Testing
         #expect(store.warnings.map { $0.hasPrefix(name) } == (warns ? [true] : []))
     }
 
-    @Test func `Without HOME the user database names the home folder`() throws {
+    @Test func `Without HOME, pgpass is looked up in the home folder from the user database`() throws {
         let home = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_dir) + "/.pgpass" }
         #expect(try read("postgres://db?sslmode=disable", ["HOME": ""]).passwordFile == home)
     }
@@ -142,7 +144,7 @@ import Testing
         }
     }
 
-    @Test func `The first matching line of a private pgpass has the password`() async throws {
+    @Test func `The first matching line of pgpass gives the password, and the file must be private`() async throws {
         let home = try TemporaryFolder()
         let lines = [
             "\u{FEFF}db:1:*:*:port", "# db:*:*:*:no", #"\*:*:*:*:no"#, #"\:\:1:*:*:u:a\:b\\"#, "localhost:*:u:u:socket",
@@ -163,7 +165,7 @@ import Testing
         await expectError("invalid", saying: "chmod") { try password("db:1") }
     }
 
-    @Test func `A host, user and password need no URL`() throws {
+    @Test func `A configuration can be made from a host, user and password without a URL`() throws {
         let made = PostgresConfiguration(host: "::1", port: 6432, user: "app", password: "p@ss/%", database: "shop")
         #expect(made.publicURL == "postgres://app@[::1]:6432/shop")
         #expect(try made.password(for: made.serverNames[0]) == "p@ss/%")

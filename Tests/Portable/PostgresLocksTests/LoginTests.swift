@@ -23,13 +23,13 @@ import Testing
     }
 
     @Test(arguments: ["r=xyz,s=QQ==,i=1", "r=abcd,s=,i=1", "r=abcd,s=QQ==,i=0", "r=abcd,s=QQ==,i=1000001", ""])
-    func `A bad challenge is refused`(_ challenge: String) throws {
+    func `An invalid SCRAM challenge is refused`(_ challenge: String) throws {
         var login = login()
         _ = try login.received(step(10, "SCRAM-SHA-256\0\0"))
         #expect(throws: ConnectionFailure.self) { try login.received(step(11, challenge)) }
     }
 
-    @Test func `A server cannot skip its proof, or change to a weaker method`() throws {
+    @Test func `A server cannot skip its SCRAM proof, or change to a weaker method`() throws {
         for last in [step(0), step(12, "v="), step(3), .ready] {
             var login = login(isLocal: true)
             _ = try login.received(step(10, "SCRAM-SHA-256\0\0"))
@@ -43,7 +43,7 @@ import Testing
         ("failed to authenticate with backend using SCRAM", true), ("Couldn't connect to compute node", false),
         ("(ENOTFOUND) tenant/user postgres.abc not found", true),
     ])
-    func `A proxy's internal error is a denial only if it says so`(_ message: String, isDenial: Bool) {
+    func `A proxy's internal error denies the login only if its text says so`(_ message: String, isDenial: Bool) {
         let failure = PostgresError(code: "XX000", message: message).loginFailure(needsSASLprep: false)
         #expect(failure.kind == (isDenial ? .denied : .passing) && failure.mayBeDenial != isDenial)
     }
@@ -51,7 +51,9 @@ import Testing
     @Test(arguments: [
         ("crdb_version", "v24", "CockroachDB"), ("server_version", "15.2-YB-2025.1.0.0-b0", "YugabyteDB"),
     ])
-    func `Another database is refused by name`(_ name: String, _ value: String, _ product: String) throws {
+    func `The login refuses CockroachDB and YugabyteDB by name`(_ name: String, _ value: String, _ product: String)
+        throws
+    {
         var login = login()
         _ = try login.received(step(0))
         let failure = #expect(throws: ConnectionFailure.self) { try login.received(.parameter(name, value)) }
@@ -65,7 +67,10 @@ import Testing
     }
 
     @Test(arguments: [("S", true), ("SR\0\0\0\u{8}\0\0\0\0", false), ("N", false), ("Eforged", false)])
-    func `TLS begins only after a lone S`(_ answer: String, isAccepted: Bool) {
+    func `TLS begins only if the server answers the TLS request with the single byte S`(
+        _ answer: String,
+        isAccepted: Bool
+    ) {
         struct Sink: Transport {
             func write(_ bytes: ByteBuffer) {}
             func close() {}

@@ -9,53 +9,53 @@ import Testing
     private func position(ahead: Int, deadline: Int? = nil) throws -> QueuePosition {
         let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: OwnerID(high: 0, low: 1))
         var position = QueuePosition(claim, deadline: deadline.map(time))
-        position.note(ahead: ahead, at: time(0))
+        position.update(ahead: ahead, at: time(0))
         return position
     }
 
-    @Test func `In a queue that stands still only the front polls, until it moves`() throws {
+    @Test func `Only the first two waiters poll while a queue stands still`() throws {
         #expect(
             try (0...2).map { try position(ahead: $0).pollInterval(at: time(60)) } == [
                 .milliseconds(50), .milliseconds(500), nil,
             ]
         )
         var waiter = try position(ahead: 9)
-        waiter.note(ahead: 9, at: time(60))
+        waiter.update(ahead: 9, at: time(60))
         #expect(waiter.pollInterval(at: time(60)) == nil)
-        waiter.note(ahead: 8, at: time(60))
+        waiter.update(ahead: 8, at: time(60))
         #expect(waiter.pollInterval(at: time(60)) == .milliseconds(200))
         #expect(waiter.pollInterval(at: time(65)) == .milliseconds(2_500))
     }
 
     @Test(arguments: [(50, nil), (51, 30), (80, 2), (90, 2), (91, 0)] as [(Int, Int?)])
-    func `The fuller the server, the nearer to the front waiters give way`(used: Int, first: Int?) throws {
-        #expect(try (0...256).first { try position(ahead: $0).givesWay(used: used, of: 100, at: time(0)) } == first)
+    func `The fuller the server, the nearer to the front of the queue waiters park`(used: Int, first: Int?) throws {
+        #expect(try (0...256).first { try position(ahead: $0).shouldPark(used: used, of: 100, at: time(0)) } == first)
     }
 
-    @Test func `Even the first waiter gives way if it has the last of a few connections`() throws {
-        #expect(try position(ahead: 0).givesWay(used: 4, of: 4, at: time(0)))
+    @Test func `Even the first waiter parks if it has the last of a few connections`() throws {
+        #expect(try position(ahead: 0).shouldPark(used: 4, of: 4, at: time(0)))
     }
 
-    @Test func `The front of a moving queue stays while any connection is free`() throws {
+    @Test func `The front of a moving queue does not park while any connection is free`() throws {
         var waiter = try position(ahead: 3)
-        waiter.note(ahead: 1, at: time(2))
-        #expect(!waiter.givesWay(used: 99, of: 100, at: time(2)))
-        #expect(waiter.givesWay(used: 100, of: 100, at: time(2)))
-        #expect(waiter.givesWay(used: 99, of: 100, at: time(7)))
+        waiter.update(ahead: 1, at: time(2))
+        #expect(!waiter.shouldPark(used: 99, of: 100, at: time(2)))
+        #expect(waiter.shouldPark(used: 100, of: 100, at: time(2)))
+        #expect(waiter.shouldPark(used: 99, of: 100, at: time(7)))
     }
 
     @Test func `A parked waiter returns before its turn and before its timeout`() throws {
-        #expect(try position(ahead: 100).absence(at: time(0)) == .seconds(10))
-        #expect(try position(ahead: 100, deadline: 3).absence(at: time(0)) == .milliseconds(2_500))
-        #expect(try position(ahead: 2).absence(at: time(600)) == .seconds(5))
+        #expect(try position(ahead: 100).parkingTime(at: time(0)) == .seconds(10))
+        #expect(try position(ahead: 100, deadline: 3).parkingTime(at: time(0)) == .milliseconds(2_500))
+        #expect(try position(ahead: 2).parkingTime(at: time(600)) == .seconds(5))
     }
 
-    @Test func `Repeated reads or a release keep the connection, and a single read does not`() {
+    @Test func `Repeated reads or a release keep a store from parking, and a single read does not`() {
         var use = RecentUse()
         let busy = [
             (Request.Operation.status, 0), (.status, 1), (.acquire, 5), (.release, 6), (.status, 15), (.status, 20),
         ].map {
-            use.note($0, at: time($1))
+            use.record($0, at: time($1))
             return use.isBusy(at: time($1))
         }
         #expect(busy == [false, true, false, true, true, false])
@@ -63,18 +63,18 @@ import Testing
 
     @Test func `In a slow queue a parked waiter returns when it expects to be first`() throws {
         var waiter = try position(ahead: 12)
-        waiter.note(ahead: 12, at: time(60))
-        waiter.note(ahead: 9, at: time(63))
-        #expect(waiter.absence(at: time(63)) == .seconds(5))
-        waiter.note(ahead: 4, at: time(68))
-        #expect(waiter.absence(at: time(68)) == .seconds(4))
+        waiter.update(ahead: 12, at: time(60))
+        waiter.update(ahead: 9, at: time(63))
+        #expect(waiter.parkingTime(at: time(63)) == .seconds(5))
+        waiter.update(ahead: 4, at: time(68))
+        #expect(waiter.parkingTime(at: time(68)) == .seconds(4))
     }
 
-    @Test func `Behind a session pooler the first two waiters leave only after a long standstill`() throws {
-        let leaves = try [(1, 9), (1, 10), (2, 2), (2, 3)].map { ahead, seconds in
-            try position(ahead: ahead).leavesPool(hasParked: false, at: time(seconds))
+    @Test func `Behind a session pooler the first two waiters park only after a long standstill`() throws {
+        let parks = try [(1, 9), (1, 10), (2, 2), (2, 3)].map { ahead, seconds in
+            try position(ahead: ahead).shouldParkBehindPooler(hasParked: false, at: time(seconds))
         }
-        #expect(leaves == [false, true, false, true])
-        #expect(try position(ahead: 0).absence(isPooled: true, at: time(600)) == .seconds(1))
+        #expect(parks == [false, true, false, true])
+        #expect(try position(ahead: 0).parkingTime(isPooled: true, at: time(600)) == .seconds(1))
     }
 }

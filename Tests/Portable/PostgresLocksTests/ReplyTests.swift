@@ -11,7 +11,7 @@ import Testing
     @Test(arguments: [
         "D\u{5}\0\0\0", "E\0\u{20}\0\0", "Z\0\0\0\u{3}", "?\0\0\0\u{4}", "D\0\0\0\u{A}\0\u{1}\0\0\0\u{1}", "HTTP/1.1",
     ])
-    func `An oversized or malformed message is refused at once`(_ bytes: String) {
+    func `An oversized or malformed server message is refused at once`(_ bytes: String) {
         var decoder = BackendDecoder()
         decoder.append(ByteBuffer(string: bytes))
         #expect(throws: ConnectionFailure.self) { try decoder.next() }
@@ -26,7 +26,7 @@ import Testing
         #expect(events == [.notification("early"), .reply(.success([["queued"]])), .notification("late")])
     }
 
-    @Test func `A reply without an end is bounded`() {
+    @Test func `A reply with too many rows is refused`() {
         var replies = ReplyAssembler()
         #expect(throws: ConnectionFailure.self) { for _ in 0...1_000 { _ = try replies.received(.row([])) } }
     }
@@ -34,17 +34,17 @@ import Testing
     @Test(arguments: [
         "", "granted", "granted -1", "queued 1 2", "places 1 x", "status a,b", "list zz", "note 1 a", "later",
     ])
-    func `A malformed answer is an error`(_ line: String) {
+    func `A malformed answer to a lock request is an error`(_ line: String) {
         #expect(throws: MalformedAnswer.self) { try Answer(line[...]) }
     }
 
     @Test(arguments: ["places 1", "list"])
     func `An answer with too many entries is refused`(_ start: String) {
-        let line = start + String(repeating: " 61", count: Words.maximumCount + 1)
+        let line = start + String(repeating: " 61", count: WordReader.maximumCount + 1)
         #expect(throws: MalformedAnswer.self) { try Answer(line[...]) }
     }
 
-    @Test func `Renewals go first, a bulky request goes alone, and an ended call is not sent`() {
+    @Test func `Batches put renewals first, send a large request alone, and skip cancelled calls`() {
         var queue = CallQueue()
         let operations: [Request.Operation] =
             [.acquire, .note, .status, .renew] + Array(repeating: .release, count: 65)
@@ -55,7 +55,7 @@ import Testing
         #expect(batches == [[.renew, .acquire], [.status], Array(repeating: .release, count: 64), [.release], []])
     }
 
-    @Test func `Names take turns, and the calls of each keep their order`() throws {
+    @Test func `A batch serves lock names round-robin, and keeps the order of each name's calls`() throws {
         var queue = CallQueue()
         let calls = try (Array(repeating: "busy", count: 200) + ["other"]).map {
             Call(Request(.acquire, try LockName($0)), until: .fixed(.init(offset: .zero)), silenceLimit: .zero)

@@ -8,7 +8,7 @@ import Testing
 @testable import PostgresLocks
 
 @Suite struct RuleTests {
-    @Test func `A remote server has to be verified, and to ask for a strong login`() {
+    @Test func `The doctor warns of a remote server that is not verified, or uses MD5`() {
         for mode in PostgresConfiguration.SSLMode.allCases {
             var configuration = PostgresConfiguration.usual
             configuration.sslMode = mode
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func `The doctor names the upgrade of an older schema that is safe`() throws {
+    @Test func `The doctor accepts an older schema that is safe, and names its upgrade`() throws {
         let values = ["objects": SchemaRules.objects.joined(separator: " "), "version": "6"]
         let rules = SchemaRules(schema: try PostgresSchema(), installation: .auto, values: values)
         rules.findings.expect(.ok, "schema", saying: "dlock schema --apply")
@@ -34,7 +34,11 @@ import Testing
         ("dead-rows", "3000000", "bloat"),
         ("bytes", "2000000000", "bloat"), ("connections", "90", "connections"),
     ])
-    func `One harmful value gives one warning`(_ name: String, _ value: String, _ check: String) {
+    func `One harmful server setting or statistic gives one warning of the doctor`(
+        _ name: String,
+        _ value: String,
+        _ check: String
+    ) {
         let rules = ServerRules(values: ["autovacuum": "on", "max_connections": "100", name: value], ttl: .seconds(30))
         #expect((rules.findings + [rules.bloat]).problems == ["warning \(check)"])
     }

@@ -8,8 +8,8 @@ import Testing
         String(hex: SHA256.hash(data: Array(sql.replacing(/--.*/, with: "").filter { !$0.isWhitespace }.utf8)))
     }
 
-    /// An upgrade leaves a schema of the same version alone. So other SQL needs a new version.
-    @Test func `The SQL of a version never changes, except for comments and layout`() throws {
+    /// An upgrade leaves a schema of the same version alone. So any change of the SQL needs a new version.
+    @Test func `The SQL of a schema version never changes, except for comments and layout`() throws {
         let digests = [
             3: "f0be08d1d1eea03cb369c9604b8c30f303cc927130d1ce7afc48066d0e518c35",
             4: "d78038813492373d6d4b26273681cbfbb0b883895d13778f438a734665900403",
@@ -20,8 +20,8 @@ import Testing
         #expect(try digest(PostgresSchema().sql) == digests[PostgresSchema.version])
     }
 
-    /// Databases do not repeat a step.
-    @Test func `A step never changes`() {
+    /// A database runs each migration step once, so it would never get a change to one.
+    @Test func `The SQL of a table migration never changes`() {
         let digests = [
             1: "8a8f09033bae8949fd29c53dffb619313ae009963fb6d177ef97d48133bf1e43",
             3: "441ebd8e6fa065a1932c5f112783f5a79ce181a733a3fb2ec9ea0e97327198ce",

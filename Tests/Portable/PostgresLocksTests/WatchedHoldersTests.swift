@@ -19,20 +19,20 @@ import Testing
     @Test(arguments: [
         ("a", entry, true), ("a:pool:0", "job", true), ("a", "job", false), ("a:pool:,yield", entry, false),
     ])
-    func `Only the holders of resources are kept`(name: String, label: String, isKept: Bool) throws {
+    func `A watch remembers only the holders of a pool's resources`(name: String, label: String, isKept: Bool) throws {
         var watched = WatchedHolders()
-        watched.note(try status(name, label: label), tables: 1, at: time(0))
+        watched.record(try status(name, label: label), tables: 1, at: time(0))
         #expect(watched.sightings.isEmpty != isKept)
     }
 
     @Test(arguments: [(30, 90), (86_400, 660)])
-    func `A sighting ends a minute after its lease or the longest placeholder`(lease: Int, end: Int) throws {
+    func `Watched holders expire a minute after their lease of at most ten minutes`(lease: Int, end: Int) throws {
         let held = try status("a", lease: lease)
         var watched = WatchedHolders()
-        watched.note(held, tables: 1, at: time(0))
+        watched.record(held, tables: 1, at: time(0))
         #expect(watched.sighting(of: held.name, at: time(end - 1)) != nil)
         #expect(watched.sighting(of: held.name, at: time(end)) == nil)
-        watched.note(try status("b"), tables: 1, at: time(end))
+        watched.record(try status("b"), tables: 1, at: time(end))
         #expect(watched.sightings.count == 1)
     }
 }
