@@ -2,6 +2,9 @@ public import DistributedLocks
 public import NIOCore
 import NetworkSupport
 
+// Describes PostgreSQL to code that opens stores by URL, such as `dlock`: the forms of its URLs, the variable with its
+// password, its checks for `dlock doctor`, and how to make a store.
+
 extension StoreKind {
     /// PostgreSQL databases.
     public static let postgres = StoreKind.postgres(eventLoopGroup: nil)

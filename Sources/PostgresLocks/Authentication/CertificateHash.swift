@@ -1,13 +1,17 @@
 import Crypto
 import SwiftASN1
 
-/// The data of the channel binding `tls-server-end-point` (RFC 5929, section 4.1).
+/// Computes the hash of a server's certificate that binds a SCRAM login to its TLS connection.
+///
+/// This is the channel binding `tls-server-end-point` (RFC 5929, section 4.1). Client and server must get the same
+/// hash, so the hash function is that of the certificate's signature.
 enum CertificateHash {
-    /// Hashes a certificate in DER with the function of its signature; `nil` if that names none, as Ed25519 does.
+    /// Hashes a certificate in DER; `nil` if it is malformed, or its signature names no known hash function. Ed25519
+    /// names none.
     static func of(_ certificate: [UInt8]) -> [UInt8]? {
         guard let root = try? DER.parse(certificate), let algorithm = root[1] else { return nil }
         var name = algorithm[0]?.objectIdentifier
-        // RSASSA-PSS has the function in its first parameter.
+        // RSASSA-PSS names the hash function in its first parameter.
         if name == "\(rsa).10" { name = algorithm[1]?[0]?[0]?[0]?.objectIdentifier }
         switch name {
         // SHA-256 also stands in for MD5 and SHA-1.
@@ -19,6 +23,7 @@ enum CertificateHash {
         }
     }
 
+    /// The prefixes of the object identifiers of RSA signatures, ECDSA signatures and SHA-2 functions.
     private static let rsa = "1.2.840.113549.1.1"
     private static let ecdsa = "1.2.840.10045.4"
     private static let sha = "2.16.840.1.101.3.4.2"

@@ -3,7 +3,14 @@ import DistributedLocks
 import NIOCore
 import NetworkSupport
 
-/// The exchange from the startup message to the first `ReadyForQuery`: a value without I/O.
+/// The login to a PostgreSQL server, from the startup message to the first `ReadyForQuery`: a state machine without
+/// I/O.
+///
+/// The server chooses the method, but three rules hold whatever it asks for:
+///
+/// - A clear-text password is sent only with TLS, or to this machine.
+/// - Once SCRAM has begun, the server must prove that it knows the password, and cannot change to another method.
+/// - With `channel_binding=require`, only SCRAM-SHA-256-PLUS is accepted.
 struct Login: Sendable {
     enum Method: String, Sendable {
         case none = "no password"
@@ -13,6 +20,7 @@ struct Login: Sendable {
         case boundScram = "SCRAM-SHA-256-PLUS"
     }
 
+    /// What the connection does after a message.
     enum Step: Equatable {
         case wait
         case send(ByteBuffer)
@@ -20,9 +28,13 @@ struct Login: Sendable {
     }
 
     private enum Stage {
+        /// The server has not asked for anything yet.
         case begun
+        /// The SCRAM exchange is under way.
         case proving(SCRAM)
+        /// The password was sent, or the server's SCRAM proof was verified.
         case answered
+        /// The server has accepted the login, and sends its parameters.
         case accepted
     }
 
@@ -35,7 +47,7 @@ struct Login: Sendable {
     /// The server's certificate in DER; `nil` without TLS.
     var certificate: [UInt8]?
     private(set) var method = Method.none
-    /// The process id that the server has announced. A pooler makes one up.
+    /// The pid that the server has announced. A pooler makes one up.
     private(set) var process: Int32?
 
     init(
@@ -61,6 +73,8 @@ struct Login: Sendable {
     }
 
     mutating func received(_ message: BackendMessage) throws(ConnectionFailure) -> Step {
+        // The kinds of authentication message: 0 success, 3 clear text, 5 MD5, 10 the SASL mechanisms, 11 the SASL
+        // challenge, 12 the server's SASL proof.
         switch (message, stage) {
         case (.error(let error), .proving(let scram)): throw error.loginFailure(needsSASLprep: scram.needsSASLprep)
         case (.error(let error), _): throw error.loginFailure(needsSASLprep: false)
@@ -68,7 +82,7 @@ struct Login: Sendable {
         case (.parameter("server_version", let version), .accepted) where version.contains("-YB-"):
             throw Self.otherDatabase("YugabyteDB")
         case (.notice, _), (.parameter, .accepted): break
-        case (.backendKey(let number), .accepted): process = number
+        case (.backendKey(let pid), .accepted): process = pid
         case (.ready, .accepted): return .done
         case (.authentication(0, _), .begun), (.authentication(0, _), .answered):
             try use(method)
@@ -92,6 +106,7 @@ struct Login: Sendable {
         return .wait
     }
 
+    /// The password in the form that the server has asked for: clear text, or salted MD5.
     private mutating func answer(_ kind: Int32, salt: [UInt8]) throws(ConnectionFailure) -> String {
         switch kind {
         case 3:
@@ -124,6 +139,7 @@ struct Login: Sendable {
         return .send(message)
     }
 
+    /// Records the method, and refuses one without channel binding if that is required.
     private mutating func use(_ chosen: Method) throws(ConnectionFailure) {
         method = chosen
         guard configuration.channelBinding == .require, method != .boundScram else { return }

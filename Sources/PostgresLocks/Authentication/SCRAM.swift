@@ -9,8 +9,12 @@ import _CryptoExtras
     import Foundation
 #endif
 
-/// The client of SCRAM-SHA-256 (RFC 5802, RFC 7677): a value without I/O. The password is not normalized (SASLprep).
+/// The client side of a SCRAM-SHA-256 login (RFC 5802, RFC 7677): a value without I/O.
+///
+/// Send ``firstMessage``, answer the server's challenge with ``finalMessage(for:)``, and trust the server only if its
+/// last message passes ``isProven(by:)``. The password itself is never sent. It is not normalized (SASLprep).
 struct SCRAM: Sendable {
+    /// Whether the login is bound to the TLS connection, which keeps an interceptor from relaying it.
     enum Binding: Hashable, Sendable {
         case unsupported
         /// The client could bind, and the server has not offered it. A server that did offer it detects the downgrade.
@@ -19,7 +23,7 @@ struct SCRAM: Sendable {
         case endPoint([UInt8])
     }
 
-    /// A server chooses how long the client computes. PostgreSQL's default is 4,096.
+    /// A limit on the work that a server can demand of the client. PostgreSQL's default is 4,096.
     static let maximumIterations = 1_000_000
 
     private let password: String
@@ -27,6 +31,7 @@ struct SCRAM: Sendable {
     private let header: String
     private let certificateHash: [UInt8]
     private let firstBare: String
+    /// What the server's proof is verified with; set by the final message.
     private var expected: (serverKey: [UInt8], transcript: [UInt8])?
 
     /// PostgreSQL takes the user from the startup message, and ignores this one.
@@ -44,6 +49,7 @@ struct SCRAM: Sendable {
     var needsSASLprep: Bool { !password.unicodeScalars.allSatisfy(\.isASCII) }
     var firstMessage: String { header + firstBare }
 
+    /// Answers the server's challenge with the client's proof. A second challenge is refused.
     mutating func finalMessage(for challenge: String) throws(ConnectionFailure) -> String {
         let fields = challenge.split(separator: ",")
         guard expected == nil, fields.count >= 3, fields[0].hasPrefix("r=\(nonce)"), fields[1].hasPrefix("s="),

@@ -2,6 +2,9 @@ import DistributedLocks
 import NetworkSupport
 
 /// Rewrites the connection strings of libpq, JDBC and SQLAlchemy as the strict URLs that `ServerURL` reads.
+///
+/// A password must never end up in another field, such as the host or the user, since those are shown in messages. So a
+/// text that could be read that way is refused.
 enum ConnectionString {
     private typealias Text = Substring.UnicodeScalarView
 
@@ -9,7 +12,7 @@ enum ConnectionString {
     static func isRecognized(_ text: String) -> Bool {
         let text = text[...].unicodeScalars
         guard beginsWithKeyword(text) else { return afterScheme(text) != nil }
-        // `password=…,db1:6380` is a notation for Redis.
+        // A text of keywords must name a server or database, since `password=…,db1:6380` is a notation for Redis.
         return text.split { isSpace($0) || $0 == "=" }.contains { ["host", "dbname", "service"].contains(String($0)) }
     }
 
@@ -23,7 +26,7 @@ enum ConnectionString {
         var options = rest[address.endIndex...].dropFirst().split(separator: "&").map { String($0) }
         if string.lowercased().hasPrefix("jdbc:") {
             options = options.map { $0.replacing("+", with: "%20") }
-            // Unlike libpq, JDBC then verifies the server.
+            // Unlike libpq, JDBC verifies the server with `ssl=true`.
             if options.contains("ssl=true"), !options.contains(where: { $0.hasPrefix("sslmode=") }) {
                 options.append("sslmode=verify-full")
             }
@@ -32,7 +35,8 @@ enum ConnectionString {
     }
 
     private static func query(_ options: [String]) -> String {
-        // As in libpq, the last value of one of its options counts. But a repeat must not weaken a check.
+        // As in libpq, the last value of a repeated option counts. Repeats of TLS options are not merged, since a
+        // repeat must not weaken a check.
         var seen: Set<String> = []
         let lastValues = options.reversed().filter { option in
             let name = String(option.unicodeScalars.prefix { $0 != "=" })
@@ -53,7 +57,8 @@ enum ConnectionString {
         return text[scheme.endIndex...].dropFirst(3)
     }
 
-    /// Takes `user:password@`, in which libpq allows `#`, `?` and an empty password.
+    /// Removes `user:password@` from the text, and returns it in strict form. libpq allows `#`, `?` and an empty
+    /// password there.
     private static func takeUser(_ text: inout Text) -> String {
         let login = text.prefix { $0 != "@" && $0 != "/" }
         let user = login.prefix { !":?#".unicodeScalars.contains($0) }
@@ -74,6 +79,7 @@ enum ConnectionString {
         } ?? false
     }
 
+    /// Removes `keyword =` from the text, and returns the keyword.
     private static func takeKeyword(_ text: inout Text) -> String? {
         let name = text.drop(while: isSpace).prefix { $0 != "=" && !isSpace($0) }
         text = text[name.endIndex...].drop(while: isSpace)
@@ -84,12 +90,12 @@ enum ConnectionString {
 
     /// Reads `host=db1 password='a b'`. The last value of a keyword counts.
     private static func options(ofKeywords text: Text) throws(LockError) -> [String] {
-        let mistake = LockError.invalid(
+        let syntaxError = LockError.invalid(
             #"a connection string has keyword=value between spaces; leave out an empty value, and quote one with a space, ; or =: 'a b\'c'"#
         )
         var (text, values) = (text, [String: String]())
         while !text.allSatisfy(isSpace) {
-            guard let name = takeKeyword(&text) else { throw mistake }
+            guard let name = takeKeyword(&text) else { throw syntaxError }
             let isQuoted = text.first == "'" && text.popFirst() != nil
             var value = String.UnicodeScalarView()
             while let next = text.first, isQuoted ? next != "'" : !isSpace(next) {
@@ -97,10 +103,12 @@ enum ConnectionString {
                 value.append(next == "\\" ? text.popFirst() ?? next : next)
             }
             // In .NET's `user=app;password=…`, the password would become a part of the user.
-            guard isQuoted ? text.popFirst() == "'" : name == "password" || !value.contains(";") else { throw mistake }
+            guard isQuoted ? text.popFirst() == "'" : name == "password" || !value.contains(";") else {
+                throw syntaxError
+            }
             // After an empty shell variable, the next option would become the value: `password= sslmode=require`.
             guard isQuoted || !beginsWithKeyword(value[...]), name == "password" || !String(value).contains("password=")
-            else { throw mistake }
+            else { throw syntaxError }
             values[PercentCoding.encode(name)] = PercentCoding.encode(String(value))
         }
         return values.map { "\($0)=\($1)" }.sorted()

@@ -2,9 +2,13 @@ import DistributedLocks
 import NetworkSupport
 import SystemCLibrary
 
-/// The keywords of a connection (https://www.postgresql.org/docs/current/libpq-connect.html).
+/// Resolves the settings of a connection as libpq does, from a URL, the `PG*` variables and the files in the home
+/// folder (https://www.postgresql.org/docs/current/libpq-connect.html).
 ///
-/// An option of the URL wins over its other parts, and these over the `PG*` variables.
+/// An option of the URL wins over its other parts, and these over the variables. A setting that this driver lacks is
+/// refused if ignoring it could select another server or weaken a check.
+///
+/// Below, "the command" is the program that runs under the lock. It shares the environment, and often the URL.
 struct LibpqSettings {
     private static let variables = [
         "host": "PGHOST", "port": "PGPORT", "user": "PGUSER", "dbname": "PGDATABASE", "passfile": "PGPASSFILE",
@@ -13,9 +17,8 @@ struct LibpqSettings {
         "sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY",
     ]
 
-    /// Keywords that this driver lacks, with their harmless values. To ignore another value would lead to another
-    /// server, or weaken a check.
-    private static let limited: [(name: String, variable: String, allowed: [String])] = [
+    /// Keywords that this driver lacks, with their harmless values. Any other value is refused.
+    private static let unsupported: [(name: String, variable: String, allowed: [String])] = [
         ("service", "PGSERVICE", []), ("hostaddr", "PGHOSTADDR", []), ("require_auth", "PGREQUIREAUTH", []),
         ("requirepeer", "PGREQUIREPEER", []), ("sslcrl", "PGSSLCRL", []), ("sslcrldir", "PGSSLCRLDIR", []),
         ("requiressl", "PGREQUIRESSL", ["0"]), ("sslcertmode", "PGSSLCERTMODE", ["allow"]),
@@ -23,8 +26,8 @@ struct LibpqSettings {
         ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", ["TLSv1", "TLSv1.1", "TLSv1.2"]),
     ]
 
-    /// Tuning of libpq, and what ORMs and providers add for themselves. Locks always need the primary, so a choice of
-    /// another server is meant for the command.
+    /// Keywords without effect here: tuning of libpq, and what ORMs and providers add for themselves. Locks always need
+    /// the primary, so a choice of another server is meant for the command.
     private static let ignored = [
         "client_encoding", "fallback_application_name", "keepalives", "keepalives_count", "keepalives_idle",
         "keepalives_interval", "load_balance_hosts", "sslcompression", "sslnegotiation", "sslsni", "tcp_user_timeout",
@@ -36,10 +39,11 @@ struct LibpqSettings {
     ]
 
     static let names =
-        variables.keys.sorted() + limited.map(\.name) + ignored + ["password", "pgbouncer", "ssl", "sslaccept"]
-    /// Where the packages of Linux distributions, and where other builds, have their socket.
+        variables.keys.sorted() + unsupported.map(\.name) + ignored + ["password", "pgbouncer", "ssl", "sslaccept"]
+    /// The default folders of the server's socket: that of Linux distributions, and that of other builds.
     static let socketFolders = ["/var/run/postgresql", "/tmp"]
 
+    /// The settings, by keyword.
     var values: [String: String]
     /// The variables that choose the server or the database, although the URL names a host.
     private(set) var addressVariables: [String] = []
@@ -47,7 +51,9 @@ struct LibpqSettings {
     init(_ text: String, _ environment: (String) -> String?) throws(LockError) {
         let url = try ServerURL<PostgresConfiguration>(ConnectionString.url(text))
         values = url.options
-        guard let database = PercentCoding.decode(Substring(url.path.utf8.dropFirst())) else { throw Self.badCode }
+        guard let database = PercentCoding.decode(Substring(url.path.utf8.dropFirst())) else {
+            throw Self.badPercentEncoding
+        }
         let (hosts, ports) = try Self.split(url.servers)
         let parts = ["user": url.user, "password": url.password, "dbname": database, "host": hosts, "port": ports]
         for (name, value) in parts { setDefault(name, value) }
@@ -65,7 +71,7 @@ struct LibpqSettings {
         try findCertificates(home: home)
     }
 
-    /// The options of other drivers.
+    /// Translates the options of other drivers into ours.
     private mutating func readAliases() throws(LockError) {
         switch values["sslaccept"] {
         case nil, "accept_invalid_certs": break
@@ -79,21 +85,22 @@ struct LibpqSettings {
         default: throw .invalid("ssl takes only true or false; use sslmode")
         }
         if values["pgbouncer"] == "true" { setDefault("pooler", "transaction") }
-        // These mean what they mean for the other stores.
+        // As for the other stores, these options imply that the server is verified.
         if ["ca", "server-name", "fingerprint"].contains(where: values.keys.contains) {
             setDefault("sslmode", "verify-full")
         }
     }
 
     private func refuseUnsupported(_ environment: (String) -> String?) throws(LockError) {
-        for (name, variable, allowed) in Self.limited {
+        for (name, variable, allowed) in Self.unsupported {
             guard let value = values[name] ?? environment(variable), !value.isEmpty, !allowed.contains(value) else {
                 continue
             }
             let limit = allowed.isEmpty ? "is not supported" : "can only be \(allowed.joined(separator: " or "))"
             guard values[name] == nil else { throw .invalid("\(name) \(limit); leave it out") }
             guard name == "service" else { throw .invalid("\(variable) \(limit); unset it") }
-            // Beside a complete URL, the service is meant for the command. In other modes its CA would add a check.
+            // Beside a complete URL, PGSERVICE is meant for the command. With any other sslmode, the service could name
+            // a CA that adds a check.
             guard ["host", "port", "user", "dbname"].allSatisfy(values.keys.contains),
                 ["disable", "verify-ca", "verify-full"].contains(values["sslmode"])
             else {
@@ -104,6 +111,7 @@ struct LibpqSettings {
         }
     }
 
+    /// Takes missing settings from the `PG*` variables, and records which of those select the locks.
     private mutating func fillIn(from environment: (String) -> String?) throws(LockError) {
         let written = values
         for (name, variable) in Self.variables { setDefault(name, environment(variable)) }
@@ -152,7 +160,7 @@ struct LibpqSettings {
         if values[name] == nil, value?.isEmpty == false { values[name] = value }
     }
 
-    /// Gives the files of libpq the names that all stores have for them.
+    /// Maps libpq's certificate options and default files to `ca`, `cert` and `key`, the options that all stores share.
     private mutating func findCertificates(home: String?) throws(LockError) {
         func file(_ name: String) -> String? {
             home.map { "\($0)/.postgresql/\(name)" }.flatMap { access($0, F_OK) == 0 ? $0 : nil }
@@ -187,7 +195,7 @@ struct LibpqSettings {
             let bracket = server.first == "[" ? server.firstIndex(of: "]") : nil
             let host = server[..<(server[(bracket ?? server.startIndex)...].firstIndex(of: ":") ?? server.endIndex)]
             let bare = bracket != nil && host.last == "]" ? host.dropFirst().dropLast() : host
-            guard let name = PercentCoding.decode(Substring(bare)) else { throw badCode }
+            guard let name = PercentCoding.decode(Substring(bare)) else { throw badPercentEncoding }
             guard bracket == nil || !name.isEmpty else { throw .invalid("the IPv6 address between [ and ] is empty") }
             hosts.append(name)
             ports.append(String(server[host.endIndex...].dropFirst()))
@@ -199,7 +207,7 @@ struct LibpqSettings {
         text.unicodeScalars.split(separator: ",", omittingEmptySubsequences: false).map { String($0) }
     }
 
-    private static let badCode = LockError.invalid(
+    private static let badPercentEncoding = LockError.invalid(
         "in the host and database of a PostgreSQL URL, % is followed by two hexadecimal digits; % itself is %25"
     )
 }

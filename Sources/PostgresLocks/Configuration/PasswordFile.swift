@@ -2,16 +2,17 @@ import DistributedLocks
 import NetworkSupport
 import SystemCLibrary
 
-/// The lines `host:port:database:user:password` of a `.pgpass`.
+/// Finds a password in the contents of a `.pgpass`, whose lines are `host:port:database:user:password`.
+///
+/// As in libpq, the first matching line counts, and `localhost` also matches a socket in a default folder.
 struct PasswordFile {
     let bytes: [UInt8]
 
     /// The password of the first line that matches. `*` matches anything, and a backslash escapes the next byte.
     func password(host: String, port: String, database: String, user: String) -> String? {
         let hosts = LibpqSettings.socketFolders.contains(host) ? [host, "localhost"] : [host]
-        let mark = "\u{FEFF}".utf8
-        for var line in bytes.dropFirst(bytes.starts(with: mark) ? mark.count : 0).split(separator: UInt8(ascii: "\n"))
-        {
+        let bom = "\u{FEFF}".utf8
+        for var line in bytes.dropFirst(bytes.starts(with: bom) ? bom.count : 0).split(separator: UInt8(ascii: "\n")) {
             while line.last == UInt8(ascii: "\r") { line.removeLast() }
             let matches = [hosts, [port], [database], [user]].allSatisfy { wanted in
                 let isWildcard = line.starts(with: "*:".utf8)
@@ -22,6 +23,7 @@ struct PasswordFile {
         return nil
     }
 
+    /// Removes the next field and its colon from the line, and returns the field without its escapes.
     private static func field(_ line: inout ArraySlice<UInt8>) -> String {
         var field: [UInt8] = []
         while let byte = line.popFirst(), byte != UInt8(ascii: ":") {
@@ -32,7 +34,7 @@ struct PasswordFile {
 }
 
 extension PostgresConfiguration {
-    /// The password for a server, as it is now.
+    /// The current password for a server: that of the credentials, or else from the password file, which is reread.
     func password(for server: ServerName) throws(LockError) -> String? {
         if let credentials { return try credentials.secret.current() }
         guard let passwordFile, access(passwordFile, F_OK) == 0 else { return nil }

@@ -1,6 +1,11 @@
 package import DistributedLocks
 package import NetworkSupport
 
+// Describes PostgreSQL to the code that all network stores share: the options of its URLs, its TLS settings, their
+// validation, and how a configuration is written back as a URL.
+//
+// `label` and `publicURL` are shown to users, so they never contain a password.
+
 extension PostgresConfiguration: ServerConfiguration {
     package static let service = "PostgreSQL"
     package static let forms = "a PostgreSQL database is written postgres://[user[:password]@]host[:port]/database"
@@ -36,9 +41,12 @@ extension PostgresConfiguration: ServerConfiguration {
 
     package var attemptTimeout: Duration { connectTimeout }
 
-    /// The server's timeout for a query of the catalog. Its error comes before the client gives up.
+    /// The server's timeout for a query of the handshake. It is shorter than the connect timeout, so that the server's
+    /// error comes before the client gives up.
     var queryTimeout: Duration { connectTimeout * 4 / 5 }
 
+    /// The TLS settings that `sslMode` and `certificates` amount to. As in libpq, the weaker modes verify the server
+    /// only if there is something to verify it with.
     package var tls: ServerTLS? {
         get {
             guard sslMode != .disable else { return nil }
@@ -59,9 +67,9 @@ extension PostgresConfiguration: ServerConfiguration {
     package var label: String { url(user: nil) }
 
     package var publicURL: String {
-        // Some providers route by it, so it is a part of the address.
+        // Some providers route connections by `options`, so it is a part of the address.
         let more = serverOptions.map { "\(query.isEmpty ? "?" : "&")options=\(PercentCoding.encode($0))" }
-        // Without it, `ca` and the like would mean verify-full.
+        // The default `sslmode=prefer` has to be written here: without it, `ca` and the like would mean verify-full.
         let isImplied = sslMode == .prefer && certificates.namesServer
         return url(user: credentials?.user ?? user) + query + (more ?? "") + (isImplied ? "&sslmode=prefer" : "")
     }
@@ -94,7 +102,7 @@ extension PostgresConfiguration: ServerConfiguration {
 }
 
 extension ServerTLS {
-    /// Whether it says which server to trust.
+    /// Whether these settings say which server to trust.
     var namesServer: Bool { trustRoots != nil || serverName != nil || !fingerprints.isEmpty }
 }
 

@@ -1,10 +1,15 @@
 public import DistributedLocks
 import NetworkSupport
 
+// Makes a configuration from a URL or a connection string, once `LibpqSettings` has resolved its keywords.
+//
+// A password that the URL gives or points to wins over the store's own variable, and that over `PGPASSWORD`. The
+// password file comes last, and is read at each login.
+
 extension PostgresConfiguration {
     /// Reads a URL such as `postgres://app@db1,db2/shop?sslmode=verify-full`.
     ///
-    /// It also reads `host=db1 dbname=shop`, `jdbc:postgresql://` and `postgresql+driver://`.
+    /// The notations `host=db1 dbname=shop`, `jdbc:postgresql://` and `postgresql+driver://` are accepted too.
     ///
     /// As in libpq, the `PG*` variables, `~/.pgpass` and `~/.postgresql` fill in what the URL leaves out.
     ///
@@ -36,6 +41,8 @@ extension PostgresConfiguration {
 
     package static func isOtherNotation(_ text: String) -> Bool { ConnectionString.isRecognized(text) }
 
+    /// Warns of each `PG*` variable that selects the port or the database. Processes that differ in it would not
+    /// exclude each other.
     package static func warnings(url: String, environment: (String) -> String?) -> [String] {
         ((try? LibpqSettings(url, environment))?.addressVariables ?? []).map {
             "\($0) selects the locks, so a process with another value gets others; write the port and the database in the URL"

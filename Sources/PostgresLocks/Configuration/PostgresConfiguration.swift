@@ -2,6 +2,8 @@ public import DistributedLocks
 package import NetworkSupport
 
 /// The servers of a ``PostgresStore``, and how to talk to them. Start from a URL or a host.
+///
+/// Clients exclude each other only if they use the same server, ``database`` and ``schema``.
 public struct PostgresConfiguration: Hashable, Sendable {
     /// Whether TLS is used and verified: libpq's `sslmode`.
     public enum SSLMode: String, CaseIterable, Sendable {
@@ -15,7 +17,7 @@ public struct PostgresConfiguration: Hashable, Sendable {
         case require
         /// The certificate must be from one of the trust roots.
         case verifyCA = "verify-ca"
-        /// It must also match the host name.
+        /// The certificate must also match the host name.
         case verifyFull = "verify-full"
     }
 
@@ -31,7 +33,7 @@ public struct PostgresConfiguration: Hashable, Sendable {
 
     /// The connection pooler between the client and the server.
     public enum Pooler: String, CaseIterable, Sendable {
-        /// A pooler is detected by the process id that it announces, and treated as ``transaction``.
+        /// A pooler is detected by the pid that it announces, and treated as ``transaction``.
         case auto
         /// Each connection keeps one server process, so notifications arrive.
         case session

@@ -1,14 +1,18 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Finds the server processes that keep requests from the tables.
+/// The check of `dlock doctor` for server processes whose table locks block all lock requests, such as maintenance.
+///
+/// Only a process that is found twice, a second apart, is reported. The check reads only system views, so it is not
+/// blocked itself.
 enum Blockers {
     private static let check = Finding.Check(
         "blockers",
         why: "While a table of the locks is locked, no lease is renewed."
     )
 
-    /// Of a statement it reads only the command, since the rest may have secrets.
+    /// Lists the processes that hold or await a lock that stops writes to the schema. Of their statements it reads only
+    /// the first word, since the rest may have secrets.
     private static let sql = """
         SELECT DISTINCT ON (pid) pid::text, concat(
                    'server process ', pid, ' (', concat_ws(', ', usename, nullif(application_name, ''),
@@ -32,7 +36,7 @@ enum Blockers {
             )
         }
         if !blockers.isEmpty {
-            // An upgrade or a vacuum locks a table for a moment.
+            // An upgrade or a vacuum locks a table for a moment, which is harmless.
             try await clock.sleep(for: .seconds(1))
             blockers = try await server.connection.values(server.query(sql)).filter { blockers[$0.key] != nil }
         }

@@ -1,8 +1,10 @@
 import DistributedLocks
 
-/// Whether a lease outlasts the pause that PgBouncer makes after a failed login to its server: a value without I/O.
+/// The check of `dlock doctor` that a lease outlasts PgBouncer's pause after a failed login to its server: a value
+/// without I/O. No lease can be renewed during that pause.
 ///
-/// Only PgBouncer's admin console shows the setting, so a short lease is `unseen`: the pause may have been lowered.
+/// Only PgBouncer's admin console shows the setting, and it may have been lowered. So a short lease gets the verdict
+/// `unseen` (could not be checked), and no warning.
 struct LoginRetryRule {
     /// PgBouncer's default of `server_login_retry`.
     static let defaultPause = Duration.seconds(15)

@@ -2,9 +2,13 @@ import DistributedLocks
 import NIOCore
 import NetworkSupport
 
-/// The checks of `dlock doctor` for PostgreSQL. They never install the schema.
+/// Runs the checks of `dlock doctor` for PostgreSQL: queries the server, and has the `…Rules` types judge the results.
+///
+/// The checks never install the schema. A trial lock is taken last, and only if the schema exists and no check has
+/// found the server unfit.
 struct PostgresDiagnosis {
     private let configuration: PostgresConfiguration
+    /// The doctor's options: the lease to check for, the clocks and the logger.
     private let checkup: Checkup
     private let platform: ClientPlatform
 
@@ -36,7 +40,7 @@ struct PostgresDiagnosis {
             Finding.Check.connection.ok("PostgreSQL \(server.version) at \(connection.server)"),
             try await Blockers.finding(on: server, clock: checkup.clock),
         ]
-        // The other checks would wait for the same tables.
+        // If the tables are locked, the other checks would wait for them too.
         guard start.isFit else { return start }
         let asked = checkup.wallClock.now
         let values = try await connection.values(server.query(ServerRules.sql))
@@ -45,13 +49,13 @@ struct PostgresDiagnosis {
         let roundTrip = try await checkup.medianTime { try await connection.rows(.simple("SELECT 1")) }
         let limit = min(configuration.requestTimeout, configuration.silenceLimit(for: [checkup.ttl]))
         let route = RouteRules(configuration, connection)
-        var way: [Finding] = [
+        var routeFindings: [Finding] = [
             .roundTrip(roundTrip, limit: limit, remedy: "Use a longer lease and timeout, or a closer server."), clock,
             route.tls, route.users,
             route.pooler(isPooled: server.isPooled, sharesProcesses: try await sharesProcesses(server)),
         ]
-        if server.isPooled { way.append(LoginRetryRule(ttl: checkup.ttl).finding) }
-        return try await start + way + examineSchema(server) + (server.isInstalled ? [rules.bloat] : [])
+        if server.isPooled { routeFindings.append(LoginRetryRule(ttl: checkup.ttl).finding) }
+        return try await start + routeFindings + examineSchema(server) + (server.isInstalled ? [rules.bloat] : [])
             + rules.findings
     }
 
@@ -72,7 +76,7 @@ struct PostgresDiagnosis {
         }
     }
 
-    /// Whether a connection changes its server process, or two connections have the same.
+    /// Whether a pooler is in transaction mode: one connection changes its server process, or two have the same.
     private func sharesProcesses(_ first: ServerState) async throws -> Bool {
         guard first.isPooled else { return false }
         return try await AdminConnection.with(configuration, on: platform) { second in

@@ -1,7 +1,10 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Findings about the way to a server: a value without I/O.
+/// The checks of `dlock doctor` for the route to a server: its TLS, its login method, and a connection pooler.
+///
+/// A value without I/O, which judges what a connection has observed. Weak TLS or a weak login gets no warning if the
+/// server is on this machine.
 struct RouteRules {
     let configuration: PostgresConfiguration
     let isLocal: Bool
@@ -26,6 +29,7 @@ struct RouteRules {
         return Finding.Check.users.warning(found, remedy: "Use scram-sha-256 or cert in pg_hba.conf.")
     }
 
+    /// Compares the configured pooler mode with the observed one. `sharesProcesses` is the sign of transaction mode.
     func pooler(isPooled: Bool, sharesProcesses: Bool) -> Finding {
         let check = Finding.Check("pooler", why: "Notifications do not pass a pooler in transaction mode.")
         let polls = "the first waiter polls every \(QueuePosition.shortestPoll.shortText)"

@@ -1,14 +1,17 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Findings about the objects, privileges and publications of the schema: a value without I/O.
+/// The checks of `dlock doctor` for the schema: its objects, version, privileges and publications.
+///
+/// A value without I/O, which judges the result of ``sql``. That query reads only catalogs that every role may see, so
+/// it also works for a role that lacks the rights to lock.
 struct SchemaRules {
     static let check = Finding.Check(
         "schema",
         why: "The tables and functions of the locks are in a schema of their own."
     )
 
-    /// Reads only what every role may see. The owner is that of `step`, since requests run with its rights.
+    /// Returns rows of a name and a value. The owner is that of the routine `step`, since requests run with its rights.
     static let sql = """
         WITH s AS (SELECT oid, nspowner FROM pg_namespace WHERE nspname = 'dlock'),
              t AS (SELECT c.oid, relname FROM pg_class c, s WHERE relnamespace = s.oid),
@@ -31,7 +34,7 @@ struct SchemaRules {
           ('SELECT on meta', (SELECT has_table_privilege(oid, 'SELECT') FROM t WHERE relname = 'meta')::text)
         """
 
-    /// The entry points, tables, views and indexes.
+    /// The entry points, tables, views and indexes that a complete schema has.
     static let objects: Set = [
         "run", "step", "guard", "meta", "meta_pkey", "locks", "names", "names_pkey", "claims", "claims_pkey",
         "claims_in_order",
@@ -41,13 +44,15 @@ struct SchemaRules {
 
     let schema: PostgresSchema
     let installation: PostgresConfiguration.Installation
+    /// The result of ``sql``.
     let values: [String: String]
 
     var findings: [Finding] {
-        let present = (values["objects"] ?? "").split(separator: " ", maxSplits: 1_000).map(String.init)
-        guard !present.isEmpty else { return [absence, publication(isInstalled: false)] }
+        let existing = (values["objects"] ?? "").split(separator: " ", maxSplits: 1_000).map(String.init)
+        guard !existing.isEmpty else { return [absence, publication(isInstalled: false)] }
         let version = values["version"].flatMap { Int($0) } ?? 1
-        let missing = Self.objects.subtracting(present).sorted()
+        let missing = Self.objects.subtracting(existing).sorted()
+        // A newer schema than this client knows may have other objects.
         guard missing.isEmpty || version > PostgresSchema.version else {
             let remedy =
                 "If it belongs to another program, change lock-schema. Otherwise, \(PostgresSchema.repairAdvice)."

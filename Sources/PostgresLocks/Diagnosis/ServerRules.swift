@@ -1,9 +1,12 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Findings about the settings and statistics of a server: a value without I/O.
+/// The checks of `dlock doctor` for a server's settings and statistics: durability, replication, timeouts, connections
+/// and dead rows.
+///
+/// A value without I/O, which judges the result of ``sql``. That query reads only what every role may see.
 struct ServerRules {
-    /// Reads only what every role may see.
+    /// Returns rows of a name and a value.
     static let sql = """
         WITH t AS (SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
                     WHERE nspname = 'dlock' AND relkind = 'r')
@@ -18,11 +21,13 @@ struct ServerRules {
           ('dead-rows', (SELECT sum(pg_stat_get_dead_tuples(oid)) FROM t)::text)
         """
 
+    /// The result of ``sql``.
     let values: [String: String]
+    /// The lease that the timeouts are judged against.
     let ttl: Duration
 
     var time: UnixTime { UnixTime(microseconds: number("time")) }
-    /// Those that do not need the schema.
+    /// The findings that do not need the schema.
     var findings: [Finding] { [persistence, failover, timeouts, connections] }
 
     var bloat: Finding {

@@ -1,6 +1,8 @@
 public import DistributedLocks
 
 /// The tables and functions that a ``PostgresStore`` needs in its database.
+///
+/// By default the first acquire installs them. Use ``sql`` to install or upgrade them yourself, as in a migration.
 public struct PostgresSchema: Hashable, Sendable {
     /// The version that this library installs.
     public static let version = 7
@@ -29,15 +31,18 @@ public struct PostgresSchema: Hashable, Sendable {
 
     /// One statement that installs the schema, or upgrades an older one. Run it in a transaction of its own.
     ///
-    /// It skips an upgrade with a warning if its role lacks the rights, or if a publication covers the schema.
+    /// The statement skips an upgrade with a warning if its role lacks the rights, or if a publication covers the
+    /// schema.
     public var sql: String { sql(subscribersAreReady: false) }
 
-    /// The same. With `subscribersAreReady` it also upgrades a published schema: all subscribers have this version.
+    /// The statement of ``sql``. With `subscribersAreReady` it also upgrades a schema that a publication covers: pass
+    /// `true` only when all subscribers have this version.
     public func sql(subscribersAreReady: Bool) -> String {
         adapt(SchemaScript().sql(for: .script, subscribersAreReady: subscribersAreReady))
     }
 
-    /// Rewrites SQL for the schema `dlock` to use this one.
+    /// Rewrites SQL that is written for the schema `dlock` to use this one. The name was checked, so it needs no
+    /// escaping.
     func adapt(_ sql: String) -> String {
         guard name != "dlock" else { return sql }
         return sql.replacing("dlock.", with: "\"\(name)\".").replacing("SCHEMA dlock", with: "SCHEMA \"\(name)\"")

@@ -1,9 +1,12 @@
 import CPostgresSchema
 
-/// Assembles the SQL files. CONTRIBUTING.md has the rules for a new version.
+/// Assembles the one statement that installs or upgrades the schema, from the SQL files that are compiled in.
+///
+/// An upgrade runs only the table changes that the database lacks, and replaces all routines. So a released step must
+/// never change, and any change of the SQL needs a new version. CONTRIBUTING.md has the rules.
 struct SchemaScript {
-    /// Reads the version from the text of a routine; no row if there is none. Replication and restores can bring a
-    /// `meta` of another version.
+    /// Reads the version from the source of a routine; no row if there is none. The table `meta` is not used, since
+    /// replication and restores can bring one of another version.
     static let installedVersion = """
         SELECT coalesce(substring(prosrc FROM 'schema_version constant int := ([0-9]+)')::int, 1)
           FROM pg_catalog.pg_proc JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace
@@ -16,7 +19,7 @@ struct SchemaScript {
          UNION ALL SELECT pubname FROM pg_catalog.pg_publication_tables WHERE schemaname = 'dlock' LIMIT 1
         """
 
-    /// Who runs the SQL: the first lock, `dlock schema --apply`, or a tool that got it as text.
+    /// Who runs the SQL: a client's first lock, `dlock schema --apply`, or a tool that got the script as text.
     enum Installer {
         case client, command, script
     }
@@ -30,6 +33,7 @@ struct SchemaScript {
         dlock_guard_sql, dlock_meta_sql,
     ].map { String(cString: $0) }
 
+    /// Fills in the placeholders of install.sql.
     func sql(for caller: Installer, subscribersAreReady: Bool = false) -> String {
         let steps = steps.sorted { $0.key < $1.key }.map { "IF installed < \($0.key) THEN\n\n\($0.value)\nEND IF;\n" }
         return String(cString: dlock_install_sql)

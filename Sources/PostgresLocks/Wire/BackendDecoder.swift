@@ -1,11 +1,14 @@
 import NIOCore
 import NetworkSupport
 
-/// Splits the bytes of a server into messages: a value without I/O.
+/// Splits the byte stream from a PostgreSQL server into messages: a value without I/O.
+///
+/// A message is a type byte, a 32-bit length that counts itself, and a body. The length is checked before the body is
+/// awaited, so a faulty server cannot make the client buffer without limit.
 struct BackendDecoder: Sendable {
     /// The limit for the rows of one reply, in bytes. The largest status has 55 MB.
     static let maximumRowLength = 64 << 20
-    /// The limit for any other message. An error of the installation quotes its SQL.
+    /// The limit for any other message. It is this large because an error of the installation quotes its SQL.
     static let maximumLength = 1 << 20
 
     private var buffer = ByteBuffer()

@@ -1,17 +1,22 @@
 import NIOCore
 
-/// A message from a server (https://www.postgresql.org/docs/current/protocol-message-formats.html).
+/// A message from a PostgreSQL server (https://www.postgresql.org/docs/current/protocol-message-formats.html).
+///
+/// Only the messages that this driver's statements can cause are known. Any other type counts as malformed.
 enum BackendMessage: Hashable, Sendable {
     case authentication(kind: Int32, [UInt8])
+    /// The pid of the server process.
     case backendKey(process: Int32)
+    /// `ReadyForQuery`, which ends the login and each reply.
     case ready
     case row([String?])
     case error(PostgresError)
     case notice(PostgresError)
+    /// The payload of a `NOTIFY`. A connection listens on one channel only, so its name is dropped.
     case notification(String)
     /// The value of a setting, which may come at any time.
     case parameter(String, String)
-    /// A part of a reply that says nothing new, such as `BindComplete`.
+    /// A part of a reply whose content is not needed, such as `BindComplete`.
     case progress
 
     /// Reads the body of a message; `nil` if it is malformed.

@@ -1,3 +1,6 @@
+// Converts between bytes and hexadecimal text. Lock names and other bytes from users travel in this form, so that they
+// need no escaping, and do not depend on the database's encoding.
+
 extension String {
     /// Two lower-case digits for each byte.
     init(hex bytes: some Sequence<UInt8>) {

@@ -2,16 +2,20 @@ import DistributedLocks
 import NIOCore
 import NetworkSupport
 
-/// An error or a notice of a server. Its detail and context are dropped, since they may quote data.
+/// An error or a notice from a PostgreSQL server, and what it means for a retry or a login.
+///
+/// Only the code, a shortened message and the routine are kept. The detail and the context are dropped, since they may
+/// quote data.
 struct PostgresError: Error, Hashable, Sendable {
     /// The SQLSTATE (https://www.postgresql.org/docs/current/errcodes-appendix.html).
     var code: String
     var message: String
-    /// The function of the server that has raised it. Unlike the message, it is never translated.
+    /// The function in the server's source that has raised the error. Unlike the message, it is never translated.
     var routine = ""
 }
 
 extension PostgresError {
+    /// Parses the body of an `ErrorResponse` or a `NoticeResponse`; `nil` if it is malformed.
     init?(fields: inout ByteBuffer) {
         self.init(code: "XX000", message: "")
         while let type: UInt8 = fields.readInteger(), type != 0 {
@@ -28,12 +32,14 @@ extension PostgresError {
     /// Whether a retry may succeed without an operator: timeouts, deadlocks, a restart.
     var isTransient: Bool { code == "55P03" || ["08", "40", "57"].contains(code.prefix(2)) }
 
-    /// The message with a remedy, and the code as `LockError.cause` reads it.
+    /// The text for users: the message, a remedy, and the code in the form that `LockError.cause` reads.
     func reason(_ remedy: String? = nil) -> String {
         "\(message)\(remedy.map { "; \($0)" } ?? "") \(LockError.Cause.server(code: code))"
     }
 
-    /// The meaning of this error during the login. Poolers have one code for everything, so their text decides.
+    /// Classifies an error of the login. Poolers use one code for everything, so for their errors the text decides.
+    ///
+    /// With `needsSASLprep`, the password is not ASCII, and a denial adds that this client does not normalize it.
     func loginFailure(needsSASLprep: Bool) -> ConnectionFailure {
         func poolerSays(_ words: String...) -> Bool {
             ["08P01", "XX000"].contains(code) && words.contains { message.contains($0) }

@@ -1,6 +1,9 @@
 import NetworkSupport
 
-/// Collects the messages of a server into replies and notifications: a value without I/O.
+/// Assembles the messages of a PostgreSQL server into replies and notifications: a value without I/O.
+///
+/// A reply is all that comes up to `ReadyForQuery`: rows, or an error. A notification that arrives inside a reply is
+/// delivered after it, since it may be about a later state. The memory for one reply is bounded.
 struct ReplyAssembler: Sendable {
     typealias Rows = [[String?]]
 
@@ -13,11 +16,12 @@ struct ReplyAssembler: Sendable {
     private static let maximumNotifications = 10_000
 
     private var rows: Rows = []
+    /// The approximate size of `rows`, in bytes.
     private var length = 0
     private var hasBegun = false
-    /// A server sends notifications between the rows of a reply and its end, but they may be about a later state.
-    private var held: [Event] = []
-    /// The error of the present reply. If the connection ends now, it says why.
+    /// The notifications that have arrived inside the current reply.
+    private var heldBack: [Event] = []
+    /// The error of the current reply. If the connection ends before the reply does, this says why.
     private(set) var error: PostgresError?
 
     mutating func received(_ message: BackendMessage) throws(ConnectionFailure) -> [Event] {
@@ -30,21 +34,23 @@ struct ReplyAssembler: Sendable {
             }
             rows.append(row)
             hasBegun = true
-        // The queue of notifications is full. `dlock.run` has committed, and heartbeats make up for its messages.
+        // The server's queue of notifications is full. That is no failure: `dlock.run` has committed and answered, and
+        // heartbeats make up for the messages that it could not send.
         case .error(let found) where found.code == "54000" && found.routine == "PreCommit_Notify" && !rows.isEmpty:
             break
         case .error(let found): error = found
-        // The commit stands, but a failover may undo it. So its outcome is unknown, whatever the rows say.
+        // The wait for the synchronous standby was cancelled. The commit stands, but a failover may undo it. So the
+        // reply becomes the error "statement completion unknown", whatever the rows say.
         case .notice(let notice) where notice.routine == "SyncRepWaitForLSN":
             error = PostgresError(code: "40003", message: notice.message)
         case .notification(let payload):
             guard hasBegun else { return [.notification(payload)] }
-            if held.count < Self.maximumNotifications, payload.utf8.count <= 8_000 {
-                held.append(.notification(payload))
+            if heldBack.count < Self.maximumNotifications, payload.utf8.count <= 8_000 {
+                heldBack.append(.notification(payload))
             }
         case .ready:
             defer { self = ReplyAssembler() }
-            return [.reply(error.map { .failure($0) } ?? .success(rows))] + held
+            return [.reply(error.map { .failure($0) } ?? .success(rows))] + heldBack
         case .notice, .parameter: break
         case .authentication, .backendKey: throw .violation("a second login")
         }

@@ -1,29 +1,36 @@
 import NIOCore
 import NetworkSupport
 
-/// SQL and its parameters, as text. The reply to each statement ends with `ReadyForQuery`.
+/// SQL and its parameters, and their encoding in PostgreSQL's wire protocol. All values are sent and received as text.
+///
+/// Each statement gets exactly one `ReadyForQuery` at the end of its reply. So statements can be pipelined, and replies
+/// are matched to them by their order.
 enum Statement: Sendable {
     /// SQL without parameters. Several statements in it share one transaction.
     case simple(String)
     /// SQL that is parsed for this one call. It leaves nothing on the connection, and so works behind a pooler.
     case unnamed(String, [String?])
+    /// Prepares SQL under a name, for the life of the connection.
     case prepare(name: String, String)
+    /// Runs prepared SQL.
     case execute(name: String, [String?])
 
-    /// Keeps the functions, operators and types of other roles out of the rest of a transaction (CVE-2018-1058).
+    /// SQL that keeps the functions, operators and types of other roles out of the rest of a transaction
+    /// (CVE-2018-1058).
     static let safePath = "SET LOCAL search_path = pg_catalog, pg_temp;\n"
 
     /// A query that is ``limited(_:to:)``, and has the ``safePath``.
     static func query(_ sql: String, within limit: Duration) -> Statement { .limited(safePath + sql, to: limit) }
 
-    /// SQL with a timeout in the server, which would otherwise keep waiting for a client that has given up.
+    /// SQL with a timeout in the server, which would otherwise keep working for a client that has given up.
     ///
-    /// The setting ends with the transaction, so a pooler passes it to no other client. The comment keeps Pgpool-II
-    /// from asking a standby.
+    /// The setting ends with the transaction, so a pooler passes it to no other client. The SQL comment keeps Pgpool-II
+    /// from sending the statement to a standby.
     static func limited(_ sql: String, to limit: Duration) -> Statement {
         .simple("/*NO LOAD BALANCE*/ SET LOCAL statement_timeout = \(Int32(clamping: limit.milliseconds));\n\(sql)")
     }
 
+    /// The messages to send: a `Query`, or those of the extended protocol and a `Sync`.
     var bytes: ByteBuffer {
         var buffer = ByteBuffer()
         switch self {
@@ -43,7 +50,7 @@ extension ByteBuffer {
     static let sslRequest = ByteBuffer(message: nil) { $0.writeInteger(Int32(80_877_103)) }
     static let terminate = ByteBuffer(message: "X") { _ in }
 
-    /// One message to a server. The first ones of a connection have no type.
+    /// Encodes one message to a server. The startup message and the request for TLS have no type.
     init(message type: Unicode.Scalar?, _ body: (inout ByteBuffer) -> Void) {
         self.init()
         writeMessage(type, body)
