@@ -1,17 +1,19 @@
 package import DistributedLocks
 
-/// What is in the way of a claim.
+/// A server's description of what keeps a queued claim from getting its lock.
+///
+/// A waiter is normally woken by a message, when a release hands the lock over to it. An expiring lease sends no such
+/// message, and some holders never do. So the client uses this value to decide when its waiters must ask again.
 package struct Blocker: Hashable, Sendable {
-    /// Whether the holders will hand the lock over. Another program does not, and neither does a holder that has left
-    /// the end to the server.
+    /// Whether the holders will hand the lock over to the next waiter. A holder that uses another lock library will
+    /// not, and neither will one whose release is deferred, since its lock just expires on the server.
     package let handsOver: Bool
-    /// After how long the first waiter asks again, since a lease may end then; `nil` if no lease does.
+    /// The time until a holder's lease may expire, when the first waiter asks again; `nil` if no lease expires.
     package let remaining: Duration?
-    /// The holders.
     package let holders: [Holder]
-    /// The time between heartbeats, if the store sets it.
+    /// The time between heartbeats if the store dictates it; `nil` if the client derives it from the lease.
     package var heartbeatInterval: Duration?
-    /// Whether the server grants no lock for the ``remaining`` time.
+    /// Whether the server grants no lock at all for the ``remaining`` time, as in the restart grace of Redis.
     package var isPaused = false
 
     package init(handsOver: Bool, remaining: Duration?, holders: [Holder]) {
@@ -19,19 +21,19 @@ package struct Blocker: Hashable, Sendable {
     }
 }
 
-/// The answer to a heartbeat.
+/// The server's reply to a heartbeat, the periodic request that keeps waiters in the queue of a lock.
 package struct HeartbeatAnswer: Sendable {
-    /// What has become of one waiter.
+    /// The state of one waiter on the server.
     package enum Place: Hashable, Sendable {
-        /// It waits, with so many ahead.
+        /// The waiter is still queued, behind `ahead` other waiters.
         case queued(ahead: Int)
-        /// It has been granted.
+        /// The waiter holds the lock.
         case granted(FencingToken)
     }
 
-    /// What is in the way, without the names of the holders.
+    /// What blocks the waiters. Its list of holders may be empty, since heartbeats do not need it.
     package let blocker: Blocker
-    /// The places, in the order of the request.
+    /// One element for each waiter of the heartbeat, in the same order.
     package let places: [Place]
 
     package init(blocker: Blocker, places: [Place]) {

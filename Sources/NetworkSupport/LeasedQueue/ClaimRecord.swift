@@ -1,7 +1,10 @@
 package import DistributedLocks
 import Synchronization
 
-/// One claim of a ``QueueClient``, from its first request to its release: its terms, its phase, and its signals.
+/// The client's state of one claim (one request for a lock), from its first request to the server until its release.
+///
+/// A ``QueueClient`` keeps the record in its table for as long as the server may have the claim, so that closing can
+/// release it. The record also carries the signals that tell the claim's lease of a loss or of a waiter.
 ///
 /// ```
 ///   asking ◀──▶ waiting
@@ -9,40 +12,43 @@ import Synchronization
 ///     └── error ────▶ failed ───┴──▶ releasing ──▶ ended
 /// ```
 ///
-/// An attached claim begins as *held*. A release may come in any phase. A claim also ends when it is unavailable, lost
-/// or detached. If a release overtakes an acquire, the answer to that acquire enters the record again.
+/// A claim that was acquired elsewhere and is attached to this process begins as *held*. A release may come in any
+/// phase. A claim also ends when the lock is unavailable, or when it is lost or detached. If a release overtakes an
+/// acquire, the reply to that acquire puts the record back into the table.
 package final class ClaimRecord: Sendable {
-    /// Only ``ClaimRecords`` changes the phase.
+    /// Only ``ClaimRecords`` changes the phase, so that the table and the phase always agree.
     enum Phase {
-        /// Its acquire is running, outside of the queue.
+        /// The acquire is running, and is not waiting in the queue.
         case asking
+        /// The server has queued the claim. The acquire sleeps until the slot, a latch, is opened.
         case waiting(WaitSlot<ServerGrant>)
         case held
-        /// Its acquire has thrown an error. The core will release it.
+        /// The acquire has thrown an error. The core (`LockService`) will call release to clean up.
         case failed
         /// A release is running, or has failed and will be retried.
         case releasing
-        /// It is not in the table: not yet, or no longer.
+        /// The record is not in the table: not yet, or not any more.
         case ended
     }
 
-    /// What is known of a holder.
+    /// The state of a claim that holds its lock.
     struct Hold {
         var isExclusive = false
-        /// Whether no other claim is known to have wanted the lock, and the mode has not changed.
+        /// Whether no other claim is known to have wanted the lock, and the mode has not changed. Only such a claim can
+        /// take the fast release, which hands nothing over.
         var isUncontended = false
         /// Whether the holder knows that another claim waits.
         var isAwaited = false
-        /// Whether a message has said that it was released by force.
+        /// Whether a message from the server has reported a forced release.
         var isRevoked = false
-        /// Whether it stays held when the store closes.
+        /// Whether this process only uses a detached claim, which then stays held when the store closes.
         var isBorrowed = false
-        /// How many leases of this process have attached it.
+        /// How many leases of this process have attached the claim.
         var attachments = 0
         var writerToken: FencingToken?
     }
 
-    /// The server's answer that has queued the claim.
+    /// The server's reply that it has queued the claim, on its way from the connection to the task that acquires.
     final class Admission: Sendable {
         let slot: WaitSlot<ServerGrant>
         let contention: Contention
@@ -58,20 +64,20 @@ package final class ClaimRecord: Sendable {
 
     struct State {
         var phase = Phase.ended
-        /// Orders the records by their last change of phase.
-        var number: UInt64 = 0
+        /// Increases with each change of phase in the table, and so orders the records.
+        var sequence: UInt64 = 0
         var hold = Hold()
-        /// Kept until the acquire takes it. The wait may have ended by then.
+        /// Kept until the acquire takes it. The slot may have been opened by then.
         var admission: Admission?
         var wasQueued = false
         var hasSeenOthers = false
-        /// The end of a deferred release.
+        /// When a deferred release is to free the lock.
         var keptUntil: LeaseClock.Instant?
-        /// Gets the answer to a release that has no task.
+        /// Receives the result of a prompt release, which has no task that could await it.
         var report: (@Sendable (PromptRelease) -> Void)?
-        /// Forgets a failed release that is not retried.
+        /// The timer that drops the record if its failed release is not retried.
         var expiry: Timers.Ticket?
-        /// Made by closing, and opened when the acquire ends.
+        /// Lets closing wait for a running acquire: made by closing, and opened when the acquire ends.
         var acquireEnd: Latch<Void>?
     }
 
@@ -79,9 +85,11 @@ package final class ClaimRecord: Sendable {
     package let claimant: Claimant
     /// What the caller's wait limit means for each step of the acquire.
     package let effort: AcquireEffort
+    /// Ends the long steps of the acquire when the service closes.
     package let interruption: Interruption
+    /// A queue position that outlasts this claim. Only the requests of a pool have one.
     let place: KeptPlace?
-    /// No other lock is taken under this one, except that of the timers.
+    /// Lock order: no other mutex is taken under this one, except that of the timers.
     let state = Mutex(State())
     private let signals = LazySignals()
     private let stored = Atomic(false)
@@ -99,7 +107,8 @@ package final class ClaimRecord: Sendable {
     package var owner: OwnerID { claimant.claim.owner }
     package var mayWait: Bool { effort.waitLimit != .none }
 
-    /// Whether the store has to get a ``NextPlace`` before the claim can queue.
+    /// Whether the claim asks to go ahead of ordinary waiters (`--next`), and the store still has to compute its queue
+    /// position (``NextPlace``) from the server's clock.
     package func lacksNextPlace(_ attempt: QueueAttempt) -> Bool {
         claimant.requester.goesNext && mayWait && attempt.queuedAt == 0
     }
@@ -107,25 +116,26 @@ package final class ClaimRecord: Sendable {
     /// Whether the server may have the claim.
     package var mayBeStored: Bool { stored.load(ordering: .acquiring) }
 
-    /// A request may have been carried out.
+    /// Records that a request for this claim may have taken effect on the server.
     package func markStored() { stored.store(true, ordering: .releasing) }
 
     var phase: Phase { state.withLock { $0.phase } }
 
-    /// `false` if its acquire has failed without reaching the server.
+    /// `false` only if the acquire has failed, and certainly without any effect on the server.
     var needsRelease: Bool {
         if case .failed = phase { mayBeStored } else { true }
     }
 
-    /// Whether the answer to the present request has queued the claim.
+    /// Whether the reply to the current request has queued the claim.
     package var isAdmitted: Bool { state.withLock { $0.admission != nil } }
 
-    /// Whether any answer has.
+    /// Whether any reply so far has queued the claim.
     package var wasQueued: Bool { state.withLock { $0.wasQueued } }
 
-    /// The store has shown another claim in the way, although this one is not queued yet.
+    /// Records that the store has seen another claim in the way, although this one is not queued yet.
     package func markBlocked() { state.withLock { $0.hasSeenOthers = true } }
 
+    /// Whether the claim has met contention, so that an expired wait can count as a timeout and not as an outage.
     var wasBlocked: Bool { state.withLock { $0.wasQueued || $0.hasSeenOthers } }
 }
 
@@ -136,13 +146,14 @@ extension ClaimRecord {
 
     package var isAttached: Bool { state.withLock { $0.hold.attachments > 0 } }
 
-    /// Whether it holds its lock as the writer. ``mode`` stays that of the request.
+    /// Whether the claim currently holds its lock exclusively. An upgrade or downgrade changes this, but not ``mode``.
     package var isExclusive: Bool {
         get { state.withLock { $0.hold.isExclusive } }
         set { state.withLock { $0.hold.isExclusive = newValue } }
     }
 
-    /// The token of a writer that may have been a reader. A server with outdated data can still list it as one.
+    /// The fencing token of a writer that may have upgraded from a reader. Renewals send it, since a server with
+    /// outdated data can still list the claim as a reader.
     package var writerToken: FencingToken? {
         get { state.withLock { $0.hold.writerToken } }
         set { state.withLock { $0.hold.writerToken = newValue } }
@@ -151,13 +162,14 @@ extension ClaimRecord {
     /// Whether the holder knows that another claim waits.
     package var isAwaited: Bool { state.withLock { $0.hold.isAwaited } }
 
-    /// The reason of a loss, should there be one.
+    /// The reason to report if the claim turns out to be lost.
     package var lossReason: LossReason { state.withLock { $0.hold.isRevoked } ? .revoked : .removed }
 
-    /// A message says that the claim was released by force. Only a check can confirm that.
+    /// Records a message about a forced release. Messages can be forged, so the hold lasts until a check confirms the
+    /// loss.
     package func markRevoked() { state.withLock { $0.hold.isRevoked = true } }
 
-    /// The mode is about to change: from now on a release has to look at how the lock is held.
+    /// Rules out the fast release before an upgrade or downgrade, since a release must then check how the lock is held.
     package func beginModeChange() { state.withLock { $0.hold.isUncontended = false } }
 
     /// Tells the holder that another claim waits.

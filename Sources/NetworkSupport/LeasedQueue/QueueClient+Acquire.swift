@@ -1,11 +1,18 @@
 package import DistributedLocks
 import Synchronization
 
+// The acquire loop: send the request, wait in the server's queue if the lock is taken, and send the request again
+// whenever the outcome is in doubt. Repeating is safe, since the server knows a claim by its owner ID.
+//
+// An acquire that returns `unavailable` has left nothing on the server. One that throws may have, so its record stays
+// in the table as `failed` until the caller releases the claim.
+
 extension QueueClient {
-    /// Takes a claim, or waits in the queue for it; see `LockStore.acquire`.
+    /// Acquires a lock, and waits in its queue if the request allows that; see `LockStore.acquire`.
     package func acquire(_ request: LockRequest, on store: any QueueStore) async throws -> Acquisition {
         let record = try begin(request)
         var retries = AcquireRetries()
+        // A waiter of a pool returns to the queue position of its previous claim.
         if let time = record.place?.beginRequest() { retries.attempt.advance(queuedAt: time) }
         var onQueued = request.onQueued
         do {
@@ -38,7 +45,7 @@ extension QueueClient {
         }
     }
 
-    /// Enters a claim before its first request, so that closing knows of it.
+    /// Adds the claim to the table before its first request, so that closing knows of it.
     private func begin(_ request: borrowing LockRequest) throws(LockError) -> ClaimRecord {
         let effort = AcquireEffort(request.waitLimit, now: clock.now, requestTimeout: requestTimeout)
         let record = ClaimRecord(request, nonce: random.next(), effort: effort)
@@ -46,16 +53,17 @@ extension QueueClient {
         return record
     }
 
-    /// Ends an acquire without a grant.
+    /// Ends an acquire without a grant, and wakes a `close` that waits for it.
     private func endAcquire(_ record: ClaimRecord, as phase: ClaimRecord.Phase) {
         state.withLock { state in
-            // A release may have taken the claim over.
+            // In any other phase, a concurrent release or closing has taken the record over.
             if case .asking = record.phase { state.records.move(record, to: phase) }
         }
         record.state.withLock { $0.acquireEnd }?.open(())
     }
 
-    /// Sends the request until the server answers it.
+    /// Sends the request, with retries, until the server replies. Marks the record as stored as soon as an attempt may
+    /// have taken effect.
     @inline(__always)
     private func ask(_ record: ClaimRecord, on store: any QueueStore, _ retries: inout AcquireRetries) async throws
         -> QueueAnswer
@@ -64,7 +72,8 @@ extension QueueClient {
             var wasSent = false
             do {
                 if !store.isConnected(for: record) { try await connect(record, on: store) }
-                // Closing skips the servers that it has no connection to.
+                // The client may have closed while connecting. Closing sends no release to a server without a
+                // connection, so a request that left now would leave its claim behind.
                 guard !isClosed else { throw RequestFailure.closed }
                 wasSent = true
                 let deadline = record.effort.replyDeadline(at: clock.now)
@@ -88,12 +97,13 @@ extension QueueClient {
         try await record.interruption.running { try await store.connect(for: record, wait) }
     }
 
+    /// The error for a claim on a semaphore that is in use with `limit` permits.
     private static func otherLimit(_ limit: Int, _ claim: LockClaim) -> LockError {
         guard case .permit(let wanted) = claim.mode else { return .invalid("\"\(claim.name)\" is a semaphore") }
         return .invalid("the semaphore \"\(claim.name)\" is in use with \(limit) permits; \(wanted) were requested")
     }
 
-    /// Waits in the queue.
+    /// Sleeps until a queued claim is granted, times out, fails, or has to send its request again.
     private func wait(
         _ record: ClaimRecord,
         on store: any QueueStore,
@@ -109,7 +119,7 @@ extension QueueClient {
         defer { timers.cancel(ticket) }
         do {
             switch try await record.interruption.value(of: admission.slot) {
-            // If most of the lease has passed already, the server has to confirm it first.
+            // The lease counts from the last confirmed request. If little of it is left, ask again, which renews it.
             case .granted(let grant) where clock.now >= grant.confirmed.advanced(by: record.claimant.ttl * 4 / 5):
                 return .again
             case .outOfTime: return .outOfTime(try await withdraw(record, on: store))
@@ -121,14 +131,14 @@ extension QueueClient {
         }
     }
 
-    /// Takes an expired waiter out of the queue. If the waiter has been granted the lock in the same moment, the grant
-    /// is given back: the caller's time ended first.
+    /// Takes a waiter whose time is up out of the server's queue. If the server has granted it the lock in the same
+    /// moment, this releases the lock, since the caller's timeout came first.
     ///
     /// - Returns: The holders and the waiters ahead, as far as they are known.
     private func withdraw(_ record: ClaimRecord, on store: any QueueStore) async throws -> Contention {
         let last = removeWaiter(record)?.contention ?? Contention()
         do {
-            // Without a connection the answer would come too late: the claim is withdrawn after the reconnect.
+            // A reconnect would take too long. The acquire fails, and its cleanup releases the claim later.
             guard store.isConnected(for: record) else { throw RequestFailure.overdue }
             return try await store.withdraw(record, until: clock.now.advanced(by: AcquireEffort.grace)) ?? last
         } catch {
@@ -136,7 +146,10 @@ extension QueueClient {
         }
     }
 
-    /// Makes sure that a grant will last. If the server no longer has it, the request has to be repeated.
+    /// Has the store confirm a grant, for example by waiting for replicas, and retries after errors.
+    ///
+    /// - Returns: The confirmed grant, or `again` if the server has lost the claim.
+    /// - Throws: The error of the last attempt, or a cancellation.
     private func confirm(
         _ grant: ServerGrant,
         _ record: ClaimRecord,

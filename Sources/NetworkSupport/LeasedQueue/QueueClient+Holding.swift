@@ -1,25 +1,31 @@
 package import DistributedLocks
 import Synchronization
 
+// The held claims of a `QueueClient`. A hold begins with a grant, or by attaching a detached claim (one that stays held
+// on the server without a process). It ends with a loss, a detach, or a release (QueueClient+Release.swift).
+//
+// An owner ID has at most one held record, and the store watches that record for a loss from `holdBegan` until the hold
+// ends. Renewing the lease is the job of the core's `LeaseKeeper`.
+
 extension QueueClient {
     /// Whether any claim is held.
     package var hasHolders: Bool { state.withLock { $0.records.holderCount > 0 } }
 
-    /// The names of the claims that a server may have.
+    /// The lock names of the claims that a server may have.
     package var storedNames: [LockName] { state.withLock { $0.records.inOrder }.filter(\.mayBeStored).map(\.name) }
 
     /// The held claims, in the order of their grants.
     package var holders: [ClaimRecord] { state.withLock { $0.records }.inOrder.filter(\.isHeld) }
 
-    /// The claim of an owner, if it is held.
+    /// The record of an owner's claim, if that claim is held.
     package func holder(_ owner: OwnerID) -> ClaimRecord? { state.withLock { $0.holder(owner) } }
 
-    /// Makes a holder of a claim that the server has granted.
+    /// Marks a granted claim as held, has the store watch it, and returns the grant with the deadline of its lease.
     func hold(_ record: ClaimRecord, _ grant: ServerGrant, on store: any QueueStore) throws(LockError) -> Grant {
         let hold = ClaimRecord.Hold(isExclusive: record.mode == .exclusive, isUncontended: grant.isUncontended)
         record.state.withLock { $0.hold = hold }
-        let replaced = try whileOpen { enter(record, as: .held, &$0) }
-        // A repeated request may be granted while its first copy still waits.
+        let replaced = try whileOpen { transition(record, to: .held, &$0) }
+        // An earlier acquire with the same owner may still wait. It asks again, and so learns of the grant.
         replaced?.announce(.again, to: store)
         record.place?.wasGranted(at: clock.now)
         store.holdBegan(record)
@@ -27,7 +33,7 @@ extension QueueClient {
         return Grant(claim: record.claim, token: grant.token, validity: .until(deadline), signals: record)
     }
 
-    /// The server no longer has a held claim: ends it, and reports that to its leases.
+    /// Ends a hold that the server does not have any more, and signals the loss to its leases.
     ///
     /// - Parameters:
     ///   - owner: The owner of the claim.
@@ -43,14 +49,15 @@ extension QueueClient {
         return record
     }
 
-    /// Attaches a detached claim; see `LockStore.attach`. The leases of one claim share its record.
+    /// Attaches a detached claim, if `renew` confirms that it is still held; see `LockStore.attach`. All leases that
+    /// attach one claim share its record.
     package func attach(
         _ request: RenewalRequest,
         token: FencingToken,
         on store: any QueueStore,
         renew: () async -> Renewal
     ) async throws -> Grant? {
-        // Before the renewal: a loss may be reported at once.
+        // The record must exist before the renewal, since the server may report a loss right after it.
         let record = try addAttachment(request, on: store)
         switch await renew() {
         case .confirmed(let validity):
@@ -63,6 +70,7 @@ extension QueueClient {
         }
     }
 
+    /// Counts one more lease on the claim's held record, which the first attachment creates.
     private func addAttachment(_ request: RenewalRequest, on store: any QueueStore) throws(LockError) -> ClaimRecord {
         let new = makeRecord(of: request.claim, ttl: request.ttl)
         new.isExclusive = request.claim.mode == .exclusive
@@ -74,14 +82,15 @@ extension QueueClient {
                 state.hold.isUncontended = false
                 if request.isBorrowed { state.hold.isBorrowed = true }
             }
-            return (record, record === new ? enter(new, as: .held, &state) : nil)
+            return (record, record === new ? transition(new, to: .held, &state) : nil)
         }
         replaced?.announce(.again, to: store)
         if record === new { store.holdBegan(new) }
         return record
     }
 
-    /// Counts one lease less, and forgets the claim with the last one; see `LockStore.detach`.
+    /// Removes one attachment, and drops the record with the last one. The claim stays held on the server; see
+    /// `LockStore.detach`.
     package func detach(_ owner: OwnerID, on store: any QueueStore) {
         let ended = state.withLock { state -> ClaimRecord? in
             guard let record = state.holder(owner) else { return nil }

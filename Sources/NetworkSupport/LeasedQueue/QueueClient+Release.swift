@@ -1,18 +1,25 @@
 package import DistributedLocks
 import Synchronization
 
-// A claim stays in the table until its release has been answered, so that closing can repeat the release.
+// Releasing the claims of a `QueueClient`. `release` handles a claim in any phase. A *prompt* release is the fast path
+// for an uncontended lock: it needs no task, and reports its result to a callback.
+//
+// A claim stays in the table until the server has answered its release, so that closing can repeat the release. After a
+// failure, the core (`LeaseKeeper`) retries.
+
 extension QueueClient {
-    /// How long a failed release is remembered: twice the core's longest pause between two attempts.
+    /// How long the record of a failed release is kept: twice the core's longest pause between two attempts.
     private static let retryTime = Duration.seconds(10)
 
-    /// Releases a claim in any phase; see `LockStore.release`. A wait ends with a cancellation.
+    /// Releases a claim in any phase, at once or after `delay`; see `LockStore.release`. If the claim still waits, its
+    /// acquire throws `CancellationError`.
     package func release(_ claim: LockClaim, after delay: Duration, on store: any QueueStore) async throws
         -> ClaimRemoval
     {
         let kept = delay > .zero ? delay : nil
         guard let record = try beginRelease(of: claim, keptFor: kept, on: store) else { return .notFound }
-        // Not earlier: the caller may be the body that this cancels.
+        // Leases that have attached the claim lose it. They are told only at the end, since the loss cancels their
+        // body, which may be the caller of this very release.
         defer { if record.isAttached { record.lossSignal.raise(.ended) } }
         let removal: ClaimRemoval
         do {
@@ -22,12 +29,13 @@ extension QueueClient {
             throw error
         }
         releaseEnded(record)
-        // The repetition may have come first.
+        // Closing repeats the release, and its copy may have arrived first. Then `notFound` does not mean a loss.
         if removal == .notFound, isClosed { throw LockError.closed(store: label) }
         return removal
     }
 
-    /// Returns `nil` if the server certainly has nothing of the claim.
+    /// Moves the claim to `releasing`, and ends its wait or hold. Returns `nil` if the server certainly does not have
+    /// the claim, so that no request is needed.
     private func beginRelease(of claim: LockClaim, keptFor kept: Duration?, on store: any QueueStore)
         throws(LockError) -> ClaimRecord?
     {
@@ -42,15 +50,16 @@ extension QueueClient {
                 state.keptUntil = keptUntil
                 timers.cancel(state.expiry.take())
             }
-            return (record, enter(record, as: .releasing, &state))
+            return (record, transition(record, to: .releasing, &state))
         }
         departure?.announce(.withdrawn, to: store)
         return record
     }
 
-    /// Begins the release of a lock that no other claim wanted; see `PromptReleasing`. Any other claim is declined.
+    /// Begins the release of a held lock that no other claim has wanted; see `PromptReleasing`.
     ///
-    /// - Returns: The record. The store sends its release, and then calls ``endPromptRelease(of:_:)``.
+    /// - Returns: The record, for which the store sends the release and then calls ``endPromptRelease(of:_:)``. For any
+    ///   other claim the result is `nil`, and `report` has been called with `declined`.
     package func beginPromptRelease(
         of owner: OwnerID,
         on store: any QueueStore,
@@ -70,9 +79,10 @@ extension QueueClient {
         return record
     }
 
+    /// Finishes a prompt release, and passes its result to the callback.
     package func endPromptRelease(of record: ClaimRecord, _ attempt: PromptRelease) {
         if case .answered = attempt { releaseEnded(record) } else { releaseFailed(record) }
-        // Not returned from `withLock`: generic code would wrap it in a further closure.
+        // The callback is not returned from `withLock`, since generic code would wrap it in a further closure.
         var report: (@Sendable (PromptRelease) -> Void)?
         record.state.withLock { state in
             report = state.report
@@ -81,15 +91,16 @@ extension QueueClient {
         report?(attempt)
     }
 
-    /// Forgets a released claim.
+    /// Drops the record of a released claim.
     private func releaseEnded(_ record: ClaimRecord) {
         state.withLock { state in
-            // Its acquire may have been answered meanwhile.
+            // A late reply to the claim's acquire may have moved the record to another phase.
             if case .releasing = record.phase { state.records.move(record, to: .ended) }
         }
     }
 
-    /// Keeps a claim until the core retries its release, or has given up.
+    /// Keeps the record for `retryTime`. If no retry has come by then, the core has given up, and the record is
+    /// dropped.
     private func releaseFailed(_ record: ClaimRecord) {
         let end = clock.now.advanced(by: Self.retryTime)
         record.state.withLock { state in

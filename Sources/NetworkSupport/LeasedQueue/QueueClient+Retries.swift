@@ -2,15 +2,19 @@ import DistributedLocks
 import Logging
 import Synchronization
 
-/// What one acquire knows of its attempts.
+// What an acquire does after an error. The store classifies the error (`QueueRefusal`), and the caller's wait limit
+// (`AcquireEffort`) bounds the retries. The functions here return if the request is to be sent again, and otherwise
+// throw the error that best explains the failure.
+
+/// The retry state of one acquire.
 struct AcquireRetries {
     var attempt = QueueAttempt()
-    /// Made by the first pause since the last answer.
+    /// Created for the first pause after the server's last reply.
     fileprivate var backoff: Backoff?
     /// The error of the last attempt.
     fileprivate var refusal: (any Error)?
 
-    /// The server has answered.
+    /// Clears the backoff and the error, since the server has replied.
     mutating func reset() {
         attempt.advance()
         backoff = nil
@@ -19,7 +23,7 @@ struct AcquireRetries {
 }
 
 extension QueueClient {
-    /// A request for the lock has failed, or has got no connection. Returns when it is to be retried.
+    /// Handles an error of the request for a lock, or of connecting for it. Returns when the request is to be retried.
     func retryAsking(
         after error: any Error,
         _ record: ClaimRecord,
@@ -27,21 +31,22 @@ extension QueueClient {
         _ retries: inout AcquireRetries
     ) async throws {
         if record.mayBeStored { retries.attempt.advance() }
+        // If the server refused the previous attempt, that refusal is the error to report, and not a timeout.
         let isRefused = retries.refusal.map { !($0 is RequestFailure) } ?? false
         if !isRefused, let timeout = timeout(after: error, record, on: store) { throw timeout }
         try await retry(after: error, record, on: store, &retries)
     }
 
-    /// Pauses before a retry.
+    /// Decides whether to retry after an error, and sleeps for the backoff if the error calls for one.
     ///
-    /// - Throws: The error for users if this was the last attempt; or a cancellation.
+    /// - Throws: The translated error if no retry is allowed; or a cancellation.
     func retry(
         after error: any Error,
         _ record: ClaimRecord,
         on store: any QueueStore,
         _ retries: inout AcquireRetries
     ) async throws {
-        // The last refusal of the server says more than an overdue answer.
+        // The previous error, such as a refusal by the server, tells the user more than "no answer in time".
         let cause = error as? RequestFailure == .overdue ? retries.refusal ?? error : error
         retries.refusal = cause
         let effort = record.effort
@@ -63,7 +68,7 @@ extension QueueClient {
         }
     }
 
-    /// Allows a warning after two seconds, and one a minute, however many claims are refused.
+    /// Limits warnings: none in the first two seconds of an acquire, and at most one a minute for the whole client.
     private func isTimeToWarn(refusedSince start: LeaseClock.Instant) -> Bool {
         let now = clock.now
         return state.withLock { state in
@@ -75,6 +80,7 @@ extension QueueClient {
         }
     }
 
+    /// Sleeps for the next backoff, or throws `reason` if the caller's wait would end before that.
     private func pause(or reason: any Error, _ effort: AcquireEffort, _ retries: inout AcquireRetries) async throws {
         var backoff = retries.backoff ?? Backoff(random: random)
         let pause = backoff.next()
@@ -83,7 +89,9 @@ extension QueueClient {
         try await clock.sleep(for: pause)
     }
 
-    /// See ``AcquireEffort/timeout(of:_:wasBlocked:at:lastAnswer:requests:)``.
+    /// Tells a timeout from an outage. Returns `LockError.timedOut` if a reply is overdue at the end of the wait
+    /// although the server is responsive, and otherwise `nil`. The rule is
+    /// ``AcquireEffort/timeout(of:_:wasBlocked:at:lastAnswer:requests:)``.
     func timeout(
         after error: any Error,
         _ record: ClaimRecord,

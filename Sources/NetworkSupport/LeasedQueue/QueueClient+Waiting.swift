@@ -1,23 +1,31 @@
 package import DistributedLocks
 import Synchronization
 
+// The claims of a `QueueClient` that wait in a server's queue. The store calls in here when the server has queued a
+// claim, and when it sends a message about one. The waiting acquire sleeps on a `WaitSlot`, a latch that is opened with
+// the outcome once the mutex is unlocked.
+//
+// A record is in the phase `waiting` exactly while it is in the local `Queue` of its lock. That queue exists only while
+// it has waiters, and `updateWaiters` keeps a timer set for their next heartbeat, which keeps them queued on the
+// server.
+
 extension QueueClient {
-    /// The waiters of one lock, and the timer of their heartbeats.
+    /// This client's waiters for one lock, and the timer of their heartbeats.
     struct Queue {
-        /// Differs from that of an earlier queue of the same lock, whose last waiter has left.
-        let number: UInt64
+        /// Distinguishes this queue from earlier ones of the same lock, so that a late heartbeat of those is ignored.
+        let generation: UInt64
         let sender: any HeartbeatSending
         var waiters: WaiterQueue
         var timer: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
-        /// Whether heartbeats are being sent at this moment.
-        var sendsHeartbeats = false
+        /// Whether a task is sending heartbeats at this moment.
+        var isSendingHeartbeats = false
     }
 
-    /// What a store makes of a message about a grant.
+    /// How far a store trusts a message about a grant. Other clients can forge such messages.
     package enum Belief {
-        /// Only the server can have sent it, after the waiter's last confirmed request.
+        /// Only the server can have sent the message, and did so after the waiter's last confirmed request.
         case believed
-        /// The waiter asks the server.
+        /// The message may be true, so the waiter checks with a heartbeat.
         case doubted
         case ignored
     }
@@ -25,8 +33,8 @@ extension QueueClient {
     /// Whether any claim waits.
     package var hasWaiters: Bool { state.withLock { !$0.queues.isEmpty } }
 
-    /// Adds a waiter that the server has queued, perhaps again. To be called before any message that came after the
-    /// server's answer.
+    /// Registers a waiter that the server has queued, perhaps not for the first time. Call this before handling any
+    /// message that arrived after the server's reply, since a grant for an unknown waiter is ignored.
     package func admit(
         _ record: ClaimRecord,
         at place: Int64,
@@ -48,25 +56,31 @@ extension QueueClient {
         }
         do {
             let replaced = try whileOpen { state in
-                let replaced = enter(record, as: .waiting(slot), &state)
+                let replaced = transition(record, to: .waiting(slot), &state)
                 if state.queues[record.name] == nil {
-                    state.lastQueue += 1
+                    state.lastGeneration += 1
                     let waiters = WaiterQueue(random: random)
-                    state.queues[record.name] = Queue(number: state.lastQueue, sender: sender, waiters: waiters)
+                    state.queues[record.name] = Queue(
+                        generation: state.lastGeneration,
+                        sender: sender,
+                        waiters: waiters
+                    )
                 }
-                change(record.name, &state) { $0.admit(waiter, blocker, ahead: ahead, at: clock.now) }
+                updateWaiters(record.name, &state) { $0.admit(waiter, blocker, ahead: ahead, at: clock.now) }
                 return replaced
             }
-            // An earlier wait of this owner is cancelled. With `again`, the two would replace each other for ever.
+            // An earlier acquire with this owner that still waits is cancelled. If it asked again instead, the two
+            // would replace each other forever.
             replaced?.announce(.withdrawn, to: store)
-            // The server would not have queued a holder.
+            // The server would not have queued an owner that holds the lock, so an earlier hold has been lost.
             if case .holder(let holder) = replaced { holder.lossSignal.raise(holder.lossReason) }
         } catch {
             slot.open(.failed(error))
         }
     }
 
-    /// The server has answered a waiter.
+    /// Tells the ``KeptPlace`` of a pool's waiter that the server has replied, and when the next reply is due. A late
+    /// reply shows an outage.
     func confirmPlace(of record: ClaimRecord, behind blocker: Blocker) {
         guard let place = record.place else { return }
         let interval = blocker.heartbeatInterval ?? WaiterQueue.usualInterval(record.claimant.ttl)
@@ -75,27 +89,28 @@ extension QueueClient {
 
     /// Ends a wait, so that the acquire repeats its request.
     package func askAgain(_ owner: OwnerID) {
-        let slot = state.withLock { remove(owner, &$0) }
+        let slot = state.withLock { dequeue(owner, &$0) }
         slot?.open(.again)
     }
 
-    /// Removes a waiter whose task no longer waits.
+    /// Removes a waiter whose acquire has stopped waiting by itself, so that its slot need not be opened.
     @discardableResult
     func removeWaiter(_ record: ClaimRecord) -> Waiter? {
         state.withLock { state in
             guard case .waiting = record.phase, let waiter = state.waiter(record.owner) else { return nil }
-            _ = remove(record.owner, &state)
+            _ = dequeue(record.owner, &state)
             return waiter
         }
     }
 
-    /// A message says that a waiter has been granted the lock.
+    /// Handles a message that a waiter has been granted the lock. `belief` runs under the mutex.
     package func granted(_ owner: OwnerID, _ token: FencingToken, _ belief: (Waiter) -> Belief) {
         let granted = state.withLock { state -> (WaitSlot<ServerGrant>?, Waiter)? in
             guard let waiter = state.waiter(owner) else { return nil }
             switch belief(waiter) {
-            case .believed: return (remove(owner, &state), waiter)
-            case .doubted: change(waiter.claim.name, &state) { $0.becameFirst(owner, at: clock.now) }
+            case .believed: return (dequeue(owner, &state), waiter)
+            // Treating the waiter as the first one makes its heartbeat due at once.
+            case .doubted: updateWaiters(waiter.claim.name, &state) { $0.becameFirst(owner, at: clock.now) }
             case .ignored: break
             }
             return nil
@@ -103,38 +118,42 @@ extension QueueClient {
         if let (slot, waiter) = granted { slot?.open(.granted(ServerGrant(token: token, confirmed: waiter.confirmed))) }
     }
 
-    /// A message says that a waiter is the first in the queue now.
+    /// Handles a message that a waiter has become the first in the queue: its heartbeat is due at once.
     package func becameFirst(_ owner: OwnerID) {
         state.withLock { state in
             guard let name = state.waiter(owner)?.claim.name else { return }
-            change(name, &state) { $0.becameFirst(owner, at: clock.now) }
+            updateWaiters(name, &state) { $0.becameFirst(owner, at: clock.now) }
         }
     }
 
-    /// A lock has changed whose holder may not hand it over.
+    /// Handles a notification that a lock has changed. If its holder does not hand it over, the first waiter asks the
+    /// server again.
     package func lockChanged(_ name: LockName) {
-        state.withLock { state in _ = change(name, &state) { $0.lockChanged(at: clock.now) } }
+        state.withLock { state in _ = updateWaiters(name, &state) { $0.lockChanged(at: clock.now) } }
     }
 
-    /// Ends the present waits for some locks.
-    package func failWaiters(_ error: LockError, where isMeant: (LockName) -> Bool) {
+    /// Ends the current waits for the matching locks with an error.
+    package func failWaiters(_ error: LockError, where matches: (LockName) -> Bool) {
         let waits = state.withLock { state in
-            state.records.inOrder.filter { isMeant($0.name) }.compactMap { remove($0.owner, &state) }
+            state.records.inOrder.filter { matches($0.name) }.compactMap { dequeue($0.owner, &state) }
         }
         for wait in waits { wait.open(.failed(error)) }
     }
 
-    /// Takes a waiter out of its queue.
-    func remove(_ owner: OwnerID, _ state: inout State) -> WaitSlot<ServerGrant>? {
+    /// Takes a waiter out of its local queue. Returns its slot, which the caller opens after unlocking.
+    func dequeue(_ owner: OwnerID, _ state: inout State) -> WaitSlot<ServerGrant>? {
         guard let record = state.records[owner], let slot = state.endWait(of: record) else { return nil }
-        change(record.name, &state) { _ = $0.remove(owner) }
+        updateWaiters(record.name, &state) { _ = $0.remove(owner) }
         return slot
     }
 
-    /// Changes the waiters of a lock, and sets the timer for their next heartbeat, which may be due at once.
+    /// Changes the waiters of a lock, and sets the timer for their next heartbeat, which may be due at once. Drops the
+    /// queue if it has become empty. Returns `nil` if the lock has no queue.
     @discardableResult
-    func change<Result>(_ name: LockName, _ state: inout State, _ body: (inout WaiterQueue) -> Result) -> Result? {
-        // Removed while it is changed: otherwise all of its waiters would be copied.
+    func updateWaiters<Result>(_ name: LockName, _ state: inout State, _ body: (inout WaiterQueue) -> Result)
+        -> Result?
+    {
+        // The queue is taken out of the dictionary, so that copy-on-write does not copy all of its waiters.
         guard var queue = state.queues.removeValue(forKey: name) else { return nil }
         let result = body(&queue.waiters)
         if queue.waiters.isEmpty {
@@ -147,8 +166,9 @@ extension QueueClient {
     }
 
     private func reschedule(_ name: LockName, _ queue: inout Queue) {
-        // The last answer sets the next timer.
-        guard !queue.sendsHeartbeats, let due = queue.waiters.nextHeartbeat else { return }
+        // While a task sends heartbeats, no timer is needed: the task sets it when it ends.
+        guard !queue.isSendingHeartbeats, let due = queue.waiters.nextHeartbeat else { return }
+        // A timer that fires too early is kept, since `timerFired` then sets it again.
         if let timer = queue.timer, timer.due <= due { return }
         timers.cancel(queue.timer?.ticket)
         queue.timer = (timers.schedule(at: due) { [weak self] in self?.timerFired(name) }, due)
@@ -159,7 +179,7 @@ extension QueueClient {
         let isDue = state.withLock { state in
             state.queues[name]?.timer = nil
             let isDue = state.queues[name]?.waiters.nextHeartbeat.map { $0 <= now } ?? false
-            if !isDue { change(name, &state) { _ in } }
+            if !isDue { updateWaiters(name, &state) { _ in } }
             return isDue
         }
         if isDue { sendHeartbeats(for: name) }
@@ -171,7 +191,7 @@ extension QueueClient.State {
         records[owner].flatMap { queues[$0.name]?.waiters[owner] }
     }
 
-    /// Ends the phase of a waiter. Its acquire goes on when the returned slot is opened.
+    /// Moves a waiting record back to `asking`. Its acquire resumes when the caller opens the returned slot.
     mutating func endWait(of record: ClaimRecord?) -> WaitSlot<ServerGrant>? {
         guard let record, case .waiting(let slot) = record.phase else { return nil }
         records.move(record, to: .asking)

@@ -2,26 +2,33 @@ package import DistributedLocks
 import Logging
 import Synchronization
 
-/// The client side of a leased queue: all claims of one store object, each as one ``ClaimRecord`` in one table.
+/// The client side of locks whose server keeps a queue of waiters and a lease for each holder. The stores for Redis,
+/// PostgreSQL and Kubernetes each have one, and supply the actual requests as a ``QueueStore``.
 ///
-/// The server keeps the queue, hands a lock over, and sends the new holder a message. A message is only a hint:
-/// heartbeats find what a lost one would have said. A ``QueueStore`` supplies the requests.
+/// The server hands a released lock to the next waiter, and sends that waiter a message. Messages can be lost, so
+/// waiters also send heartbeats, whose replies carry the same information.
+///
+/// Each claim has a ``ClaimRecord`` in one table from before its first request, so closing can release all that the
+/// server may have. One mutex guards the table; waiters are woken, and the store is told of holders, only after
+/// unlocking. Each step of a claim has its own extension file.
 package final class QueueClient: Sendable {
     struct State {
         var records = ClaimRecords()
-        /// The heartbeats of the locks that have waiters.
+        /// This client's waiters and their heartbeat timer, for each lock that has any.
         var queues: [LockName: Queue] = [:]
-        var lastQueue: UInt64 = 0
+        /// The generation of the newest queue; see ``QueueClient/Queue/generation``.
+        var lastGeneration: UInt64 = 0
         var isClosed = false
-        /// The earliest time of the next warning about a server that refuses claims for the moment.
+        /// The earliest time of the next warning about a server that temporarily refuses claims.
         var nextWarning: LeaseClock.Instant?
     }
 
-    /// A wait or a hold that has been ended under the lock, and has to be announced outside of it.
+    /// A wait or a hold that was ended under the mutex, and has to be announced after unlocking.
     enum Departure {
         case waiter(WaitSlot<ServerGrant>)
         case holder(ClaimRecord)
 
+        /// Wakes the waiter with `outcome`, or tells the store to stop watching the holder.
         func announce(_ outcome: @autoclosure () -> WaitOutcome<ServerGrant>, to store: any QueueStore) {
             switch self {
             case .waiter(let slot): slot.open(outcome())
@@ -50,10 +57,10 @@ package final class QueueClient: Sendable {
         self.timers = timers
     }
 
-    /// Whether it takes no more claims.
+    /// Whether closing has begun, so that the client accepts no more claims.
     package var isClosed: Bool { state.withLock { $0.isClosed } }
 
-    /// Changes the state, unless the client is closed.
+    /// Runs `body` under the mutex, or throws `LockError.closed` if the client is closed.
     @inline(__always)
     func whileOpen<Value: Sendable>(_ body: (inout State) -> Value) throws(LockError) -> Value {
         try state.withLock { state throws(LockError) in
@@ -62,7 +69,7 @@ package final class QueueClient: Sendable {
         }
     }
 
-    /// The record of a claim that this client has not requested.
+    /// Makes a record for a claim that this client has not acquired, in order to attach or release it.
     func makeRecord(of claim: LockClaim, ttl: Duration) -> ClaimRecord {
         let request = LockRequest(claim: claim, holder: Holder(), ttl: ttl, waitLimit: .none)
         let effort = AcquireEffort(.none, now: clock.now, requestTimeout: requestTimeout)
@@ -71,15 +78,16 @@ package final class QueueClient: Sendable {
         return record
     }
 
-    /// Moves a record to a phase.
+    /// Moves a record to a phase, and ends the wait or hold that its owner had until then.
     ///
-    /// - Returns: The wait or hold that this ends: that of the record, or of an earlier request of its owner.
-    func enter(_ record: ClaimRecord, as phase: ClaimRecord.Phase, _ state: inout State) -> Departure? {
+    /// - Returns: That wait or hold, for the caller to announce. It is the record's own, or that of an earlier request
+    ///   with the same owner.
+    func transition(_ record: ClaimRecord, to phase: ClaimRecord.Phase, _ state: inout State) -> Departure? {
         defer { state.records.move(record, to: phase) }
-        guard let present = state.records[record.owner] else { return nil }
-        switch present.phase {
-        case .waiting: return remove(record.owner, &state).map { .waiter($0) }
-        case .held: return .holder(present)
+        guard let current = state.records[record.owner] else { return nil }
+        switch current.phase {
+        case .waiting: return dequeue(record.owner, &state).map { .waiter($0) }
+        case .held: return .holder(current)
         case .asking, .failed, .releasing, .ended: return nil
         }
     }

@@ -1,16 +1,18 @@
 package import DistributedLocks
 
-/// What a store supplies to its ``QueueClient``: its requests, and its way to notice a loss.
+/// The server-specific half of a store with a queue on its server. ``QueueClient`` has the shared logic (retries,
+/// waiting, closing), and calls these methods to send requests and to watch holders for a loss.
 ///
-/// A request names its owner, so a second copy changes nothing. Errors are those of the store's driver, unless stated
-/// otherwise. The client holds no lock during these calls, and keeps no reference to the store.
+/// Requests must be idempotent, since the client retries them: each names its claim's owner ID, so a second copy
+/// changes nothing. Methods throw the errors of the store's driver, unless stated otherwise. The client holds no mutex
+/// while it calls these methods, and keeps no reference to the store.
 package protocol QueueStore: AnyObject, Sendable {
     // MARK: Connection
 
     /// Whether there is a connection to the server of the lock at this moment.
     func isConnected(for record: ClaimRecord) -> Bool
 
-    /// When that connection has last delivered an answer; `nil` without one.
+    /// When that connection last delivered a reply; `nil` without a connection.
     func lastAnswer(for record: ClaimRecord) -> LeaseClock.Instant?
 
     /// Waits for that connection.
@@ -18,28 +20,28 @@ package protocol QueueStore: AnyObject, Sendable {
 
     // MARK: Acquiring
 
-    /// Takes the lock, or joins its queue.
+    /// Sends one request that takes the lock, or joins its queue.
     func ask(_ record: ClaimRecord, _ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws
         -> QueueAnswer
 
-    /// What must confirm each grant before it counts; `nil` if the server's own answer is enough.
+    /// What must confirm each grant before it counts; `nil` if the server's own reply is enough.
     var grantConfirmer: (any GrantConfirming)? { get }
 
-    /// Gives up a wait. Returns what was in the claim's way, if it still waited.
+    /// Releases a claim whose wait has timed out. Returns what blocked the claim, if it was still queued.
     func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention?
 
-    /// Confirms the waiters.
+    /// The sender of the heartbeats that keep waiters in the server's queue.
     var heartbeats: any HeartbeatSending { get }
 
-    /// What an error of an acquire means for a retry.
+    /// Decides whether an acquire is retried after this error, and whether it may have taken effect.
     func classify(_ error: any Error, of record: ClaimRecord) -> QueueRefusal
 
-    /// The error for users.
+    /// Converts an error of the driver into the error that users see.
     func translate(_ error: any Error, of record: ClaimRecord) -> any Error
 
     // MARK: Holding
 
-    /// Begins to watch a holder; a loss goes to ``QueueClient/lose(_:_:)``. The hold may have ended already.
+    /// Begins to watch a holder, and reports its loss to ``QueueClient/lose(_:_:)``. The hold may have ended already.
     func holdBegan(_ record: ClaimRecord)
 
     /// Stops watching a holder. Not called for a loss that the store itself has reported.
@@ -47,10 +49,10 @@ package protocol QueueStore: AnyObject, Sendable {
 
     // MARK: Releasing
 
-    /// Releases a claim in any phase, now or after a delay. Its errors are those for users.
+    /// Releases a claim in any phase, at once or after the delay `kept`. Throws errors that are already translated.
     func sendRelease(of claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval
 
-    /// The same while the store closes: only if there is a connection. Returns whether it was answered.
+    /// Releases a claim while the store closes, but only if there is a connection. Returns whether the server replied.
     func sendLastRelease(of claim: LockClaim, keptFor kept: Duration?, until deadline: LeaseClock.Instant) async -> Bool
 }
 
@@ -60,7 +62,8 @@ extension QueueStore {
 
 /// A store whose grants count only after a further request, such as one that waits for replicas.
 package protocol GrantConfirming: AnyObject, Sendable {
-    /// Makes sure that a grant will last. Returns it with a new lease; `nil` if the server no longer has the claim.
+    /// Makes sure that a grant will survive a failover. Returns the grant with a renewed lease; `nil` if the server
+    /// does not have the claim any more.
     func confirm(_ grant: ServerGrant, of record: ClaimRecord, since start: LeaseClock.Instant) async throws
         -> ServerGrant?
 }

@@ -1,19 +1,21 @@
 package import DistributedLocks
 import Synchronization
 
-/// Repeats recent releases at a new primary.
+/// Sends recent releases again after a failover.
 ///
-/// A release that reached only the former primary would leave the lock at the new one for a whole lease. A repetition
-/// compares the owner, and so does nothing where the first one has arrived.
+/// Replication can lag, so a new primary may lack a release that the old one has confirmed. The lock would then stay
+/// held for a whole lease. Repeating is safe: a release names its owner ID, and so does nothing where that claim is
+/// already gone. At most one background task sends the repetitions.
 package final class ReleaseRepeater: Sendable {
-    /// Sends a release, for now or after a delay. Returns whether to retry, since the new primary is not ready.
+    /// Sends a release, immediate or deferred. Returns `true` if it has to be retried, since the new primary is not
+    /// ready.
     package typealias Send = @Sendable (LockClaim, _ keptFor: Duration?) async -> Bool
 
     private struct State {
         var recent = RecentReleases()
         /// The releases that are still to be repeated, the next one last.
         var due: [RecentReleases.Release] = []
-        /// Opens when none is left; `nil` while none is being repeated.
+        /// Opens when `due` has been worked off; `nil` while no background task runs.
         var done: Latch<Void>?
     }
 
@@ -23,7 +25,6 @@ package final class ReleaseRepeater: Sendable {
     private let tasks: BackgroundTasks
     private let state = Mutex(State())
 
-    /// Makes an instance that knows of no release.
     package init(on platform: ClientPlatform, send: @escaping Send) {
         (clock, random) = (platform.clock, platform.random)
         (tasks, self.send) = (platform.tasks, send)
@@ -32,25 +33,25 @@ package final class ReleaseRepeater: Sendable {
     /// Whether there is a release that a failover could undo.
     package var hasReleases: Bool { !state.withLock { $0.recent }.all(at: clock.now).isEmpty }
 
-    /// A server has confirmed a release.
+    /// Records a release that the server has confirmed.
     package func released(_ claim: LockClaim, keptUntil: LeaseClock.Instant? = nil) {
         let release = RecentReleases.Release(claim: claim, time: clock.now, keptUntil: keptUntil)
         state.withLock { $0.recent.add(release) }
     }
 
-    /// Some locks may have another server now.
-    package func serverChanged(where isMeant: (LockName) -> Bool) {
+    /// Repeats the recent releases of the matching locks, whose server may have changed. The latest go first.
+    package func serverChanged(where matches: (LockName) -> Bool) {
         let now = clock.now
         let mustStart = state.withLock { state in
-            let affected = state.recent.all(at: now).filter { isMeant($0.claim.name) }
-            state.due = state.due.filter { !isMeant($0.claim.name) } + affected.reversed()
+            let affected = state.recent.all(at: now).filter { matches($0.claim.name) }
+            state.due = state.due.filter { !matches($0.claim.name) } + affected.reversed()
             guard state.done == nil, !state.due.isEmpty else { return false }
             state.done = Latch()
             return true
         }
         guard mustStart else { return }
         tasks.start {
-            // One at a time: after a failover all clients do this.
+            // One at a time, to limit the load: after a failover all clients do this at once.
             while let release = self.next() { await self.deliver(release) }
         }
     }
@@ -60,6 +61,7 @@ package final class ReleaseRepeater: Sendable {
         await state.withLock { $0.done }?.wait(until: deadline, on: clock)
     }
 
+    /// Takes the next release to repeat. If none is left, ends the run and wakes ``finish(until:)``.
     private func next() -> RecentReleases.Release? {
         let (release, done) = state.withLock { state -> (RecentReleases.Release?, Latch<Void>?) in
             let release = state.due.popLast()
@@ -69,7 +71,8 @@ package final class ReleaseRepeater: Sendable {
         return release
     }
 
-    /// Retries while the new primary is not ready. After any other error the next connection starts anew.
+    /// Sends one release, and retries while the new primary is not ready. Other errors are not retried here, since the
+    /// next connection starts the repetitions again.
     private func deliver(_ release: RecentReleases.Release) async {
         var backoff = Backoff(random: random)
         while clock.now < release.time.advanced(by: RecentReleases.lifetime) {

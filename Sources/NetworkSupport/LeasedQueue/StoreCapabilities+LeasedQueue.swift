@@ -1,7 +1,8 @@
 package import DistributedLocks
 
 extension StoreCapabilities {
-    /// All modes, in order, with leases from 100 ms to 30 days.
+    /// The capabilities that all stores built on ``QueueClient`` start from (Redis, PostgreSQL and Kubernetes): every
+    /// lock mode, waiters in FIFO order, and leases from 100 ms to 30 days.
     package static let leasedQueue = StoreCapabilities(
         modes: [.exclusive, .shared, .permit],
         ordering: .fifo,

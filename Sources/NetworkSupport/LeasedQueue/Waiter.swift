@@ -1,13 +1,19 @@
 package import DistributedLocks
 
-/// A claim that asks for a lock or waits for it, as the server gets it.
+// A claim (one request for a lock) in three stages: as it is sent to the server, queued there, and granted. The client
+// counts a lease from the time at which it *sent* a request that the server then confirmed. The server starts the lease
+// later than that, so the client's deadline never lies after the server's.
+
+/// The fields that an acquire or a heartbeat sends to the server for one claim.
 package struct Claimant: Sendable {
     package let claim: LockClaim
-    /// The lease that is asked for.
+    /// The duration of the requested lease.
     package let ttl: Duration
-    /// When the claim was queued, in microseconds of the server's clock; 0 if it has not been.
+    /// The claim's queue position: when it was queued, in microseconds of the server's clock; 0 if it has not been. A
+    /// server that has lost the waiter restores its position from this.
     package var queuedAt: Int64 = 0
-    /// A number that only the server and this client know, by which a message about a grant is believed.
+    /// A random number that only the server and this client know. Other clients can forge a message about a grant, so
+    /// such a message is trusted only if it proves knowledge of the nonce.
     package let nonce: UInt64
     /// The process that asks.
     package let requester: Requester
@@ -21,7 +27,7 @@ package struct Claimant: Sendable {
         self.nonce = nonce
     }
 
-    /// The same claim, with a place in the queue.
+    /// A copy with the given queue position.
     package func queued(at place: Int64) -> Claimant {
         var claimant = self
         claimant.queuedAt = place
@@ -32,20 +38,21 @@ package struct Claimant: Sendable {
 /// A claim that the server has queued.
 package struct Waiter: Sendable {
     package let claimant: Claimant
-    /// The time just before the last confirmed request was sent. The grant was made later than that.
+    /// The time just before the last request was sent that the server confirmed. A later grant counts its lease from
+    /// here.
     package var confirmed: LeaseClock.Instant
-    /// The holders and the queue at the server's last answer.
+    /// The holders and the number of waiters ahead, as last reported by the server.
     var contention: Contention
 
     package var claim: LockClaim { claimant.claim }
 }
 
-/// A grant of the server.
+/// The server's statement that a claim holds its lock.
 package struct ServerGrant: Sendable {
     package let token: FencingToken
-    /// When the request that started the lease was sent.
+    /// When the last confirmed request was sent. The client counts the lease from here.
     package let confirmed: LeaseClock.Instant
-    /// Whether no other claim wanted the lock.
+    /// Whether no other claim wanted the lock, which allows a faster release.
     package let isUncontended: Bool
 
     package init(token: FencingToken, confirmed: LeaseClock.Instant, isUncontended: Bool = false) {
