@@ -1,16 +1,25 @@
+// Presents the locks of a resource pool to users as one name. In the store, each held resource has its own lock and an
+// *entry* (a shared claim on the pool's name), and each waiter has a *ticket* (a claim on `NAME:pool`). Their labels
+// say which resource is held or wanted.
+//
+// Users see entries as holders and tickets as waiters. A request briefly has both, and counts as a waiter until it has
+// all its entries. Its claims are linked by their owner IDs: the upper half of each is the lower half of the ticket's.
+
 extension LockStatus {
     var participants: [Participant] { holders + waiters }
 
-    /// Whether a store's status is that of a pool's name in use.
+    /// Whether this raw status is that of a pool's name in use.
     var hasPoolEntries: Bool { participants.contains { $0.mode == .shared && $0.hasPoolLabel } }
 
-    /// Whether a store's status is that of a pool's queue in use. A user's own lock may end in `:pool` too.
+    /// Whether this raw status is that of a pool's queue in use. The name cannot tell, since a user's own lock may end
+    /// in `:pool` too.
     var hasPoolTickets: Bool { participants.contains { PoolTicket(of: $0.holder) != nil } }
 
-    /// Whether a status for users shows a pool.
+    /// Whether this status, already converted for users, shows a pool.
     package var isPool: Bool { participants.contains { $0.resource != nil || $0.wantedCount != nil } }
 
-    /// The participants of a pool's queue that lack entries in this status. The others may have begun their work.
+    /// The participants of a pool's queue that do not have all their entries in this status. The others are about to
+    /// leave the queue, and may have begun their work.
     func unserved(of queued: [Participant]) -> [Participant] {
         guard !queued.isEmpty else { return [] }
         var entryCounts: [UInt64: Int] = [:]
@@ -23,9 +32,8 @@ extension LockStatus {
         }
     }
 
-    /// A store's status of a pool as users see it: holders with their resources, and the waiters of the queue.
-    ///
-    /// A client is a waiter until it has all its entries.
+    /// Converts the raw status of a pool's name into the one for users: holders with their resources, and the waiters
+    /// of `queue`. Stale entries, which a crashed holder can leave, are hidden.
     func asPool(queue: LockStatus?) -> LockStatus {
         let latest = PoolEntry.latest(in: self)
         let queued = unserved(of: queue?.participants ?? [])
@@ -42,14 +50,15 @@ extension LockStatus {
             return participant
         }
         let shown = queued.map(\.asPoolWaiter)
-        // A claim on the name itself that waits for the pool to drain comes first.
+        // Waiters appear in the order of service: claims on the name itself (drains), `--next`, and then the others.
         pool.waiters = waiters.filter { !$0.hasPoolLabel }
         pool.waiters += shown.filter(\.holder.goesNext)
         pool.waiters += shown.filter { !$0.holder.goesNext }
         return pool
     }
 
-    /// A store's list with each pool in use as one name. A resource that is locked by its own name stays in it.
+    /// Converts a store's list of all locks, so that each pool in use appears as one name. The lock of a resource stays
+    /// in the list if it has no matching entry, as when a client has locked it directly.
     static func mergingPools(_ list: [LockStatus]) -> [LockStatus] {
         guard list.contains(where: { $0.participants.contains(where: \.hasPoolLabel) }) else { return list }
         var byName = Dictionary(list.map { ($0.name, $0) }) { first, _ in first }
@@ -76,6 +85,7 @@ extension LockStatus {
         }.sorted { $0.name < $1.name }
     }
 
+    /// Whether this is a lane or the lock of the offers, whose names continue with a comma after `:pool:`.
     private var isPoolHelper: Bool {
         PoolLayout(ofPart: name)?.resource(of: name)?.bytes.first == UInt8(ascii: ",")
     }
@@ -95,6 +105,6 @@ extension LockStatus.Participant {
 
     fileprivate var hasPoolLabel: Bool { poolEntry != nil || PoolTicket(of: holder) != nil }
 
-    /// Whether the claim is inside one of the owners with these lower halves.
+    /// Whether this claim belongs to, or is nested in, one of the claims whose owner IDs have these lower halves.
     func isInside(_ owners: Set<UInt64>) -> Bool { owner.map { owners.contains($0.high) } ?? false }
 }

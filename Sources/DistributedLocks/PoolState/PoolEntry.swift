@@ -1,17 +1,22 @@
-/// The label of a claim that shows a held resource: `dlock-pool [+]TOKEN RESOURCE[,LABEL]`.
+/// The label of an *entry*: the shared claim on a pool's name by which a holder shows that it has a resource.
+///
+/// Waiters read the entries to find all free resources with one status. An entry excludes no other job; the resource's
+/// own lock does that. The text is a stored format that other versions read: `dlock-pool [+]TOKEN RESOURCE[,LABEL]`.
 struct PoolEntry: Hashable, Sendable {
     let resource: ResourceName
-    /// The token of the resource's lock, without an offset.
+    /// The fencing token of the resource's lock as the store has it, without the configured offset.
     let token: FencingToken
+    /// The holder's own label.
     let label: String?
-    /// Whether the holder makes an offer if it yields. 0.2.0 makes none; it reads the plus as a part of the number.
+    /// Whether the holder publishes an offer if it is willing to yield to waiters; written as the plus. Version 0.2.0
+    /// makes no offers, and reads the plus as the sign of the number.
     var makesOffers = true
 }
 
 extension PoolEntry {
     private static let word = "dlock-pool "
 
-    /// Reads the label of a holder; `nil` if it is no entry.
+    /// Parses the label of a holder; `nil` if it is not an entry.
     init?(of holder: Holder) {
         guard let text = holder.label?.utf8, text.starts(with: Self.word.utf8) else { return nil }
         let parts = text.dropFirst(Self.word.utf8.count).split(separator: UInt8(ascii: ","), maxSplits: 1)
@@ -25,14 +30,15 @@ extension PoolEntry {
         )
     }
 
-    /// The label. The holder's own label is cut to fit `limit` bytes.
+    /// The stored text. The holder's own label is truncated, so that the whole fits into `limit` bytes.
     func text(limit: Int) -> String {
         ("\(Self.word)\(makesOffers ? "+" : "")\(token) \(resource.text)" + (label.map { ",\($0)" } ?? "")).cut(
             to: limit
         )
     }
 
-    /// The latest entry of each resource. That of a crashed holder may outlast its resource's lease.
+    /// The entry with the highest token for each resource. There can be several, since the entry of a crashed holder
+    /// may outlast its lease on the resource.
     static func latest(in status: LockStatus) -> [ResourceName: (entry: PoolEntry, owner: OwnerID?)] {
         let entries = status.holders.compactMap { holder in holder.poolEntry.map { ($0.resource, ($0, holder.owner)) } }
         return Dictionary(entries) { $0.0.token > $1.0.token ? $0 : $1 }

@@ -20,6 +20,7 @@ struct PoolLayout: Sendable {
         get throws(LockError) { try LockName(bytes: name.bytes + Self.suffix) }
     }
 
+    /// The lock on which holders that are willing to yield publish their offers.
     var offers: LockName {
         get throws(LockError) { try helper("yield") }
     }
@@ -28,20 +29,23 @@ struct PoolLayout: Sendable {
         try LockName(bytes: name.bytes + Self.infix + resource.bytes)
     }
 
-    /// The resource that a lock stands for.
+    /// The part of a lock's name after `NAME:pool:`; `nil` for other names. For a lane or the offers it begins with a
+    /// comma.
     func resource(of lock: LockName) -> ResourceName? {
         let (bytes, start) = (lock.bytes, name.bytes + Self.infix)
         return bytes.starts(with: start) ? ResourceName(bytes.dropFirst(start.count)) : nil
     }
 
-    /// The digest is FNV-1a of the name and the sorted list, joined by commas.
+    /// The lane of the requests for `count` resources of this list, in any order. The digest is FNV-1a of the pool's
+    /// name and the sorted list, joined by commas.
     func lane(for count: Int, of list: [ResourceName]) throws(LockError) -> LockName {
         let sorted = list.map(\.bytes).sorted { $0.lexicographicallyPrecedes($1) }
         let digest = ([name.bytes] + sorted).joined(separator: ",".utf8).digest
         return try helper("\(count),\(String(digest, radix: 16))")
     }
 
-    /// No resource has a comma.
+    /// The name of a lane or of the offers. The comma keeps it apart from all resources, which contain none. The pool's
+    /// name is truncated if the whole would be too long.
     private func helper(_ word: String) throws(LockError) -> LockName {
         let end = Self.infix + ",\(word)".utf8
         return try LockName(bytes: name.bytes.prefix(LockName.maximumLength - end.count) + end)
@@ -58,7 +62,7 @@ extension PoolLayout {
         self.init(name: name)
     }
 
-    /// The pool of which a resource, a lane or the offers would have this name.
+    /// The pool whose resource, lane or offers would have this name.
     init?(ofPart part: LockName) {
         let bytes = part.bytes
         let end = bytes.indices.last { bytes[$0] == Self.infix[0] && bytes[$0...].starts(with: Self.infix) }

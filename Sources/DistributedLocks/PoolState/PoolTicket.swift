@@ -1,19 +1,26 @@
-/// The label of a waiter in the queue of a pool: `dlock-wait COUNT [RESOURCE[,RESOURCE…]],,[LABEL]`.
+/// The label of a waiter's claim on the queue lock of a pool. It says what the waiter wants, so that later waiters know
+/// which resources they may take without overtaking it.
+///
+/// The text is a stored format: `dlock-wait COUNT [RESOURCE[,RESOURCE…]],,[LABEL]`. A list is published whole or not at
+/// all, since a truncated one would let later waiters take the missing resources.
 struct PoolTicket: Hashable, Sendable {
+    /// How many resources the waiter needs.
     var count = 1
-    /// `nil` if it is unknown: the waiter is of 0.2.0, or its list is too long for a label.
+    /// The resources that the waiter can use; `nil` if unknown, because it runs version 0.2.0 or its list is too long
+    /// for a label.
     var list: [ResourceName]?
+    /// The waiter's own label.
     var label: String?
-    /// Stored as a ``NextLabel``.
+    /// Whether the waiter goes ahead of ordinary ones (`--next`). Stored as a suffix of the text; see ``NextLabel``.
     var goesNext = false
 }
 
 extension PoolTicket {
     private static let word = "dlock-wait "
-    /// So many bytes of the waiter's own label take precedence over its list.
+    /// Up to this many bytes of the waiter's own label take precedence over its list.
     private static let reservedForLabel = 64
 
-    /// Reads the label of a waiter; `nil` if it is no ticket.
+    /// Parses the label of a waiter; `nil` if it is not a ticket.
     init?(of holder: Holder) {
         let holder = NextLabel.decode(holder)
         guard let text = holder.label?.utf8, text.starts(with: Self.word.utf8) else { return nil }
@@ -35,7 +42,7 @@ extension PoolTicket {
         )
     }
 
-    /// The label, of at most `limit` bytes.
+    /// The stored text, of at most `limit` bytes.
     func text(limit: Int) -> String {
         let published = hasRoomForList(limit: limit) ? list ?? [] : []
         let names = published.map(\.text).joined(separator: ",")
@@ -52,12 +59,13 @@ extension PoolTicket {
 }
 
 extension LockStatus.Participant {
-    /// What a participant of a pool's queue waits for.
+    /// What a participant of a pool's queue waits for. Without a ticket, that is one resource of an unknown list.
     var poolTicket: PoolTicket { PoolTicket(of: holder) ?? PoolTicket(label: holder.label) }
 }
 
 extension Holder {
-    /// The holder with its own label, if it has that of an entry, a ticket or a sequence.
+    /// The holder with the label that its user has given, unwrapped from that of an entry, a ticket, a sequence or a
+    /// hold.
     var withOwnLabel: Holder {
         var holder = decoded
         if let entry = PoolEntry(of: self) { holder.label = entry.label }

@@ -1,4 +1,8 @@
-/// A resource of a pool, and the two leases that hold it.
+/// A held resource of a pool, with the two leases that a holder needs for it.
+///
+/// The exclusive lock `POOL:pool:RESOURCE` keeps other jobs out. The *entry*, a shared claim on the pool's own name,
+/// shows the resource as taken and makes a drain (an exclusive lock on that name) wait. An acquire returns a flat list
+/// of both kinds of lease; `all(in:)` pairs them up again.
 package struct HeldResource<Held: Sendable>: Sendable {
     package let name: String
     /// The lease of the resource's lock, which has the fencing token.
@@ -6,7 +10,9 @@ package struct HeldResource<Held: Sendable>: Sendable {
     /// The lease of the entry under the pool's name.
     package let entry: Held
 
-    /// Pairs the resources of each request with its entries, in their order.
+    /// Pairs each resource lock with the first unused entry of the same pool and request. The claims of one request
+    /// have the same upper half of their owner IDs, and its resources and entries are in the same order. Other leases
+    /// are skipped.
     private static func find(in leases: [Held], _ claim: @escaping (Held) -> LockClaim) -> [Self] {
         var entries = leases.filter { claim($0).mode == .shared }
         return leases.compactMap { lease in
@@ -22,11 +28,11 @@ package struct HeldResource<Held: Sendable>: Sendable {
 }
 
 extension HeldResource<Lease> {
-    /// The resources among some leases.
+    /// The resources that these leases hold.
     package static func all(in leases: LeaseGroup) -> [Self] { find(in: leases.leases) { $0.record.claim } }
 }
 
 extension HeldResource<DetachedLease> {
-    /// The resources among some detached leases.
+    /// The resources that these detached leases hold.
     package static func all(in leases: [DetachedLease]) -> [Self] { find(in: leases) { $0.claim } }
 }

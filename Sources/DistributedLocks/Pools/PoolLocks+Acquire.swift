@@ -1,3 +1,7 @@
+// The entry point for acquiring resources of a pool. A `PoolRequest` makes one attempt, with one *ticket* (a claim on
+// the pool's queue lock). This file adds what spans all attempts: the deadline, metrics, a new ticket after a lost one,
+// and the final error. A conflict always names the pool, and never one of the locks that it consists of.
+
 extension PoolLocks {
     /// Waits for resources. Until ``LeaseGroup/handOut()`` a release frees them at once, without regard to
     /// ``LockOptions/holdAtLeast``. A call that fails leaves no claim in the store; an overdue one removes them in
@@ -39,7 +43,7 @@ extension PoolLocks {
         }
     }
 
-    /// Queues with one ticket after the other, until one is served.
+    /// Runs one ``PoolRequest`` after the other, each with a new ticket, until one gets the resources or fails.
     private func obtain(
         _ count: Int,
         _ limit: WaitLimit,
@@ -49,6 +53,7 @@ extension PoolLocks {
         beforeWaiting: (@Sendable (LeaseGroup) async -> Void)?
     ) async throws -> LeaseGroup {
         let lock = service.lock(name, options: options)
+        // The queue positions outlast each ticket, so that a waiter does not lose its turn in an outage.
         let place = KeptPlace()
         let resourcePlace = KeptPlace()
         var standIn: PendingLease?
@@ -75,14 +80,17 @@ extension PoolLocks {
             do {
                 if let leases = try await run(request, watch) { return leases }
             } catch let step as PoolRequest.StepBack {
+                // The request lets an earlier waiter pass. The stand-in holds its position until the next ticket is
+                // queued.
                 standIn = step.standIn
             } catch {
                 if let unused = request.standIn { await PendingLease.withdraw([unused]) }
-                throw await aboutPool(error, limit, since: start, watch, evidence)
+                throw await poolError(error, limit, since: start, watch, evidence)
             }
         }
     }
 
+    /// Runs one request, which the deadlock watch or a graceful shutdown may cancel.
     private func run(_ request: PoolRequest, _ watch: DeadlockWatch?) async throws -> LeaseGroup? {
         let watched: @Sendable () async throws -> LeaseGroup? = {
             guard let watch else { return try await request.run() }
@@ -91,8 +99,9 @@ extension PoolLocks {
         return try await options.cancelsWaitOnShutdown ? service.untilShutdown(watched) : watched()
     }
 
-    /// Turns a conflict about one of the locks into one about the pool, with all its holders.
-    private func aboutPool(
+    /// Turns a conflict on one of the pool's locks into a conflict on the pool, with all its holders. Most other errors
+    /// pass unchanged.
+    private func poolError(
         _ error: any Error,
         _ limit: WaitLimit,
         since start: LeaseClock.Instant,
@@ -100,6 +109,7 @@ extension PoolLocks {
         _ evidence: PoolEvidence
     ) async -> any Error {
         let wallClock = service.configuration.wallClock
+        // The deadlock watch has cancelled the request, in order to break a deadlock.
         if error is CancellationError, !Task.isCancelled, let reason = watch?.reason {
             return LockError.busy(name, reason.observed(at: wallClock.now))
         }
@@ -119,7 +129,8 @@ extension PoolLocks {
         return limit == .none ? LockError.busy(name, contention) : .timedOut(name, after: waited, contention)
     }
 
-    /// A request that has tried no lock has not met the grace, so the store is asked too.
+    /// The server's restart grace (a time in which it grants nothing) as a pseudo-holder; `nil` if there is none. A
+    /// request that has tried no lock has not met the grace, so the store is asked too.
     private func restartGrace(in conflict: any Error) async -> Holder? {
         if let met = (conflict as? LockError)?.restartGrace { return met }
         guard let remaining = try? await service.store.withRestartGrace?.remainingGrace(of: name) else { return nil }

@@ -1,29 +1,36 @@
-/// The locks of a pool for one list of resources; see ``PoolLayout``.
+/// One client's validated description of a resource pool: its name, the resources that this client can use, and how to
+/// hold them. ``ResourcePool`` and the command line both acquire through this type.
+///
+/// A pool is built from plain locks, whose names ``PoolLayout`` gives. The initializer ensures that the resources are
+/// distinct, and that each fits into a lock name and into a comma-separated label.
 package struct PoolLocks: Sendable {
-    /// One status lists all holders, so their number is bounded.
+    /// The longest list. It is limited because a single status has to list all holders.
     package static let mostResources = 4_096
 
     let service: LockService
     let layout: PoolLayout
     let list: [ResourceName]
-    /// The place of each resource in the list.
-    let places: [ResourceName: Int]
-    /// Without ``goesNext``, which is only for the lock of the resource.
+    /// The index of each resource in `list`.
+    let listIndex: [ResourceName: Int]
+    /// The caller's options with `goesNext` cleared, since that applies only to the lock of the resource.
     let options: LockOptions
+    /// Whether the request goes ahead of ordinary waiters (`--next`).
     let goesNext: Bool
     let queueName: LockName
     var pick: ResourcePick
-    /// Whether a served request waits until the store has removed its ticket. Otherwise the ticket can outlast the
-    /// resources and make a try fail, so the caller has to close or drain the service after its work.
-    var awaitsLeaving = false
+    /// Whether a served request waits until the store has removed its ticket, its claim in the pool's queue. Otherwise
+    /// the ticket can outlast the resources and make a request that does not wait fail, so the caller has to close or
+    /// drain the service after its work.
+    var awaitsTicketRemoval = false
 
     var name: LockName { layout.name }
+    /// The caller's own label, which is embedded in the labels of its ticket and entries.
     var label: String? {
         let holder = service.configuration.holder.storingHoldMark(limit: service.capabilities.maximumLabelLength)
         return options.label ?? holder.label
     }
 
-    /// Checks a pool.
+    /// Validates the list and the options. Sends no request.
     ///
     /// - Throws: ``LockError/invalid(_:)``.
     package init(
@@ -48,18 +55,19 @@ package struct PoolLocks: Sendable {
         goesNext = options.goesNext
         layout = PoolLayout(name: name)
         list = resources.map { ResourceName($0.utf8) }
-        places = Dictionary(zip(list, list.indices), uniquingKeysWith: min)
+        listIndex = Dictionary(zip(list, list.indices), uniquingKeysWith: min)
         queueName = try layout.queue
     }
 
     func ticket(count: Int) -> PoolTicket { PoolTicket(count: count, list: list, label: label, goesNext: goesNext) }
 
-    /// Whether later waiters can see the list. If not, they have to assume that it has every resource.
+    /// Whether the list fits into the label of a ticket, where later waiters read it. If not, they have to assume that
+    /// this waiter wants every resource.
     package func publishesList(count: Int) -> Bool {
         ticket(count: count).hasRoomForList(limit: service.capabilities.maximumLabelLength)
     }
 
-    /// The name of the pool, if a lock has the name of one of its resources.
+    /// The pool and the resource that a lock's name stands for; `nil` if it is not of the form `POOL:pool:RESOURCE`.
     package static func pool(of lock: LockName) -> (name: LockName, resource: String)? {
         PoolLayout(ofPart: lock).flatMap { layout in layout.resource(of: lock).map { (layout.name, $0.text) } }
     }

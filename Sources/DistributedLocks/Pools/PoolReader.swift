@@ -1,38 +1,46 @@
-/// Reads the state of a pool for one waiter, and no more of it than that waiter needs.
+/// Reads from the store what one waiter of a pool needs for its ``PoolSearch``: the *tickets* of the waiters ahead, the
+/// *entries* that show which resources are held, and the *offers* of holders that would yield.
 ///
-/// Each lane has a reader. If all of them read all tickets and entries at each change, the cost would be quadratic.
+/// One waiter of each lane (a group of equal requests) reads. If all of them read everything at each change, the cost
+/// would be quadratic. So a reader puts off reading the queue, and in a large pool follows only the locks of its own
+/// few resources.
+///
+/// Whenever the waiters ahead have changed, the entries are read again *after* the queue. A waiter adds its entries
+/// before it leaves the queue, so in this order it is seen in at least one of the two.
 struct PoolReader {
     private struct FollowedLock {
         let resource: ResourceName
         let subject: StatusSubject
-        /// That of its holder, as ``PoolReader/entries`` has it.
+        /// The token of the lock's holder, as ``PoolReader/entries`` has it; `nil` if the resource is free.
         var token: FencingToken?
     }
 
-    /// For each earlier waiter that can use its resources, a waiter puts off reading the queue by this time. One of
-    /// those will most likely take them first.
+    /// How long a waiter puts off reading the queue for each *rival*, an earlier waiter that can use its resources. A
+    /// rival will most likely take a free resource first, which makes the read pointless.
     private static let delayPerRival = Duration.milliseconds(10)
     private static let longestDelay = Duration.seconds(1)
-    /// So few rivals cause no delay.
+    /// The number of rivals that cause no delay.
     private static let fewRivals = 4
 
     private let request: PoolRequest
+    /// Caches each status until it may have changed. `forget()` forces a new read.
     private let follower: StatusFollower
     private var hasReadQueue = false
-    /// When to read the queue, while the waiter is held up by earlier ones.
+    /// When to read the queue again, while only earlier waiters keep this one from being served.
     private(set) var queueDue: LeaseClock.Instant?
-    /// The locks that it follows instead of the entries.
+    /// The resource locks that are followed instead of the entries; usually empty.
     private var followed: [FollowedLock] = []
 
     /// Whether the queue had no holder, as during a pause or a restart grace. Earlier waiters may be missing then.
     private(set) var isQueueVacant = false
-    /// The waiters ahead. Some of them may have left.
+    /// The waiters ahead, at the last read of the queue. Some of them may have left since.
     private(set) var earlier: [LockStatus.Participant] = []
+    /// The decoded labels of `earlier`, in the same order.
     private var tickets: [PoolTicket] = []
-    /// Those of them that have had an entry, and so are no rivals.
+    /// The earlier waiters that have been seen with an entry, and so are not rivals any more.
     private var served: Set<OwnerID?> = []
     private(set) var entries: LockStatus
-    /// `nil` if the store does not report waiters to holders.
+    /// The current offers; `nil` if the store does not report waiters to holders.
     private(set) var offers: [PoolEntry]?
 
     private var service: LockService { request.service }
@@ -44,12 +52,12 @@ struct PoolReader {
         entries = LockStatus(name: request.pool.name)
     }
 
-    /// Updates a search.
+    /// Reads what may have changed, and passes it to the search.
     ///
     /// - Parameters:
     ///   - search: The search of the waiter.
-    ///   - isFirst: Whether the waiter holds the queue.
-    ///   - isLast: Whether it is about to give up. Then only the queue and the entries are read, anew.
+    ///   - isFirst: Whether the waiter holds the queue lock, and so has nobody ahead.
+    ///   - isLast: Whether the wait has expired. This last read bypasses the cache, and skips the offers.
     /// - Throws: The errors of the store.
     mutating func update(_ search: inout PoolSearch, isFirst: Bool, isLast: Bool) async throws {
         if isLast {
@@ -58,7 +66,7 @@ struct PoolReader {
         }
         let needsQueue = isFirst || isLast || !hasReadQueue || isQueueVacant
         if needsQueue { try await readQueue(isFirst: isFirst) }
-        // The first waiter knows the queue without a request.
+        // The first waiter has sent no request for the queue, so it has no reply from the store yet.
         if isLast, !isFirst { request.evidence.wasAnsweredLate() }
         try await readEntries(&search)
         if isLast { return request.evidence.wasAnsweredLate() }
@@ -66,14 +74,15 @@ struct PoolReader {
         if !needsQueue, isQueueDue(search) {
             try await readQueue(isFirst: false)
             try await readEntries(&search)
-            // A change of the queue has made the follower forget them too.
+            // If the queue has changed, the follower has dropped the cached offers too.
             offers = try await readOffers()
         }
         try await startFollowingLocks(of: search)
     }
 
+    /// Whether the queue has to be read now. Also sets or clears `queueDue`.
     private mutating func isQueueDue(_ search: PoolSearch) -> Bool {
-        // A waiter that was away can have returned to an earlier place.
+        // Check before taking resources: a waiter that was cut off may have returned to a position ahead.
         if search.candidates.count >= request.count { return true }
         if search.hasHolderWithoutOffers { return true }
         guard search.isHeldUp(offers: offers ?? []) else {
@@ -89,7 +98,7 @@ struct PoolReader {
 
     private var rivals: Int {
         zip(earlier, tickets).count { waiter, ticket in
-            let overlaps = ticket.list?.contains { pool.places[$0] != nil } ?? true
+            let overlaps = ticket.list?.contains { pool.listIndex[$0] != nil } ?? true
             return overlaps && !served.contains(waiter.owner)
         }
     }
@@ -105,13 +114,14 @@ struct PoolReader {
         earlier = ahead
         tickets = ahead.map(\.poolTicket)
         served = []
-        // A waiter has its entries before it leaves, so they have to be read after the queue.
+        // A waiter that has left the queue has added its entries before, and the cached ones may lack them.
         follower.forget()
     }
 
     private mutating func readEntries(_ search: inout PoolSearch) async throws {
         await readFollowedLocks()
         if followed.isEmpty { entries = try await follower.status(of: .claims(pool.name)) }
+        // The owner ID of an entry begins with the lower half of that of its ticket.
         let inside = Set(entries.holders.compactMap(\.owner?.high))
         for owner in earlier.compactMap(\.owner) where inside.contains(owner.low) { served.insert(owner) }
         search.update(entries, earlier: tickets)
@@ -122,12 +132,13 @@ struct PoolReader {
         do {
             return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
         } catch LockError.denied {
-            // An access list may name only the locks of 0.2.0.
+            // An access list that was written for version 0.2.0 may not cover the lock of the offers.
             return []
         }
     }
 
-    /// Follows the ``PoolSearch/locksToFollow`` instead of the entries, if both agree.
+    /// Switches from the entries to the ``PoolSearch/locksToFollow``, provided that each lock has the holder that the
+    /// entries show.
     private mutating func startFollowingLocks(of search: PoolSearch) async throws {
         guard followed.isEmpty else { return }
         let layout = pool.layout
@@ -141,8 +152,9 @@ struct PoolReader {
         if !followed.isEmpty { follower.forget(.claims(pool.name)) }
     }
 
-    /// Derives the entries from the locks, while these only become free or pass to earlier waiters. Another holder may
-    /// have no entry. After that, and after an error, the entries have to be read again.
+    /// Updates the cached entries from the followed locks. That works while a lock only becomes free or passes to an
+    /// earlier waiter, which will add an entry. Any other holder may have none, so it ends the following, as does an
+    /// error. The caller then reads the real entries.
     private mutating func readFollowedLocks() async {
         for (index, lock) in followed.enumerated() {
             guard let status = try? await follower.status(of: lock.subject) else { return stopFollowingLocks() }
@@ -154,11 +166,14 @@ struct PoolReader {
         }
     }
 
-    /// The lower halves of their owners. A waiter without a list may be of 0.2.0, whose entry differs.
+    /// The lower halves of the owner IDs of the earlier waiters that publish a list. A waiter without a list may run
+    /// version 0.2.0, whose entries differ.
     private var ticketsWithLists: Set<UInt64> {
         Set(zip(earlier, tickets).compactMap { waiter, ticket in ticket.list == nil ? nil : waiter.owner?.low })
     }
 
+    /// Replaces the cached entry of a resource with the one that `holder` will add, or removes it if there is no
+    /// holder.
     private mutating func setEntry(of resource: ResourceName, from holder: LockStatus.Participant?) {
         entries.holders.removeAll { $0.poolEntry?.resource == resource }
         guard var claim = holder, let token = claim.token else { return }

@@ -1,19 +1,27 @@
-/// Takes a ``PoolRequest`` through the queue: the shell of a ``PoolSearch``.
+/// Waits in the queue of a pool until a ``PoolRequest`` has its resources. ``PoolSearch`` makes the decisions,
+/// ``PoolReader`` reads the store, and this type acquires and releases the locks.
 ///
-/// Only the first waiter and the holder of each lane watch the pool. The others cost as much as the waiters of a lock.
-/// A waiter holds no resource while it waits for another one.
+/// The waiter queues a *ticket* on the pool's queue lock. Unless it is first, it also queues for its *lane*, a lock
+/// that all waiters with the same count and list share. Only the holders of the queue and of each lane watch the pool;
+/// the others sleep, and cost no more than the waiters of a plain lock. When enough resources are free that no earlier
+/// waiter can use, the waiter locks them, and adds the *entries* that show them as held.
+///
+/// A waiter holds no resource while it waits for another one, so waiters cannot deadlock each other.
 struct PoolWaiter {
-    /// No store announces that a waiter has left the middle of a queue. So one that is held up by others polls.
+    /// The poll intervals of a waiter that is held up by earlier ones. It has to poll, since no store announces that a
+    /// waiter has left the middle of a queue.
     private static let pauses = PollInterval(.milliseconds(10) ... .seconds(1), factor: 2)
-    /// For stores without signals.
+    /// The poll interval on stores that do not signal changes.
     private static let polls = PollInterval.fixed(.milliseconds(250))
-    /// How many reads in a row may fail, apart from an outage and a paused writer.
-    private static let mostFailures = 10
+    /// How many reads in a row may fail. Failures from an outage, or from a paused process that blocks a lock file, do
+    /// not count.
+    private static let maximumFailures = 10
 
     private let request: PoolRequest
-    private let turn: PendingLease
+    /// The ticket's claim on the queue lock. It is granted when this waiter is the first.
+    private let ticketClaim: PendingLease
     private var lane: PendingLease?
-    /// The resources that it queues for.
+    /// The claims on those resource locks that the waiter queues for; see ``PoolSearch/toQueueFor(offers:at:)``.
     private var awaited: [ResourceName: PendingLease] = [:]
     private var held: PoolRequest.Resources = [:]
     private var search: PoolSearch
@@ -24,32 +32,35 @@ struct PoolWaiter {
     private var failures = 0
     private var hasWaitedForDrain = false
     private var hasCheckedTurn = false
-    /// What the callbacks know.
+    /// What was last passed to `onQueued` and `beforeWaiting`, so that only changes are reported.
     private var reported: (isFirst: Bool?, leases: [OwnerID]) = (nil, [])
 
     private var service: LockService { request.service }
     private var pool: PoolLocks { request.pool }
     private var offers: [PoolEntry]? { reader.offers }
-    private var leases: [Lease] { [turn.lease, lane?.lease].compactMap(\.self) }
-    /// A waiter that has lost its lane, or cannot have one, watches too.
-    private var isWatching: Bool { turn.result != nil || lane.map { $0.result != nil } ?? true }
+    private var leases: [Lease] { [ticketClaim.lease, lane?.lease].compactMap(\.self) }
+    /// Whether this waiter watches the pool: it holds the queue or its lane, has left or lost its lane, or cannot have
+    /// one.
+    private var isWatching: Bool { ticketClaim.result != nil || lane.map { $0.result != nil } ?? true }
 
     private init(_ request: PoolRequest) {
         self.request = request
         search = PoolSearch(request.count, of: request.preferredOrder())
         follower = StatusFollower(request.service, polls: Self.polls)
         reader = PoolReader(request, follower)
-        turn = request.joinQueue(as: request.ticket, onChange: follower.waker)
+        ticketClaim = request.joinQueue(as: request.ticket, onChange: follower.waker)
     }
 
+    /// Waits for the resources, and leaves the queue. After an error it withdraws all its claims.
+    ///
     /// - Returns: The leases of the resources and their entries.
-    /// - Throws: ``LockError/lost(_:_:)`` if it has lost its ticket; ``PoolRequest/StepBack``.
+    /// - Throws: ``LockError/lost(_:_:)`` if the waiter has lost its ticket; ``PoolRequest/StepBack``.
     static func run(_ request: PoolRequest) async throws -> LeaseGroup {
         try Task.checkCancellation()
         var waiter = PoolWaiter(request)
         do {
             let leases = try await waiter.wait()
-            await request.leaveQueue([waiter.turn, waiter.lane].compactMap(\.self))
+            await request.leaveQueue([waiter.ticketClaim, waiter.lane].compactMap(\.self))
             return leases
         } catch {
             request.evidence.failed(with: error)
@@ -59,12 +70,13 @@ struct PoolWaiter {
     }
 
     private func leave() async {
-        let pending = request.inOrder(awaited).map(\.value) + [turn, lane].compactMap(\.self)
+        let pending = request.inOrder(awaited).map(\.value) + [ticketClaim, lane].compactMap(\.self)
         await PendingLease.withdraw(pending, and: request.inOrder(held).map(\.value))
     }
 
     private mutating func wait() async throws -> LeaseGroup {
-        let queued = try await turn.place()
+        let queued = try await ticketClaim.waitUntilQueued()
+        // The new ticket holds the position, so the stand-in from the previous attempt can go.
         if let standIn = request.standIn { await PendingLease.withdraw([standIn]) }
         if let queued {
             contention = queued.asPoolQueue(on: service.capabilities)
@@ -75,15 +87,16 @@ struct PoolWaiter {
                 options: request.ticketOptions
             )
             lane = PendingLease(lock, as: request.newOwner(), request.limit, onChange: follower.waker)
-            try await lane?.place()
-        } else if turn.lease != nil, let holders = try? await service.store.status(of: pool.name) {
-            // The usual case needs no watch.
+            try await lane?.waitUntilQueued()
+        } else if ticketClaim.lease != nil, let holders = try? await service.store.status(of: pool.name) {
+            // The fast path: the queue was empty, so try one plain read before setting up any watch.
             search.update(holders, earlier: [])
             if let leases = try await take() { return leases }
         }
         while true {
-            if let loss = try turn.result?.get().lossError { throw loss }
-            let isLast = request.rest == .none
+            if let loss = try ticketClaim.result?.get().lossError { throw loss }
+            // Once the deadline has passed, the waiter makes one last attempt.
+            let isLast = request.remainingLimit == .none
             var polls = false
             if isWatching {
                 var isCurrent = try await read(isLast: isLast) && !reader.isQueueVacant
@@ -93,8 +106,8 @@ struct PoolWaiter {
                 polls = !isCurrent || search.isHeldUp(offers: offers ?? []) || search.candidates.count >= request.count
             }
             guard !isLast else {
-                // The store knows whether this is a timeout or an outage.
-                _ = try await turn.value()
+                // A ticket that is still queued fails by itself, and its error tells a timeout from an outage.
+                _ = try await ticketClaim.value()
                 throw LockError.busy(pool.name, Contention())
             }
             await report()
@@ -106,6 +119,7 @@ struct PoolWaiter {
         }
     }
 
+    /// Calls `onQueued` when the waiter begins to wait, and when it becomes the first or ceases to be.
     private mutating func report() async {
         await reportLeases()
         let isFirst = contention.ahead == 0
@@ -123,21 +137,26 @@ struct PoolWaiter {
 // MARK: - After an outage
 
 extension PoolWaiter {
-    /// Whether the former first waiter has had the time to return. The server does not wait for it, since it was a
-    /// holder there.
+    /// Whether resources may be taken again after an outage. A server keeps the positions of waiters, but the first
+    /// waiter of a pool is the *holder* of the queue lock, and may have lost that lease. So the others pause until it
+    /// has had time to return. A waiter that got the queue lock before the pause ended then checks once whether it has
+    /// to step back.
     private mutating func isOrderRestored() async throws -> Bool {
         guard let pauseEnd = request.place.pauseEnd else { return true }
         guard service.clock.now >= pauseEnd else { return false }
-        guard let lease = turn.lease, lease.record.start < pauseEnd, !hasCheckedTurn else { return true }
+        guard let lease = ticketClaim.lease, lease.record.start < pauseEnd, !hasCheckedTurn else { return true }
         hasCheckedTurn = true
         try await letEarlierWaitersPass()
         return true
     }
 
-    /// A status shows no places. So a second claim at its own place finds out whether an earlier waiter is back.
+    /// Throws ``PoolRequest/StepBack`` if an earlier waiter has returned. A status shows no queue positions, so the
+    /// waiter queues a second claim at its own position, and sees whether any waiter is ahead of that.
     private func letEarlierWaitersPass() async throws {
         let standIn = request.joinQueue(as: request.newOwner())
-        if let ahead = try? await standIn.place()?.ahead, ahead > 0 { throw PoolRequest.StepBack(standIn: standIn) }
+        if let ahead = try? await standIn.waitUntilQueued()?.ahead, ahead > 0 {
+            throw PoolRequest.StepBack(standIn: standIn)
+        }
         await PendingLease.withdraw([standIn])
         try Task.checkCancellation()
     }
@@ -146,29 +165,29 @@ extension PoolWaiter {
 // MARK: - Reading
 
 extension PoolWaiter {
-    /// Updates the search.
+    /// Reads the state of the pool into the search.
     ///
     /// - Returns: `false` if the store has failed, and may recover.
     private mutating func read(isLast: Bool) async throws -> Bool {
         do {
             let formerCount = reader.earlier.count
-            try await reader.update(&search, isFirst: turn.lease != nil, isLast: isLast)
+            try await reader.update(&search, isFirst: ticketClaim.lease != nil, isLast: isLast)
             if reader.earlier.count != formerCount { pause.reset() }
             contention = Contention(holders: reader.entries.holders.map(\.holder), ahead: reader.earlier.count)
-            if search.isHeldUp(offers: offers ?? []), reader.queueDue == nil { try await passLane() }
+            if search.isHeldUp(offers: offers ?? []), reader.queueDue == nil { try await leaveLaneIfOutOfOrder() }
             failures = 0
             return true
         } catch let error as LockError where error.isTemporary && !isLast {
             if !service.outages.isWorthWaiting(after: error) { failures += 1 }
-            guard failures <= Self.mostFailures else { throw error }
+            guard failures <= Self.maximumFailures else { throw error }
             follower.forget()
             return false
         }
     }
 
-    /// Two waiters that arrive together can enter the queue and the lane in different orders. Then the later one leaves
-    /// the lane, and watches without it.
-    private mutating func passLane() async throws {
+    /// Leaves the lane if an earlier waiter is queued for it. Two waiters that arrive together can enter the queue and
+    /// the lane in different orders, and would then wait for each other. The later one goes on to watch without a lane.
+    private mutating func leaveLaneIfOutOfOrder() async throws {
         guard let own = lane, let lease = own.lease else { return }
         let list = PoolTicket(of: lease.holder)?.list.map(Set.init)
         let similar = Set(
@@ -186,8 +205,9 @@ extension PoolWaiter {
 // MARK: - Taking
 
 extension PoolWaiter {
-    /// Takes all resources, or none.
+    /// Takes all resources and adds their entries, or returns `nil` and holds none.
     private mutating func take() async throws -> LeaseGroup? {
+        // First collect the resource locks that the waiter has queued for and been granted.
         for (resource, pending) in request.inOrder(awaited) {
             if case .failure(let error as LockError) = pending.result, error.isAboutDamagedFile {
                 guard search.wasDamaged(resource, at: service.clock.now) else { throw error }
@@ -205,7 +225,7 @@ extension PoolWaiter {
                 awaited[resource] = nil
             }
         }
-        // It would be in its own way at a lock that it queues for.
+        // Trying a lock that the waiter itself queues for would fail on its own claim.
         for resource in search.candidates where awaited[resource] != nil { search.wasBusy(resource) }
         for resource in try await request.take(from: search.candidates, into: &held) { search.wasBusy(resource) }
         guard held.count == request.count else {
@@ -214,8 +234,9 @@ extension PoolWaiter {
         }
         try await queue(for: [])
         do {
-            // Behind one drain it holds nothing. Behind the next it keeps its resources, or drains could starve it.
-            let all = try await request.enter(held, holding: leases, waitsForDrain: hasWaitedForDrain)
+            // A drain (an exclusive lock on the whole pool) blocks the entries. For the first drain the waiter releases
+            // its resources. Behind a second one it keeps them, or drains could starve it.
+            let all = try await request.addEntries(for: held, holding: leases, waitsForDrain: hasWaitedForDrain)
             held = [:]
             return all
         } catch LockError.busy {
@@ -225,12 +246,13 @@ extension PoolWaiter {
         return nil
     }
 
+    /// Waits until the drain has ended, by acquiring a shared claim on the pool's name and releasing it at once.
     private mutating func waitForDrain() async throws {
         await reportLeases()
         let passage = service.readWriteLock(pool.name, options: request.ticketOptions).read
-        try await LeaseGroup(leases: [turn.lease].compactMap(\.self)).whileHeld { [request] in
-            _ = try await request.service.acquirePart(passage, as: request.newOwner(), request.rest, request.onQueued)
-                .release()
+        try await LeaseGroup(leases: [ticketClaim.lease].compactMap(\.self)).whileHeld { [request] in
+            let (owner, limit) = (request.newOwner(), request.remainingLimit)
+            _ = try await request.service.acquirePart(passage, as: owner, limit, request.onQueued).release()
         }
         hasWaitedForDrain = true
         follower.forget()
@@ -241,7 +263,7 @@ extension PoolWaiter {
         await LeaseGroup(leases: request.inOrder(exchange(&held, with: [:])).map(\.value)).release()
     }
 
-    /// Queues for these resources, and for no others.
+    /// Queues for the locks of these resources, and withdraws from all other resource locks.
     private mutating func queue(for resources: [ResourceName]) async throws {
         let wanted = Set(resources)
         let ended = request.inOrder(awaited.filter { !wanted.contains($0.key) })

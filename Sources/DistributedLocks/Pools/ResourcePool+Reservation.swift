@@ -1,3 +1,7 @@
+// Reservations: resources of a pool that stay held on the server after this process has ended, as between the steps of
+// a pipeline. They are acquired as usual, and their leases are then detached. Each resource has two leases, its own
+// lock and its entry under the pool's name, which have to be renewed and released together.
+
 extension ResourcePool {
     /// Resources that are held without a process.
     public struct Reservation: Sendable {

@@ -1,3 +1,6 @@
+// The forms of `withResource` that hold several resources of a pool at once. A request gets all of them or none, and
+// holds none while it waits for another. So two such requests cannot deadlock, as nested requests can.
+
 extension ResourcePool {
     /// Runs `body` while holding several resources: all or none. Smaller requests that come later cannot starve it.
     ///
@@ -15,7 +18,8 @@ extension ResourcePool {
         try await hold(count, locks.service.waitLimit(timeout: timeout)).run { try await body($0, $1) }
     }
 
-    /// The same if enough resources are free; `nil` if they are held, or needed by earlier waiters.
+    /// Runs `body` while holding several resources, if enough are free. Returns `nil` if they are held, or needed by
+    /// earlier waiters.
     public func withResourcesIfAvailable<Result: Sendable>(
         count: Int,
         @_inheritActorContext _ body: sending @escaping @isolated(any) ([Resource], LeaseGroup) async throws -> Result

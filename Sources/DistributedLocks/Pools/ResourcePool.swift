@@ -74,6 +74,8 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
         }
     }
 
+    /// Acquires resources, and prepares the argument of a body. The body sees one lease for each resource, which also
+    /// counts as lost if the resource's entry under the pool's name is lost.
     func hold(_ count: Int, _ limit: WaitLimit) async throws -> ScopedHold<([Resource], LeaseGroup)> {
         let asked = locks.service.clock.now
         let all = try await locks.acquire(count: count, limit).handedOut()
@@ -81,6 +83,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
         let leases = held.map { [service = locks.service] resource in
             let isOffered = Atomic(false)
             return resource.lease.depending(on: resource.entry, asked: asked) {
+                // The body has called `onContention`. Only an offer makes waiters queue for the resource.
                 if !isOffered.exchange(true, ordering: .relaxed) { service.offer(resource) }
             }
         }
@@ -100,7 +103,7 @@ public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Send
     }
 
     func resources(named names: [String]) -> [Resource] {
-        names.compactMap { locks.places[ResourceName($0.utf8)].map { resources[$0] } }
+        names.compactMap { locks.listIndex[ResourceName($0.utf8)].map { resources[$0] } }
     }
 }
 
@@ -122,7 +125,7 @@ extension LockService {
         // One more than allowed, so that an endless sequence is an error, too.
         let resources = Array(resources.prefix(PoolLocks.mostResources + 1))
         var locks = try PoolLocks(self, LockName(name), resources: resources.map(\.description), options: options)
-        locks.awaitsLeaving = true
+        locks.awaitsTicketRemoval = true
         return ResourcePool(resources, locks)
     }
 }
