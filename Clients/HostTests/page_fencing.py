@@ -1,0 +1,50 @@
+"""The examples of the guide to fencing tokens."""
+
+import sqlite3
+
+from manual import PageTests, code_blocks, runs
+from support import HostTest
+
+
+class FencingPageTests(PageTests, HostTest):
+    page = "docs/guides/fencing.md"
+
+    def database(self, path=":memory:"):
+        database = sqlite3.connect(path, isolation_level=None)
+        self.addCleanup(database.close)
+        return database
+
+    def statement(self, heading):
+        [statement] = code_blocks(self.page)[heading, "sql"]
+        return statement
+
+    @runs("Fencing tokens", "python", "js")
+    def test_the_first_holder_cannot_write_after_the_second(self, language):
+        program = self.run_to_end(*self.example())
+        self.assertEqual(program.lines("saved:"), ["paid", "shipped"])
+        self.assertEqual(program.lines("rejected:"), ["cancelled"])
+
+    @runs("Fencing tokens", "sh")
+    def test_the_statements_reject_the_token_of_an_earlier_command(self, language):
+        self.write_script("ship.sh", 'echo "order $1: $2"')
+        earlier, later = (int(self.run_to_end(*self.example()).lines("order 42:")[0]) for _ in range(2))
+        create_fences, _, advance_fence, *_ = self.statement("Several rows or tables").split(";")
+        for statement in (self.statement("Update"), self.statement("Upsert"), advance_fence):
+            database = self.database()
+            database.execute(create_fences)
+            database.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY, body TEXT, fence BIGINT)")
+            database.execute("INSERT INTO orders (id) VALUES (42)")
+            values = {"id": 42, "body": "shipped", "lock": "orders/42"}
+            changes = [database.execute(statement, values | {"token": token}).rowcount for token in (earlier, later, later, earlier)]
+            self.assertEqual(changes, [1, 1, 1, 0], statement)
+
+    @runs("Fencing tokens", "python")
+    def test_an_offset_lifts_the_tokens_above_those_of_another_store(self, language):
+        self.run_to_end(*self.example())
+        database = self.database(self.folder / "orders.db")
+        self.assertEqual(database.execute("SELECT body FROM orders").fetchall(), [("shipped",)])
+        highest_fence = 2**52
+        database.execute("UPDATE orders SET fence = ?", [highest_fence])
+        self.assertEqual(self.run_to_end(*self.example()).lines("saved:"), [])
+        self.environment["DLOCK_TOKEN_OFFSET"] = str(highest_fence)
+        self.assertEqual(self.run_to_end(*self.example()).lines("saved:"), ["paid", "shipped"])
