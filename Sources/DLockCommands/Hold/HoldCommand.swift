@@ -25,8 +25,8 @@ struct HoldCommand: ParsableCommand {
     )
 
     @OptionGroup(title: HelpSection.common) var common: Common
-    @OptionGroup(title: HelpSection.kinds) var kinds: Kinds
-    @OptionGroup(title: HelpSection.pools) var pools: Pools
+    @OptionGroup(title: HelpSection.kinds) var kinds: KindOptions
+    @OptionGroup(title: HelpSection.pools) var pools: PoolOptions
     @OptionGroup(title: HelpSection.holding) var holding: Holding
     @OptionGroup(title: HelpSection.reporting) var reporting: Reporting
     @OptionGroup var lock: NameArgument
@@ -42,29 +42,12 @@ extension HoldCommand {
         @Flag(.quiet) var quiet = false
     }
 
-    struct Kinds: ParsableArguments {
-        @Flag(.exclusive) var exclusive = false
-        @Flag(.shared) var shared = false
-        @Option(.permits) var permits: String?
-        @Flag(.next) var next = false
-        @Option(.also) var also: [String] = []
-    }
-
-    struct Pools: ParsableArguments {
-        @Option(.oneOf) var oneOf: [String] = []
-        @Option(.count) var count: String?
-        @Option(.pick) var pick: String?
-    }
-
     struct Holding: ParsableArguments {
         @Option(.ttl) var ttl: String?
         @Option(.holdAtMost) var holdAtMost: String?
         @Option(
-            name: CommandOption.killAfter.names,
-            help: ArgumentHelp(
-                "The time from TERM to KILL at --hold-at-most, or if a late renewal succeeds after TERM.",
-                valueName: "duration"
-            )
+            .killAfter,
+            help: "The time from TERM to KILL at --hold-at-most, or if a late renewal succeeds after TERM."
         )
         var killAfter: String?
     }

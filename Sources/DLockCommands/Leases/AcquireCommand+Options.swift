@@ -1,7 +1,10 @@
 import ArgumentParser
 import DistributedLocks
 
-/// The options of `dlock acquire`, by their headings in the help.
+/// The options of `dlock acquire`, grouped by their headings in the help, and the ``Request`` that they make.
+///
+/// All but `--json` come from ``RequestOption``, the table that `dlock run` uses. ArgumentParser reads this command
+/// line, since options may follow the name here, and ``OptionReader`` stops at the name.
 extension AcquireCommand {
     var request: Request {
         get throws {
@@ -28,57 +31,33 @@ extension AcquireCommand {
 
     struct Term: ParsableArguments {
         @Option(
-            help: ArgumentHelp("The lock expires after this long, unless it is renewed.", valueName: "duration"),
+            required: .ttl,
+            help: "The lock expires after this long, unless it is renewed.",
             transform: DurationArgument.read
         )
         var ttl: Duration
     }
 
-    struct Kind: ParsableArguments {
-        @Flag(.exclusive) var exclusive = false
-        @Flag(.shared) var shared = false
-        @Option(help: ArgumentHelp(RequestOption.permits.help, valueName: "number"))
-        var permits: Int?
-        @Flag(.next) var next = false
-        @Option(.also) var also: [String] = []
-    }
-
     struct Pool: ParsableArguments {
         @Option(
-            help: ArgumentHelp(
-                "Reserve one resource of this pool. 'dlock run --lease' sets DLOCK_RESOURCE.",
-                valueName: "a,b,..."
-            ),
+            .oneOf,
+            help: "Reserve one resource of this pool. 'dlock run --lease' sets DLOCK_RESOURCE.",
             transform: PoolArguments.readList
         )
         var oneOf: [[String]] = []
-        @Option(
-            help: ArgumentHelp(RequestOption.count.help, valueName: "number"),
-            transform: { try RequestOption.number($0) as Int }
-        )
-        var count: Int?
-        @Option(help: ArgumentHelp(RequestOption.pick.help, valueName: "rule"), transform: PoolArguments.readPick)
-        var pick: ResourcePick?
+        @Option(.count, transform: RequestOption.number) var count: Int?
+        @Option(.pick, transform: PoolArguments.readPick) var pick: ResourcePick?
 
         var arguments: PoolArguments { PoolArguments(resources: oneOf.flatMap(\.self), count: count, pick: pick) }
     }
 
     struct Sequences: ParsableArguments {
-        @Option(
-            help: ArgumentHelp(RequestOption.sequence.help, valueName: "number"),
-            transform: SequenceArguments.readNumber
-        )
-        var sequence: UInt64?
+        @Option(.sequence, transform: SequenceArguments.readNumber) var sequence: UInt64?
         @Flag(.newestOnly) var newestOnly = false
         @Flag(.resetSequence) var resetSequence = false
-        @Flag(help: "With --sequence: acquire even if a higher number has started.")
+        @Flag(.rerun, help: "With --sequence: acquire even if a higher number has started.")
         var rerun = false
-        @Option(
-            help: ArgumentHelp(
-                "Exit with this code if a higher number supersedes this one. (default: 75)",
-                valueName: "code"
-            )
-        )
+        @Option(.supersededExitCode, help: "Exit with this code if a higher number supersedes this one. (default: 75)")
         var supersededExitCode: Int32?
 
         var arguments: SequenceArguments {
@@ -92,7 +71,7 @@ extension AcquireCommand {
     }
 
     struct Reporting: ParsableArguments {
-        @Option(help: ArgumentHelp("The holder label that other users see.", valueName: "text"))
+        @Option(.label, help: "The holder label that other users see.")
         var label: String?
         @Flag(help: "Print JSON, a document for each lock.")
         var json = false

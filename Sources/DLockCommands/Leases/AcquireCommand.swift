@@ -23,7 +23,7 @@ struct AcquireCommand: AsyncParsableCommand {
     @OptionGroup(title: HelpSection.common) var term: Term
     @OptionGroup(title: HelpSection.common) var store: StoreOptions
     @OptionGroup(title: HelpSection.common) var waiting: WaitOptions
-    @OptionGroup(title: HelpSection.kinds) var kind: Kind
+    @OptionGroup(title: HelpSection.kinds) var kind: KindOptions
     @OptionGroup(title: HelpSection.pools) var poolOptions: Pool
     @OptionGroup(title: HelpSection.sequences) var sequenceOptions: Sequences
     @OptionGroup(title: HelpSection.reporting) var reporting: Reporting

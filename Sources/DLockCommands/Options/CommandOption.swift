@@ -3,7 +3,8 @@ import DistributedLocks
 
 /// An option: its names, its help, and its effect on the `Arguments` of a command.
 ///
-/// ``OptionReader`` reads command lines by these, and the commands show them in their help.
+/// An option that several commands have is declared once, as such a value. ``OptionReader`` reads command lines with
+/// lists of them, and `CommandOption+Help.swift` hands the same values to ArgumentParser.
 struct CommandOption<Arguments: Sendable>: Sendable {
     /// The long name, without its dashes.
     let name: String
@@ -28,10 +29,7 @@ extension CommandOption {
         self.init(name: name, letters: letters, value: value, help: help, take: take)
     }
 
-    /// The names for the parser of arguments.
-    var names: NameSpecification { NameSpecification(letters.map { .customShort($0) } + [.customLong(name)]) }
-
-    /// Adopts the options of a part of the arguments.
+    /// Turns the options of one part of the arguments, such as the request, into options of the whole.
     static func of<Part>(
         _ part: any WritableKeyPath<Arguments, Part> & Sendable,
         _ options: [CommandOption<Part>]

@@ -1,8 +1,12 @@
-/// An option that several commands have, since it is a part of their ``Request``.
+/// An option that sets a part of a ``Request``. The table below declares each of them once, for all commands that lock.
 typealias RequestOption = CommandOption<Request>
 
 extension RequestOption {
-    static let store = Self("store", value: "url", help: StoreOptions.help) { $1.store = $0 }
+    static let store = Self(
+        "store",
+        value: "url",
+        help: "The store of the locks: a URL or a folder; see 'dlock stores'."
+    ) { $1.store = $0 }
     static let also = Self(
         "also",
         value: "name",
@@ -25,10 +29,16 @@ extension RequestOption {
         value: "rule",
         help: "With --one-of: take the first free resource of the list (first, the default), or any (random)."
     ) { $1.pool.pick = try PoolArguments.readPick($0) }
-    static let wait = Self("wait", "w", value: "duration", help: WaitOptions.waitHelp) {
-        $1.wait = try DurationArgument.read($0)
+    static let wait = Self(
+        "wait",
+        "w",
+        value: "duration",
+        help:
+            "Wait at most this long, such as 500ms, 30s, 5m, 2h or 1d; a bare number is seconds (default: no timeout)."
+    ) { $1.wait = try DurationArgument.read($0) }
+    static let noWait = Self("no-wait", "n", help: "Do not wait: exit with 75 if the lock is held.") {
+        $1.noWait = true
     }
-    static let noWait = Self("no-wait", "n", help: WaitOptions.noWaitHelp) { $1.noWait = true }
     static let next = Self(
         "next",
         help: "Wait ahead of all ordinary waiters. In files and ZooKeeper only with --one-of and one resource."
@@ -49,11 +59,13 @@ extension RequestOption {
         value: "duration",
         help: "Keep the lock at least this long, even if the command ends sooner."
     ) { $1.holdAtLeast = try DurationArgument.read($0) }
+    /// The help of `--conflict-exit-code` without its default, which ArgumentParser appends for ``WaitOptions``.
+    static let conflictHelp = "Exit with this code if the lock is still held."
     static let conflictExitCode = Self(
         "conflict-exit-code",
         "E",
         value: "code",
-        help: "\(WaitOptions.conflictHelp) (default: 75)"
+        help: "\(conflictHelp) (default: 75)"
     ) { $1.conflictExitCode = try number($0) }
     static let alertAfter = Self(
         "alert-after",
@@ -92,5 +104,5 @@ extension RequestOption {
         value: "text",
         help: "The holder label that other users see (default: the name of the command)."
     ) { $1.label = $0 }
-    static let quiet = Self("quiet", "q", help: WaitOptions.quietHelp) { $1.quiet = true }
+    static let quiet = Self("quiet", "q", help: "Print only errors.") { $1.quiet = true }
 }

@@ -25,8 +25,9 @@ struct RunCommand: ParsableCommand {
     )
 
     @OptionGroup(title: HelpSection.common) var common: Common
-    @OptionGroup(title: HelpSection.kinds) var kinds: Kinds
-    @OptionGroup(title: HelpSection.pools) var pools: Pools
+    @OptionGroup(title: HelpSection.kinds) var kinds: KindOptions
+    @OptionGroup(title: HelpSection.kinds) var leases: Leases
+    @OptionGroup(title: HelpSection.pools) var pools: PoolOptions
     @OptionGroup(title: HelpSection.once) var once: Once
     @OptionGroup(title: HelpSection.sequences) var sequences: Sequences
     @OptionGroup(title: HelpSection.holding) var holding: Holding
@@ -44,19 +45,8 @@ extension RunCommand {
         @Flag(.quiet) var quiet = false
     }
 
-    struct Kinds: ParsableArguments {
-        @Flag(.exclusive) var exclusive = false
-        @Flag(.shared) var shared = false
-        @Option(.permits) var permits: String?
-        @Flag(.next) var next = false
-        @Option(.also) var also: [String] = []
+    struct Leases: ParsableArguments {
         @Option(.lease) var lease: [String] = []
-    }
-
-    struct Pools: ParsableArguments {
-        @Option(.oneOf) var oneOf: [String] = []
-        @Option(.count) var count: String?
-        @Option(.pick) var pick: String?
     }
 
     struct Once: ParsableArguments {
