@@ -2,7 +2,8 @@ import CDLockExecutor
 import LockStores
 
 extension DLock {
-    /// Keeps the threads from growing with the machine, except for `dlock bench`. Call it once, before ``runAndExit()``.
+    /// Limits the number of threads, which would otherwise grow with the machine's cores. `dlock bench` has no limit.
+    /// Call it once, before ``runAndExit()``.
     package static func limitThreads() {
         guard ProcessArguments().first != "bench" else { return }
         SharedThreads.sizeForOneStore()

@@ -3,11 +3,11 @@ import Synchronization
 
 /// One task of a benchmark: repeats the operation of a scenario until the end.
 struct BenchClient: Sendable {
-    /// The operations of one task, or of several.
+    /// The counts and latencies of one task, or the sum of several tasks.
     struct Tally: Sendable {
         var operations = 0
         var violations = 0
-        /// The number of added tasks that have completed an operation.
+        /// How many of the tasks in this sum have completed at least one operation.
         var active = 0
         var latencies = LatencyHistogram()
 
@@ -65,7 +65,7 @@ struct BenchClient: Sendable {
             now = clock.now
             tally.latencies.record(start.duration(to: now))
             tally.operations += 1
-            // An uncontended cycle need not suspend at all: without this as many tasks would take part as there are
+            // An uncontended cycle may never suspend. Without this yield, only as many tasks would run as there are
             // threads.
             if scenario.isParallel {
                 await Task.yield()

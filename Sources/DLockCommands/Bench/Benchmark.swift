@@ -80,13 +80,14 @@ struct Benchmark: Sendable {
         return try await pool.acquire(count: resources - 1, .unlimited)
     }
 
-    /// A restart grace, for example, allows only short leases.
+    /// The wanted TTL, or the longest that the store allows. A restart grace, for example, allows only short leases.
     private func lease(upTo wanted: Duration, _ capabilities: StoreCapabilities) -> Duration {
         guard case .expiring(let possible) = capabilities.lifetime else { return wanted }
         return min(wanted, possible.upperBound)
     }
 
-    /// Independent clients where the store allows more than one; the memory store is one by nature.
+    /// Opens a store for each client of a contended scenario, and otherwise one for all. Clients of the memory store
+    /// always share one instance, since two instances would not exclude each other.
     private func openStores() throws -> [any LockStore] {
         let isShared = store.kind?.isWithinProcess == true
         let count = scenario.isContended && !isShared ? clients : 1

@@ -1,25 +1,24 @@
 extension ChildMachine {
-    /// What the machine wants done.
+    /// An action that the machine asks its driver to carry out.
     enum Effect: Sendable, Hashable {
-        /// Send the signal of this number to the process group of the child; `SIGKILL` to all that belongs to the
+        /// Send this signal to the process group of the child. `SIGKILL` goes to every process that belongs to the
         /// command.
         case send(Int32)
         /// Ask the process group of the child to end.
         case askGroup
-        /// Send the signal of this number to the command, and to no other process of its group, once the command can
-        /// handle it.
+        /// Send this signal to the command, and to no other process of its group, once the command can handle it.
         case sendToCommand(Int32)
         /// Make the process group of the child the foreground group of the terminal.
         case giveTerminal
-        /// Make the own process group the foreground group of the terminal if that of the child is.
+        /// Make this process's group the foreground group of the terminal, if the child's group is in the foreground.
         case takeTerminal(restoringModes: Bool)
         /// Stop this process, and no other one.
         ///
         /// The answer is ``Event/resumed(mayContinue:isForeground:)`` or
         /// ``Event/stopRefused(mayContinue:isForeground:)``, before any other event.
         case stopSelf
-        /// Stop the own process group, as the terminal does it, so that the shell sees its job stopped; answered as
-        /// ``stopSelf`` is.
+        /// Stop this process's group, as the terminal would, so that the shell sees its job stopped. The answer is the
+        /// same as for ``stopSelf``.
         case stopJob
         /// Find out whether the child may go on; the answer is ``Event/resumed(mayContinue:isForeground:)``.
         case checkResumption

@@ -4,9 +4,9 @@ extension ChildMachine {
     /// `isForeground` tells whether the process group of this process, not that of the child, is the foreground group
     /// of the terminal at that moment.
     enum Event: Sendable, Hashable {
-        /// This process has received the signal of this number.
+        /// This process has received this signal.
         case received(Int32)
-        /// A signal of this number has stopped the child.
+        /// This signal has stopped the child.
         case stopped(Int32, isForeground: Bool)
         /// The child runs again after a stop.
         case continued(isForeground: Bool)
@@ -28,7 +28,7 @@ extension ChildMachine {
         case resumed(mayContinue: Bool, isForeground: Bool)
         /// The kernel has refused to stop this process, as an answer to ``Effect/stopSelf`` or ``Effect/stopJob``.
         ///
-        /// It does so if the process group is orphaned, because no shell would ever resume it.
+        /// The kernel refuses if the process group is orphaned, because no shell would ever resume it.
         case stopRefused(mayContinue: Bool, isForeground: Bool)
     }
 }

@@ -1,9 +1,9 @@
 import SystemCLibrary
 
-/// The program that an existing file needs to be executed, and that is not there: the system says of such a file that
-/// it does not exist.
+/// A missing program that an existing file needs in order to run. The system reports "no such file" in that case, which
+/// would mislead the user, so `dlock` names what is really missing.
 enum MissingInterpreter: Sendable, Hashable {
-    /// The first line of a script names this one.
+    /// The interpreter that the `#!` line of a script names.
     case ofScript(ByteString)
     /// The loader of a program that was made for another system.
     case loader
@@ -31,7 +31,7 @@ enum MissingInterpreter: Sendable, Hashable {
         let file = open(name, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard file >= 0 else { return nil }
         defer { close(file) }
-        // As much as the kernel looks at.
+        // The kernel reads this many bytes to find the interpreter.
         var bytes = [UInt8](repeating: 0, count: 256)
         let count = bytes.withUnsafeMutableBytes { read(file, $0.baseAddress, $0.count) }
         return count > 0 ? Array(bytes.prefix(count)) : nil

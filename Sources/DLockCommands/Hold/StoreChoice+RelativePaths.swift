@@ -2,7 +2,7 @@ import DistributedLocks
 import SystemCLibrary
 
 extension StoreChoice {
-    /// The variables that can name a file of a store. Some have lists, with colons.
+    /// The variables that can name a file of a store. Some hold lists of paths, separated by colons.
     private static let pathVariables = [
         "KUBECONFIG", "PGPASSFILE", "PGSSLCERT", "PGSSLKEY", "PGSSLROOTCERT", "SSL_CERT_DIR", "SSL_CERT_FILE",
     ]
@@ -11,7 +11,7 @@ extension StoreChoice {
     /// reconnects, so its process has to stay in the current folder.
     ///
     /// - Parameters:
-    ///   - environment: Looks environment variables up.
+    ///   - environment: Returns the value of an environment variable.
     ///   - exists: Whether there is a file at a path.
     /// - Returns: Whether the process has to stay.
     func needsCurrentFolder(

@@ -17,8 +17,8 @@ extension HeldLocks {
     /// Releases the locks, and reports a loss. `wasOrdered` is ``LossWatch/hasOrdered`` at the end of the work.
     func releaseAfterWork(wasOrdered: Bool) async -> End {
         let states = leases.leases.map(\.state)
-        // During an outage the release takes long, and nothing else would say why the work has ended. A blocked stream
-        // must not delay the release, though.
+        // Report a known loss before the release: during an outage the release takes long, and nothing else would say
+        // why the work has ended. If standard error is blocked, release first, so that the message cannot delay it.
         let known = findLoss(states, nil, wasOrdered: wasOrdered)
         let reported = known != nil && !Console.errorIsBlocked ? known : nil
         if let reported { Console.error(message(afterWork: reported)) }
@@ -34,14 +34,15 @@ extension HeldLocks {
         Console.error(message(of: loss, atLimit: "ending the script's work: it has held"))
     }
 
-    /// `states` are those at the end of the command.
+    /// The first loss among the leases, or the reason why the work was ordered to end. `states` are the states of the
+    /// leases at the end of the work, and `releases` the results of their release, if it has happened.
     private func findLoss(_ states: [LeaseState], _ releases: [Lease.ReleaseResult]?, wasOrdered: Bool) -> Loss? {
         for (index, lease) in leases.leases.enumerated() {
             if case .lost(let reason) = states[index] { return Loss(reason: reason, lease: lease) }
             if case .alreadyLost(let reason)? = releases?[index] { return Loss(reason: reason, lease: lease) }
         }
         guard wasOrdered else { return nil }
-        // The command was ended in time: the leases still count, for a moment.
+        // No lease is lost yet, so the work was ended ahead of an expiry, or at `--hold-at-most`.
         let expiring = states.firstIndex { $0 != .held }.map { leases.leases[$0] }
         let isTooLong = expiring == nil && limits.holdAtMost != nil
         return Loss(reason: isTooLong ? .heldTooLong : .expired, lease: expiring ?? main ?? leases.leases[0])

@@ -7,19 +7,20 @@ struct HeldLocks: Sendable {
     let limits: HoldLimits
     /// The signals that end a wait for the store; `nil` if none does.
     let signals: SignalSource?
-    /// Whether they are those of `--lease`, which stay held afterwards.
+    /// Whether the leases come from `--lease`, and therefore stay held after the work.
     var isBorrowed = false
 
     var request: Request { requester.request }
     /// The lease of the name that the command line has first.
     var main: Lease? { leases[request.name] }
 
-    /// How the locks are given back if this process dies once there has been work; `nil` if they are not.
+    /// The `dlock release` command that releases the locks if this process dies after the work has begun. `nil` if they
+    /// must stay held (`--lease`, `--hold-at-least`), or end with this process anyway.
     var lockReturn: LockReturn? {
         isBorrowed || request.holdAtLeast != nil ? nil : requester.lockReturn(leases)
     }
 
-    /// `--hold-at-most` counts from this call.
+    /// Makes the watch that ends the work on a loss. `--hold-at-most` counts from this call.
     func makeWatch() -> LossWatch {
         LossWatch(
             leases: leases,
@@ -45,8 +46,8 @@ struct HeldLocks: Sendable {
         return results
     }
 
-    /// Runs work that retries during an outage. Says so if it takes long, and cancels it when a signal asks this
-    /// process to end. That signal also ends all later waits.
+    /// Runs work that retries during an outage. Prints a notice if the work takes long, and cancels it when a signal
+    /// asks this process to end. That signal also ends all later waits.
     func waitingForStore<Value: Sendable>(
         to purpose: String,
         _ work: @escaping @Sendable () async -> Value
@@ -54,7 +55,8 @@ struct HeldLocks: Sendable {
         guard leases.validUntil != nil else { return await work() }
         let notice = Task {
             try await requester.clock.sleep(for: CommandRequester.silentWait)
-            // The guard has ended with the command.
+            // The guard process has ended with the command, so start an heir: a process that releases the locks if this
+            // one is killed during the wait.
             if let lockReturn { requester.heir.appoint(lockReturn) }
             let advice = signals == nil ? "" : "; a signal ends the wait"
             if !request.quiet { Console.error("waiting for the store to \(purpose)\(advice)") }

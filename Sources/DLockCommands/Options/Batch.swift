@@ -1,8 +1,8 @@
 import DistributedLocks
 
-/// The requests of a command that takes several locks or leases. Each is made, even if another one fails.
+/// The store requests of a command that takes several locks or leases. Every request is sent, even if another fails.
 enum Batch {
-    private static let mostAtOnce = 256
+    private static let maximumConcurrency = 256
 
     /// Does the work for several items at once, so that a dead server delays no request to another one. The results
     /// come in the order of the items.
@@ -13,7 +13,7 @@ enum Batch {
     ) async {
         var tasks: [Task<Value, any Error>] = []
         for (index, item) in items.enumerated() {
-            for next in items[tasks.count..<min(items.count, index + mostAtOnce)] {
+            for next in items[tasks.count..<min(items.count, index + maximumConcurrency)] {
                 tasks.append(Task { try await work(next) })
             }
             await handle(item, await tasks[index].result)

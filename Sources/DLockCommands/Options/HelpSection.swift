@@ -1,4 +1,4 @@
-/// The headings in the help of `dlock run`, `dlock lead` and `dlock acquire`, and in the manual page.
+/// The headings in the help of `dlock run`, `lead`, `hold` and `acquire`, and in the manual page.
 enum HelpSection {
     static let common = "Common options"
     static let kinds = "Kinds of locks"

@@ -3,8 +3,8 @@ import DistributedLocks
 
 /// Reads the options at the beginning of a command line, as getopt(3) does.
 ///
-/// The parser of arguments takes as long as everything else that `dlock` does together, and cannot read words that are
-/// not UTF-8. It only writes the help.
+/// ArgumentParser takes as long as everything else that `dlock` does together, and cannot read words that are not
+/// UTF-8. For the commands that use this reader, ArgumentParser only writes the help and the completions.
 struct OptionReader<Arguments: Sendable> {
     typealias Option = CommandOption<Arguments>
 
@@ -84,8 +84,8 @@ struct OptionReader<Arguments: Sendable> {
         try word.hasPrefix("--") ? takeLong(word) : takeLetters(word)
     }
 
-    // By scalars, not characters: a combining sign at the beginning of a value makes one character with the sign before
-    // it.
+    // The two functions below read Unicode scalars, not characters: a combining mark at the start of a value would form
+    // one character with the `=` or the letter before it.
 
     private mutating func takeLong(_ word: String) throws -> Option? {
         let scalars = word.unicodeScalars.dropFirst(2)

@@ -1,4 +1,5 @@
-/// An option that the parser of arguments has for every command, for example `--help`.
+/// An option that ArgumentParser adds to every command, such as `--help`. ``OptionReader`` throws it, so that the
+/// caller passes the option on to ArgumentParser.
 struct ParserOption: Error {
     let text: String
 

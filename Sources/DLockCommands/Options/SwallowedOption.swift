@@ -1,6 +1,6 @@
 /// An option that the one before has taken as its value, as in `--label $EMPTY --shared`.
 struct SwallowedOption: Sendable {
-    /// With its dashes.
+    /// The swallowed option, with its dashes.
     let option: String
     /// The name of the option before it.
     let by: String

@@ -1,7 +1,8 @@
 import DistributedLocks
 
 extension Holder {
-    /// Whether its process runs on this machine and is stopped, for example by Ctrl-Z. `false` without `/proc`.
+    /// Whether the holder's process runs on this machine and is stopped, for example by Ctrl-Z. `false` without
+    /// `/proc`.
     var isPaused: Bool {
         guard let processID, let host, host == Holder.currentProcess.host else { return false }
         let file = SmallFile("/proc/\(processID)/stat", what: "the state of a process", protection: .none)

@@ -1,6 +1,6 @@
 import DistributedLocks
 
-/// Each participant's times come from the clock of its machine, so that they may contradict each other.
+/// The ages of a holder or waiter. Its times come from the clock of its own machine, so they may contradict `now`.
 extension Holder {
     /// How long the holder has held the lock; `nil` for a waiter, or if that is not known or lies in the future.
     func timeHeld(at now: UnixTime) -> Duration? { heldSince.flatMap { now.age(of: $0) } }

@@ -87,7 +87,8 @@ extension JSONValue {
         self = .string(name.bytes.map { $0.hexadecimal(digits: 2) }.joined())
     }
 
-    /// A period is named by the time at which it begins. The state is unknown if an earlier version has noted the run.
+    /// The last run of a job. A period is named by the time at which it begins. The state is unknown if an earlier
+    /// version has recorded the run.
     init(_ run: OnceRun) {
         let state =
             run.isUnderWay ? "running" : run.end != nil ? "ended" : run.isInterrupted ? "interrupted" : "unknown"

@@ -56,7 +56,7 @@ extension String {
 }
 
 extension Unicode.Scalar {
-    /// The width on a terminal, or one more: a text that is cut too early does no harm.
+    /// The width on a terminal. The estimate may be one column too high, since a text that is cut early does no harm.
     fileprivate var columns: Int {
         switch properties.generalCategory {
         case .nonspacingMark, .enclosingMark: 0

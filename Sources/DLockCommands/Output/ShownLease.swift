@@ -1,6 +1,7 @@
 import DistributedLocks
 
-/// A detached lease as the commands print it. The two leases of a reserved resource count as one.
+/// A detached lease as the commands print it. A reserved resource has two leases, its own and that of its entry in the
+/// pool, which are shown as one.
 struct ShownLease {
     let lease: DetachedLease
     private(set) var resource: String?

@@ -1,5 +1,5 @@
 extension UnsignedInteger {
-    /// The number in so many hexadecimal digits, at least.
+    /// The value in hexadecimal, padded with zeros to at least `digits` digits.
     func hexadecimal(digits: Int) -> String {
         let text = String(self, radix: 16)
         return String(repeating: "0", count: Swift.max(0, digits - text.count)) + text

@@ -1,6 +1,7 @@
 /// `dlock release --fd`.
 extension ReleaseCommand {
-    /// The number in `release --fd N`. The parser of arguments would take longer than the release.
+    /// The descriptor, if the command line is exactly `release --fd N`. This shortcut skips ArgumentParser, which would
+    /// take longer than the release.
     static func descriptor(in arguments: some Collection<ByteString>) -> Int32? {
         guard arguments.count == 3, arguments.starts(with: ["release", "--fd"]) else { return nil }
         return arguments.dropFirst(2).first.flatMap { Int32($0.text) }

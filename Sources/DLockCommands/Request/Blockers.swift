@@ -5,7 +5,8 @@ struct Blockers {
     var holders: [LockStatus.Participant] = []
     var waiters: [LockStatus.Participant] = []
 
-    /// `isRefused` says whether the request has given up at this name. It may not have tried its other names.
+    /// `isRefused` says whether this is the name at which the request gave up. The request may not have tried its other
+    /// names, so their holders count only if the lock would not admit it.
     init(of request: Request, in status: LockStatus, isRefused: Bool) {
         if request.pool.isGiven {
             find(for: request.pool, in: status)

@@ -38,7 +38,7 @@ extension CommandRequester {
         return DLockExit.code(for: error, conflict: request.conflictExitCode)
     }
 
-    /// For a `dlock` without a password, inside one that has reached the same store.
+    /// Advice for a `dlock` that lacks the password, inside one that has reached the same store; otherwise empty.
     private var passwordHint: String {
         guard !nesting.outerHolds.isEmpty, let variable = choice.kind?.passwordVariable else { return "" }
         let isInURL = choice.store.hasWrittenPassword || choice.text.contains("password-")

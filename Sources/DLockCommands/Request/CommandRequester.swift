@@ -12,7 +12,8 @@ struct CommandRequester: Sendable {
     let locks: RequestedLocks
     let surroundings = SurroundingHolds(.inherited)
     let nesting: NestingWarnings
-    /// The caller dismisses it when the work has a guard, and when the locks are released or detached.
+    /// Manages the process that releases the locks if this one dies. The caller dismisses it when the work has a guard,
+    /// and when the locks are released or detached.
     let heir = LockHeir()
     private let shownProcessID: Int32?
 
@@ -77,7 +78,8 @@ struct CommandRequester: Sendable {
         }
     }
 
-    /// How locks are given back when this process has died, where the store would keep them until their leases end.
+    /// The `dlock release` command that another process executes if this one dies, so that the locks do not stay held
+    /// until their leases expire. `nil` if the end of this process releases them anyway.
     func lockReturn(_ leases: LeaseGroup) -> LockReturn? {
         let lifetime = service.outages.lifetime(ttl: request.ttl ?? LockConfiguration().ttl)
         return LockReturn(leases, store: opened.storeForRelease, retryingFor: lifetime)

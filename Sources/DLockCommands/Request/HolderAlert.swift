@@ -8,7 +8,7 @@ struct HolderAlert: CustomStringConvertible {
     private let age: Duration
     private let limit: Duration
 
-    /// About the oldest holder; `nil` if none is known to be older than `limit`.
+    /// An alert about the oldest holder; `nil` if none is known to be older than `limit`.
     init?(_ name: LockName, holders: [Holder], areWaiters: Bool = false, limit: Duration, at now: UnixTime) {
         // ZooKeeper stores only the time of the request.
         let ages = holders.map { (holder: $0, age: $0.timeHeld(at: now) ?? $0.timeWaited(at: now) ?? .zero) }

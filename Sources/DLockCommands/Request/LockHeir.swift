@@ -1,16 +1,18 @@
 import CDLockChild
 import Synchronization
 
-/// Has the locks that are held while others are awaited given back if this process dies: there is no command yet, and
-/// so no guard.
+/// Manages the heir: a helper process that releases this process's locks if this process dies.
+///
+/// The guard process does that while a command runs. The heir covers the times without a guard: when some locks are
+/// held while others are awaited, and when this process waits for the store after the work.
 final class LockHeir: Sendable {
     private let process = Mutex<dlock_heir?>(nil)
 
-    /// Starts a process that gives locks back, in the place of the one before.
+    /// Starts an heir, which replaces the previous one.
     ///
     /// If the system has no process left, the locks last until their leases end.
     ///
-    /// - Parameter lockReturn: How it does that.
+    /// - Parameter lockReturn: The `dlock release` command that the heir executes.
     func appoint(_ lockReturn: LockReturn) {
         var heir = dlock_heir()
         let error = withCStringArrays([lockReturn.arguments, lockReturn.environment.entries]) { arrays in
@@ -20,7 +22,7 @@ final class LockHeir: Sendable {
         replace(with: heir)
     }
 
-    /// Ends that process: the locks have been given back, or the command has a guard.
+    /// Ends the heir. Call it when the locks are released or detached, or when the work has a guard.
     func dismiss() { replace(with: nil) }
 
     private func replace(with heir: dlock_heir?) {

@@ -1,7 +1,8 @@
 import DistributedLocks
 
 extension LockReturn {
-    /// How leases are released when this process has died; `nil` if its end releases them.
+    /// Builds the `dlock release` command that another process executes if this one dies. `nil` if the end of this
+    /// process releases the locks anyway.
     ///
     /// - Parameters:
     ///   - leases: The leases.

@@ -1,7 +1,7 @@
 import DistributedLocks
 
 extension LockService {
-    /// A status that only a message needs; `nil` if the store does not tell it within 5 s.
+    /// Reads a status that is only needed for a message; `nil` on an error, or if the store does not reply within 5 s.
     func statusForMessage(of name: LockName) async -> LockStatus? {
         let asking = Task { try await status(of: name) }
         let limit = Task { [clock] in

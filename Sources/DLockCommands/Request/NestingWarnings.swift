@@ -2,12 +2,12 @@ import DistributedLocks
 
 /// The messages of a `dlock run` or `dlock acquire` that waits inside the command of another `dlock`.
 struct NestingWarnings: Sendable {
-    /// The locks around this process, in its store.
+    /// The locks that enclosing `dlock` processes hold in the same store.
     let outerHolds: [OuterHold]
     let isForPool: Bool
     let quiet: Bool
 
-    /// Makes a service look for deadlocks, and report them.
+    /// Makes a service check for deadlocks with the enclosing locks, and report them.
     func configure(_ configuration: inout LockConfiguration) {
         configuration.outerHolds = outerHolds
         if quiet { return }

@@ -31,7 +31,8 @@ enum RequestedLocks: Sendable {
         self = sequenced.map(Self.sequenced) ?? .group(group)
     }
 
-    /// Waits for all locks. The caller calls `handOut()` when its work has started: `--hold-at-least` is for work.
+    /// Waits for all locks. The caller calls `handOut()` when its work has started, since `--hold-at-least` must not
+    /// keep a lock under which no work has run.
     ///
     /// `beforeWaiting` gets the locks that are held while others are awaited.
     func acquire(

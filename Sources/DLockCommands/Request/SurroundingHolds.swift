@@ -2,8 +2,8 @@ import DistributedLocks
 
 /// The locks that are held around this process, as each `dlock run` tells its command in `DLOCK_HELD`.
 ///
-/// A hint, no proof: what a command has left behind keeps its variables, and runs on when the lock has another holder.
-/// The store knows who holds a lock.
+/// The list is a hint, not a proof: a process that a command has left behind keeps its variables, and runs on when the
+/// lock has another holder. Only the store knows who holds a lock.
 struct SurroundingHolds: Hashable, Sendable {
     /// A lock, and the URL of its store.
     struct Hold: Hashable, Sendable {
@@ -11,17 +11,19 @@ struct SurroundingHolds: Hashable, Sendable {
         let lock: OuterHold
     }
 
-    /// The innermost last.
+    /// The enclosing locks, with the innermost last.
     private(set) var holds: [Hold]
 
     static let variable = "DLOCK_HELD"
-    /// More would take room from the arguments of the command; the innermost locks have it first.
+    /// The limit for the variable, in bytes. A longer one would take room from the command's arguments. Beyond the
+    /// limit, the outermost locks are left out.
     private static let longestText = 16_384
 
-    /// Reads what the `dlock` around this process has said.
+    /// Reads the variables that the enclosing `dlock` has set.
     init(_ environment: ChildEnvironment) {
         holds = (environment[Self.variable]?.text ?? "").split(separator: " ").compactMap { Hold($0) }
-        // An earlier version of dlock names one lock, and passes on what those around it have said.
+        // An earlier version of dlock names only its own lock, in these variables, and passes `DLOCK_HELD` on
+        // unchanged.
         guard let store = environment["DLOCK_HELD_STORE"]?.text,
             let name = environment["DLOCK_NAME"].flatMap({ try? LockName(bytes: $0.bytes) }),
             let owner = environment["DLOCK_HELD_OWNER"].flatMap({ OwnerID($0.text) })
@@ -30,7 +32,7 @@ struct SurroundingHolds: Hashable, Sendable {
         if !holds.contains(nearest) { holds.append(nearest) }
     }
 
-    /// Those in a store.
+    /// The enclosing locks in the store with this URL.
     func locks(in store: String) -> [OuterHold] { holds.filter { $0.store == store }.map(\.lock) }
 
     /// Adds the locks of a run.
@@ -88,7 +90,7 @@ extension SurroundingHolds.Hold: CustomStringConvertible {
 }
 
 extension LockStatus {
-    /// Whether one of these still holds the name.
+    /// Whether one of the enclosing holds still holds this lock.
     func isHeld(by outer: [OuterHold], exclusively: Bool = false) -> Bool {
         let holders = exclusively ? holders.filter { $0.mode == .exclusive } : holders
         return holders.contains { holder in outer.contains { $0.name == name && $0.owner == holder.owner } }

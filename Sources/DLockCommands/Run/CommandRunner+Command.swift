@@ -5,11 +5,11 @@ extension CommandRunner {
     /// How a command has ended.
     struct CommandEnd {
         let exit: ChildExit
-        /// Whether it was ended because a lease or `--hold-at-most` ran out.
+        /// Whether the command was ended because a lease or `--hold-at-most` ran out.
         let wasOrdered: Bool
-        /// Whether it was sent the signal of `--yield-signal`.
+        /// Whether the command was sent the signal of `--yield-signal`.
         let wasAskedToYield: Bool
-        /// Whether it was ended because of `--replaceable`.
+        /// Whether the command was ended because of `--replaceable`.
         let wasReplaced: Bool
     }
 
@@ -24,7 +24,7 @@ extension CommandRunner {
             ending: ending(held, watch),
             clock: service.clock
         )
-        // Marking a slot may have taken long.
+        // A lease may have been lost while the slot's mark was written.
         if let loss = leases.lossError { throw loss }
         beginTerm(leases)
         defer { candidacy?.endTerm() }
@@ -37,11 +37,11 @@ extension CommandRunner {
             orders: watch.orders,
             onLaunch: { child in
                 launched = child
-                // The guard of the command does that from now on.
+                // From here on the command's guard releases the locks if this process dies, so the heir can go.
                 requester.heir.dismiss()
                 watch.inform(child)
                 yielding = startYielding(leases, child, watch)
-                // The watch sees a loss.
+                // The result can be ignored, since the watch handles a lost lease.
                 _ = leases.handOut()
             },
             mayContinue: { leases.state.isValid }
@@ -68,7 +68,8 @@ extension CommandRunner {
             includesBackground: invocation.verb == .lead,
             deadlines: { watch.deadlines },
             lockReturn: held.lockReturn,
-            // The owner is a part of a lease, which the pipeline and its other steps have, too.
+            // The mark identifies this command's processes. Under `--lease` the owner would not do: it is a part of the
+            // lease, which the pipeline and its other steps have too.
             mark: held.isBorrowed ? step.description : held.main?.owner.description
         ) { [quiet = request.quiet] in
             guard !quiet else { return }

@@ -2,7 +2,7 @@ import DistributedLocks
 
 /// `--record`: the history of a run.
 extension CommandRunner {
-    /// `nil` without `--record`.
+    /// Records the start of the run in the history. Returns `nil` without `--record`.
     func beginRecord(_ leases: LeaseGroup, _ asked: LeaseClock.Instant) async -> HoldRecorder? {
         guard invocation.record else { return nil }
         let recorder = HoldRecorder(leases, of: service, asked: asked)
@@ -10,7 +10,7 @@ extension CommandRunner {
         return recorder
     }
 
-    /// After a signal it waits for no queue of other writers.
+    /// Records the end of the run. After a signal, the write does not queue behind other writers of the history.
     func endRecord(_ recorder: HoldRecorder?, as outcome: HoldRecord.Outcome) async {
         guard let recorder else { return }
         let write = Task { await recorder.end(outcome) }
@@ -21,11 +21,11 @@ extension CommandRunner {
     }
 
     func endRecord(_ recorder: HoldRecorder?, after error: any Error) async {
-        // The only error after a launch.
+        // `OnceMarkError` is the only error that can follow a launch, so the command has run.
         if let error = error as? OnceMarkError {
             await endRecord(recorder, as: error.exitCode == DLockExit.lost ? .lost : .ended(code: 0))
         } else if let error = error as? ChildLaunchError, request.sequence.number != nil {
-            // Its number stays stored, so the history has to show what supersedes the others.
+            // The sequence number stays stored, so the history has to show the run that supersedes the others.
             await endRecord(recorder, as: .ended(code: error.exitCode))
         } else {
             warn(ofRecord: await recorder?.discard())

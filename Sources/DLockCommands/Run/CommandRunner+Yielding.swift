@@ -2,12 +2,13 @@ import DistributedLocks
 
 /// `--yield-signal` and `--replaceable`: what happens to the command when another client waits.
 extension CommandRunner {
-    /// How long others wait for a command without a handler before a warning.
+    /// How long others wait before `dlock` warns that the command has no handler for the signal.
     private static let handlerPatience = Duration.seconds(3)
-    /// The longest pause between two looks for the waiters of a pool.
+    /// The longest pause between two polls for the waiters of a pool.
     private static let waiterInterval = Duration.seconds(30)
 
-    /// Returns `nil` without these options. The caller cancels the task when the command has ended.
+    /// Starts the task that reacts to waiters; `nil` without these options. The caller cancels the task when the
+    /// command has ended.
     func startYielding(_ leases: LeaseGroup, _ child: ChildProcess, _ watch: LossWatch) -> Task<Void, any Error>? {
         if invocation.isReplaceable { return Task { try await makeWayForWaiter(leases, watch) } }
         guard let signal = invocation.yieldSignal else { return nil }
@@ -22,7 +23,7 @@ extension CommandRunner {
         return Task {
             try await withThrowingDiscardingTaskGroup { group in
                 group.addTask { try await offer(leases, of: child, signal.number) }
-                group.addTask { try await lookForPoolWaiters(leases, of: child, signal.number, opening: awaited) }
+                group.addTask { try await pollForPoolWaiters(leases, of: child, signal.number, opening: awaited) }
                 try await awaited.value()
                 try await clock.sleep(for: Self.handlerPatience)
                 if child.disregards(signal.number), !watch.hasOrdered { warn(ofUnhandled: signal) }
@@ -39,8 +40,9 @@ extension CommandRunner {
         )
     }
 
-    /// The waiters of a pool ask only for resources that are offered, so no lease reports them before that.
-    private func lookForPoolWaiters(
+    /// Polls the pool's queue while the command has no handler, and opens `awaited` if it finds a waiter. Waiters of a
+    /// pool ask only for resources that are offered, so no lease reports them before the offer.
+    private func pollForPoolWaiters(
         _ leases: LeaseGroup,
         of child: ChildProcess,
         _ signal: Int32,

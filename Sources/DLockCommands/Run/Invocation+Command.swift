@@ -30,7 +30,7 @@ extension Invocation {
     /// The message for a command that could not be started. Without `--` the name may have been forgotten.
     func explain(_ error: ChildLaunchError) -> String {
         guard error.isAboutCommand, leases.isEmpty, line == nil, words.first != "--" else { return error.description }
-        // A file that only lacks its mode is the more likely mistake, unless the name is a program too.
+        // A file without execute permission is the more likely mistake, unless the name is a program too.
         if case .notExecutable = error, !isNameAProgram { return error.description }
         return "\(error); \"\(name)\" was taken as the name of the lock: dlock \(verb.rawValue) NAME -- COMMAND"
     }

@@ -20,7 +20,7 @@ struct OnceReport {
         guard waitsForEnd else { return alreadyDone }
         if run.isInterrupted || run.isUnderWay { return DLockExit.lost }
         guard let end = run.end, end.code != 0 else { return alreadyDone }
-        // Other programs write notes, too.
+        // Another program may have written the mark, with a code outside the range of exit codes.
         return (1...255).contains(end.code) ? end.code : 1
     }
 }

@@ -18,7 +18,7 @@ final class EventBatcher: Sendable {
             batch.append(event)
             return batch.count == 1
         }
-        // The task runs after the jobs that the executor has now.
+        // The task runs after the jobs that are already queued on the executor, so their events join this batch.
         if isFirst { Task(executorPreference: executor) { self.flush() } }
     }
 

@@ -7,7 +7,7 @@ import SystemCLibrary
 /// The descriptor is not made non-blocking, since other processes may share it. If it has no reader, events are dropped.
 final class EventOutput: Sendable {
     private let descriptor: Int32
-    /// `nil` while no thread writes.
+    /// The events that wait for the writer thread; `nil` while there is no such thread.
     private let backlog = Mutex<EventBacklog?>(nil)
     private let writers = BackgroundTasks()
 
@@ -39,7 +39,7 @@ final class EventOutput: Sendable {
         await writers.idle.wait(until: clock.now.advanced(by: .seconds(1)), on: clock)
     }
 
-    /// Removes the events that it has written.
+    /// Writes events as long as that cannot block, and removes them from `events`.
     private func writeWhileThereIsRoom(_ events: inout ArraySlice<ServeEvent>) {
         while !events.isEmpty {
             var text = ""

@@ -1,13 +1,14 @@
 import DistributedLocks
 import Synchronization
 
-/// Makes the tasks of requests wait for their turns: the shell around ``RequestOrder``.
+/// Makes each request of `dlock serve` wait for its turn, so that the requests for one name reach the store in the
+/// order of the input. ``RequestOrder`` decides that order; this type adds the waiting and the timeouts.
 final class RequestTurns: Sendable {
     /// The place of a request among those for its name.
     struct Turn: Sendable {
         let id: Int64
         let name: LockName
-        /// `nil` if the request may be sent at once.
+        /// Opens when the request may be sent; `nil` if it may be sent at once.
         fileprivate let admission: Latch<Void>?
 
         var isImmediate: Bool { admission == nil }
@@ -32,7 +33,7 @@ final class RequestTurns: Sendable {
 
     var isEmpty: Bool { state.withLock { $0.order.isEmpty && $0.admissions.isEmpty } }
 
-    /// Call it in the order of the lines. Groups and pools have no turn.
+    /// Gives a request its turn. Call it in the order of the input lines. Groups and pools have no turn.
     func add(_ id: Int64, _ request: Request) -> Turn? {
         guard request.also.isEmpty, !request.pool.isGiven else { return nil }
         let entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
@@ -82,11 +83,11 @@ final class RequestTurns: Sendable {
         }
         let deadline = start.advanced(by: timeout)
         try await wait(for: admission, turn, since: start, until: deadline)
-        // A timeout of zero would make it a try.
+        // A timeout of zero would turn the request into a try, which does not queue.
         return max(service.clock.now.duration(to: deadline), .microseconds(1))
     }
 
-    /// Connecting needs no turn. So an outage fails all requests at their own limits, and with its true cause.
+    /// Connects before the turn comes, so that an outage fails each request at its own limit, and with the true cause.
     private func awaitConnection(for name: LockName, _ limit: WaitLimit) async throws {
         do {
             try await servers?.awaitConnection(for: name, waitLimit: limit)
@@ -110,7 +111,8 @@ final class RequestTurns: Sendable {
         throw unanswered(turn.name)
     }
 
-    /// A try has no timeout of its own. It waits for as long as each answer comes within the store's request timeout.
+    /// Waits for the turn of a try, which has no timeout of its own. The wait lasts as long as the store answers each
+    /// earlier request within its request timeout.
     private func waitWhileAnswered(for admission: Latch<Void>, _ name: LockName) async throws {
         var progress = service.clock.now
         while true {

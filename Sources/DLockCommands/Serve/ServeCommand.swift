@@ -3,7 +3,7 @@ import DistributedLocks
 import Logging
 import SystemCLibrary
 
-/// `dlock serve`. It starts no ``SignalSource``, so the signals stay blocked.
+/// `dlock serve`. This command starts no ``SignalSource``, so the signals stay blocked.
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve",
@@ -21,7 +21,7 @@ struct ServeCommand: AsyncParsableCommand {
             """
     )
 
-    /// In bytes. Every store takes a label of this length.
+    /// The longest label, in bytes. Every store takes a label of this length.
     private static let labelLimit = 80
 
     @OptionGroup var store: StoreOptions

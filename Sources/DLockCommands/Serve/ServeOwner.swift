@@ -6,7 +6,7 @@ import SystemCLibrary
 struct ServeOwner: Sendable {
     private let process: dlock_owner
 
-    /// The parent process if `processID` is `nil`.
+    /// Watches the process with this pid, or the parent if `processID` is `nil`.
     init(processID: Int32?) throws(LockError) {
         if let processID, processID < 1 || (kill(processID, 0) != 0 && errno == ESRCH) {
             throw .invalid("--owner: there is no process \(processID) in the process namespace of dlock")
@@ -39,7 +39,8 @@ struct ServeOwner: Sendable {
         }
     }
 
-    /// Keeps the kernel from freeing the locks of a store under the owner's work, if this process is killed.
+    /// Shares each session of a file store with a guard process. Otherwise the kernel would release the locks when this
+    /// process is killed, while the owner's work still runs.
     func guardSessions(of store: FileStore) {
         store.shareSessions { [label = store.label] lock, pipe throws(LockError) in
             var heir = dlock_heir()

@@ -5,11 +5,11 @@ import Synchronization
 /// The open requests of one owner. Each is a task, and `release` cancels it.
 final class ServeSession: Sendable {
     private struct OpenRequest {
-        /// `nil` while it is being started.
+        /// `nil` while the task is being started.
         var task: Task<Void, any Error>?
         let turn: RequestTurns.Turn?
         var isReleased = false
-        /// That of the first `release`.
+        /// The outcome that the first `release` has reported.
         var outcome: RunOutcome?
     }
 
@@ -19,7 +19,7 @@ final class ServeSession: Sendable {
     let timers: Timers
     let turns: RequestTurns
     let ownerClock = Mutex(OwnerClock())
-    /// Must not block.
+    /// Sends an event to the owner. Must not block.
     let send: @Sendable (ServeEvent) -> Void
     private let logger: Logger
     /// On the store's executor, a request needs the fewest thread switches.
@@ -29,7 +29,7 @@ final class ServeSession: Sendable {
     private let requests = Mutex<[Int64: OpenRequest]>([:])
     private let running = BackgroundTasks()
 
-    /// `store` is that of the service.
+    /// `store` must be the store of `service`.
     init(
         _ service: LockService,
         store: any LockStore,
@@ -47,7 +47,7 @@ final class ServeSession: Sendable {
         turns = RequestTurns(service, servers: servers)
     }
 
-    /// Only one thread at a time may call it.
+    /// Handles one line of input. Only one thread at a time may call it.
     func receive(_ request: ServeRequest) {
         switch request {
         case .acquire(let id, let acquire):
@@ -55,7 +55,7 @@ final class ServeSession: Sendable {
             open(id, acquire)
         case .once(let id, let once):
             receive(.clock(once.lock.clock))
-            // On this thread, since reading a zone would block the store's event loop.
+            // Make the schedule on this thread, since reading a time zone would block the store's event loop.
             let schedule = Result { try once.makeSchedule() }
             open(id) { try await ServedJob(id: id, request: once, schedule: schedule.get(), session: self).run() }
         case .lead(let id, let lead):
@@ -77,7 +77,7 @@ final class ServeSession: Sendable {
     /// Ends all requests, and closes the service.
     func close() async {
         closing.open(())
-        // Newer requests tend to wait for older ones, and need not be granted on the way out.
+        // Cancel the newest first: newer requests tend to wait for older ones, and need not be granted on the way out.
         let open = requests.withLock { $0.sorted { $0.key > $1.key } }
         for (_, request) in open { request.task?.cancel() }
         try? await running.idle.value()
@@ -112,7 +112,7 @@ final class ServeSession: Sendable {
     }
 
     private func release(_ id: Int64, _ outcome: RunOutcome?) {
-        // Under the mutex, so that a request that is ending cannot stay in its line.
+        // Tell `turns` under the mutex. Otherwise a request that is just ending could stay there as releasing for ever.
         let task = requests.withLock { requests -> Task<Void, any Error>? in
             guard var request = requests[id], !request.isReleased else { return nil }
             request.isReleased = true
@@ -149,7 +149,7 @@ final class ServeSession: Sendable {
         return true
     }
 
-    /// `work` returns the event `ended`.
+    /// Runs a request in a task of its own. `work` returns the event `ended`.
     private func start(
         _ id: Int64,
         turn: RequestTurns.Turn?,
@@ -164,7 +164,7 @@ final class ServeSession: Sendable {
             } catch {
                 end = .ended(id: id, error is CancellationError ? nil : ServeFailure(error))
             }
-            // In this order, since the owner may reuse the id at once.
+            // Forget the request before `ended` is sent, since the owner may reuse the id at once.
             requests.withLock { $0[id] = nil }
             if let turn { turns.ended(turn) }
             send(end)

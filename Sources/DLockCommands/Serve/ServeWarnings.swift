@@ -18,7 +18,7 @@ final class ServeWarnings: Sendable {
         route = Mutex(asEvents ? .beforeHello([]) : .standardError)
     }
 
-    /// Blocks while standard error does.
+    /// Sends a warning. May block if the warning goes to standard error.
     func send(_ message: String) {
         let isTaken = route.withLock { route in
             switch route {
@@ -36,7 +36,7 @@ final class ServeWarnings: Sendable {
         if !isTaken { Console.errorWithoutFlush(message) }
     }
 
-    /// Call it after `hello`.
+    /// Sends the waiting warnings, and all later ones, as events. Call it after `hello`.
     func beginEvents() {
         route.withLock { route in
             guard case .beforeHello(let waiting) = route else { return }
@@ -45,7 +45,7 @@ final class ServeWarnings: Sendable {
         }
     }
 
-    /// Call it when the owner reads no more events.
+    /// Sends all further warnings to standard error. Call it when the owner reads no more events.
     func endEvents() {
         let former = route.withLock { exchange(&$0, with: .standardError) }
         guard case .beforeHello(let waiting) = former else { return }

@@ -1,7 +1,8 @@
 import DistributedLocks
 import Synchronization
 
-/// The locks of one request, from their grant to their release: the shell around ``HoldMachine``.
+/// The locks of one request of `dlock serve`, from their grant to their release. ``HoldMachine`` decides what the owner
+/// is told and when; this type sends the events and sets the timers.
 struct ServedHold {
     private let id: Int64
     private let name: LockName
@@ -22,7 +23,7 @@ struct ServedHold {
 
     /// Reports the grant, its renewals and its loss, until the task is cancelled.
     ///
-    /// It returns at once if the locks are lost before the owner has them.
+    /// Returns at once if the locks are lost before the owner has them.
     mutating func keep(reporting grant: ServeEvent.Grant) async {
         if let error = leases.handOut() {
             loss = ServeFailure(error)
@@ -74,7 +75,7 @@ struct ServedHold {
 
     private func update(_ machine: inout HoldMachine) -> HoldMachine.Effect? {
         let now = session.service.clock.now
-        // Before the state: a lease that has just ended may have no end any more.
+        // Read `validUntil` before the state: a lease that has just ended may have no deadline any more.
         let validUntil = leases.validUntil
         let owner = session.ownerClock.withLock { $0 }
         return machine.update(state: leases.state, validUntil: validUntil, owner: owner, at: now)

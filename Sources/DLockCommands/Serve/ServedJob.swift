@@ -57,7 +57,8 @@ struct ServedJob {
         return await hold.release(with: markError.map { ServeFailure(notRecorded: $0, after: hold.loss) })
     }
 
-    /// Returns the error if work that has succeeded may be repeated.
+    /// Records the outcome in the job's mark. Returns an error if work that has succeeded could not be recorded, and
+    /// may therefore be repeated.
     private func record(
         _ outcome: RunOutcome?,
         of due: OnceMarker.DueRun,
@@ -66,7 +67,8 @@ struct ServedJob {
     ) async -> OnceMarkError? {
         switch outcome {
         case .succeeded:
-            // In this cancelled task, the mark would not be retried for as long as the lease lasts.
+            // `release` has cancelled this task, so write the mark in another one, which can retry while the lease
+            // lasts.
             return await session.untilClosing { await end(due, code: 0, marker, lease) }
         case .failed:
             return await end(due, code: 1, marker, lease)

@@ -2,7 +2,7 @@ import DistributedLocks
 
 /// One `status` or `connect`. Neither holds a lock, so its only event is `ended`.
 struct ServedQuery {
-    /// Picks the node of a Redis Cluster. No request is sent for it.
+    /// The lock name that picks the node to connect to in a Redis Cluster. No request is sent for this name.
     private static let connectionName = "dlock"
 
     let id: Int64

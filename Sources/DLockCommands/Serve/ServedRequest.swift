@@ -6,7 +6,7 @@ struct ServedRequest {
     let acquire: ServeAcquireRequest
     /// `nil` for a group or a pool.
     let turn: RequestTurns.Turn?
-    /// When its line was read. The timeout counts from then.
+    /// When the request's line was read. The timeout counts from then.
     let start: LeaseClock.Instant
     let session: ServeSession
 

@@ -14,7 +14,7 @@ struct JSONReader {
         return members
     }
 
-    /// Also reads the space around it.
+    /// Reads one value, and the whitespace around it.
     private mutating func value(depth: Int) throws(LockError) -> JSONValue {
         skipSpace()
         defer { skipSpace() }
@@ -98,7 +98,7 @@ struct JSONReader {
         }
     }
 
-    /// Reads all consecutive ones, since two can form one character.
+    /// Reads all consecutive escapes, since a surrogate pair takes two.
     private mutating func escapes() throws(LockError) -> String {
         var units: [UInt16] = []
         while take("\\") { units.append(try take("u") ? hexadecimalUnit() : namedUnit()) }

@@ -17,7 +17,7 @@ struct OwnerClock {
         measuredAt = now
     }
 
-    /// Rounded down to a millisecond.
+    /// The instant on the owner's clock, rounded down to a millisecond.
     func seconds(at instant: LeaseClock.Instant) -> Double {
         ((instant.offset.seconds + offset) * 1_000).rounded(.down) / 1_000
     }

@@ -7,8 +7,8 @@ import DistributedLocks
 ///             └───────────┴──▶ releasing ──▶ ended
 /// ```
 ///
-/// A request is sent once the store has answered the one before it. A try also waits for the owner's releases of the
-/// name, since it would find the lock busy.
+/// A request is sent once the store has answered the one before it. A try (a request that does not wait for the lock)
+/// also waits for the owner's releases of the name, since it would otherwise find the lock busy.
 struct RequestOrder {
     struct Entry: Equatable {
         let id: Int64

@@ -43,7 +43,8 @@ enum ServeEvent: Equatable, Sendable {
         }
     }
 
-    /// Only what may need escapes goes through ``JSONValue``, which is slow for two events of each lock.
+    /// The event as a line of JSON. Only texts that may need escapes go through ``JSONValue``, which is too slow to use
+    /// for the two events that every lock causes.
     var line: String {
         switch self {
         case .hello(let isDefaultStore):

@@ -5,7 +5,8 @@ struct ServeFailure: Equatable, Sendable {
     let kind: String
     private(set) var reason: String?
     let message: String
-    /// What is wrong with the URL in `DLOCK_STORE`. It does not name the variable, which a client may have set itself.
+    /// What is wrong with the URL in `DLOCK_STORE`. The text does not name the variable, which a client may have set
+    /// itself.
     private(set) var urlProblem: String?
 
     init(_ error: any Error) {
@@ -27,7 +28,8 @@ struct ServeFailure: Equatable, Sendable {
         self.message = message
     }
 
-    /// A `loss` is the better explanation: the store knows only that the lock is gone.
+    /// The failure to record a job that has succeeded. A `loss` explains it better than `error` does, since the store
+    /// knows only that the lock is gone.
     init(notRecorded error: OnceMarkError, after loss: ServeFailure?) {
         kind = "not_recorded"
         if let loss {

@@ -7,6 +7,6 @@ enum ServeLimits {
     static let unreadBytes = 16 << 20
     static let ids: ClosedRange<Int64> = 0...(1 << 53)
     static let seconds = 0...(10 * 366 * 86_400.0)
-    /// Within it, a `Double` still has milliseconds.
+    /// Within this range of seconds, a `Double` still resolves milliseconds.
     static let clock = -1e12...1e12
 }

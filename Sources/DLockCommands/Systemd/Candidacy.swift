@@ -4,8 +4,8 @@ import SystemCLibrary
 
 /// Whether `dlock lead` stands by or leads, and what it reports of that to systemd.
 ///
-/// A standby has no command that could report. While the command runs, only it feeds the watchdog: otherwise systemd
-/// could not notice that it hangs.
+/// A standby has no command that could report, so `dlock` reports for it. While the command runs, only the command
+/// feeds the watchdog: otherwise systemd could not notice that it hangs.
 final class Candidacy: Sendable {
     private enum Role {
         /// Connecting, releasing, or pausing before a restart.
@@ -19,7 +19,7 @@ final class Candidacy: Sendable {
     private let name: LockName
     private let socket: NotifySocket?
     private let watchdog: Duration?
-    /// Messages are sent under this lock, so none of a standby follows the start of the command.
+    /// Messages are sent under this mutex, so that no standby message follows the start of the command.
     private let role = Mutex(Role.candidate)
 
     init(for name: LockName, _ environment: ChildEnvironment) {
@@ -62,7 +62,7 @@ final class Candidacy: Sendable {
     /// Reports until the task is cancelled.
     func report(on service: LockService) async {
         guard socket != nil else { return }
-        // Side by side: a silent store must not starve the watchdog.
+        // Two tasks, so that a silent store cannot starve the watchdog.
         await withDiscardingTaskGroup { group in
             group.addTask { try? await self.feedWatchdog(service.clock) }
             group.addTask { try? await self.followLeader(service) }

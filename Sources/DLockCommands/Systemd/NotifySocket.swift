@@ -16,7 +16,7 @@ struct NotifySocket: Sendable {
         self.path = path
     }
 
-    /// Never blocks, and ignores errors.
+    /// Sends one datagram. Never blocks, and ignores errors.
     func send(_ message: String) {
         #if canImport(Glibc)
             let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue), 0)
