@@ -19,7 +19,7 @@ import Testing
     }
 
     @Test(arguments: commands.filter { $0 != "list" })
-    func `Help begins with what people copy`(_ command: String) throws {
+    func `The help of each command begins with an example`(_ command: String) throws {
         let lines = try Self.help(command, columns: 80)
         #expect(lines[1] == "" && lines[2].hasPrefix("Example") && lines[3].hasPrefix("  "), "\(lines.prefix(5))")
     }
@@ -67,7 +67,7 @@ import Testing
     }
 
     @Test(arguments: commands)
-    func `No heading has more than nine options`(_ command: String) throws {
+    func `No heading in the help has more than nine options`(_ command: String) throws {
         for section in try Self.sections(command) { #expect(section.options.count <= 9, "\(section.title)") }
     }
 }

@@ -10,7 +10,7 @@ import Testing
         "x", "--fd 9", "--fd -1 x", "--fd nine x", "--fd 9 x true", "--fd 9 -sx x", "--fd 9 --record x",
         "--fd 1 --print-env x",
     ])
-    func `A wrong line is refused`(line: String) {
+    func `An invalid command line of hold is refused`(line: String) {
         let words = line.split(separator: " ").map { ByteString(String($0)) }
         #expect(throws: ValidationError.self) { try HoldArguments.read(words) }
     }
@@ -19,7 +19,7 @@ import Testing
         ("-n -E 0", 1), ("-E 0", 0), ("-n -E 3", 0), ("--one-of a,b", 1), ("--one-of a,b --print-env", 0),
         ("--one-of a", 0), ("--one-of a,b --count 2", 0),
     ])
-    func `Options that mislead a script get a warning`(options: String, count: Int) throws {
+    func `Options of hold that mislead a script get a warning`(options: String, count: Int) throws {
         let words = "--fd 9 \(options) x".split(separator: " ").map { ByteString(String($0)) }
         #expect(try HoldArguments.read(words).optionWarnings.count == count)
     }
@@ -44,7 +44,7 @@ import Testing
         #expect(needsFolder == stays)
     }
 
-    @Test func `Help shows the options that are read`() throws {
+    @Test func `The help of hold shows exactly the options that hold accepts`() throws {
         let root = try CommandDescription(DLock._dumpHelp())
         let shown = try #require(root.subcommands?.first { $0.commandName == "hold" }?.arguments)
         let names = shown.flatMap(\.spellings).filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != " " }) }

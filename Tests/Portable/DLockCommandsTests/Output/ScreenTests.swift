@@ -28,7 +28,7 @@ import Testing
         #expect("日本語".fitting(columns: 6) == "日本語")
     }
 
-    @Test func `On a narrow terminal a waiter sees the short facts`() throws {
+    @Test func `On a narrow terminal the waiting line keeps its short facts`() throws {
         let since = UnixTime(microseconds: now.microseconds - 12_000_000)
         let holder = Holder(
             host: "build-agent-17.example.com",
@@ -73,7 +73,7 @@ import Testing
         )
     }
 
-    @Test func `The live picture has as many names as there is room for`() throws {
+    @Test func `The screen of watch shows as many locks as there is room for`() throws {
         let screen = WatchScreen()
         let names = try (1...9).map { try status("name-\($0)", waiters: 1) }
         func lines(_ names: [LockStatus], rows: Int) -> [String] {
@@ -88,7 +88,7 @@ import Testing
     }
 
     @Test(arguments: [60, 80, 200])
-    func `The live picture cuts names and holders, and no number`(_ columns: Int) throws {
+    func `The screen of watch truncates names and holders, but no number`(_ columns: Int) throws {
         let holder = Holder(host: "build-agent-17.example.com", processID: 8_123, label: "integration-tests")
         var participant = LockStatus.Participant(holder: holder, mode: .exclusive)
         (participant.token, participant.remaining) = (FencingToken(rawValue: 1_795_783_843_250_564), .seconds(29))

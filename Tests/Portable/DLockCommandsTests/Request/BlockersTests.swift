@@ -5,16 +5,20 @@ import Testing
 
 @Suite struct BlockersTests {
     @Test(arguments: [(false, LockMode.shared, 1), (true, .exclusive, 1), (true, .shared, 0)])
-    func `At a name that was not tried, only a holder that conflicts counts`(shared: Bool, held: LockMode, count: Int)
-        throws
-    {
+    func `At a name that was not tried, only a conflicting holder is a blocker`(
+        shared: Bool,
+        held: LockMode,
+        count: Int
+    ) throws {
         let name = try LockName("x")
         let status = LockStatus(name: name, holders: [.init(holder: Holder(), mode: held)])
         #expect(Blockers(of: Request(name: name, shared: shared), in: status, isRefused: false).holders.count == count)
     }
 
     @Test(arguments: [("a", 0), ("b", 1)])
-    func `The waiters of a pool count only while the resource is free`(resource: String, count: Int) throws {
+    func `The waiters of a pool are blockers only while the wanted resource is free`(resource: String, count: Int)
+        throws
+    {
         let name = try LockName("x")
         let participant = LockStatus.Participant(holder: Holder(), mode: .shared)
         var status = LockStatus(name: name, holders: [participant], waiters: [participant])

@@ -41,7 +41,8 @@ import Testing
             ),
         ] as [(OnceRun, String, Int32)]
     )
-    func `Only who waits for the end has the result of the run`(_ run: OnceRun, _ text: String, _ code: Int32) throws {
+    func `Only wait-for-end passes on the earlier run's exit code`(_ run: OnceRun, _ text: String, _ code: Int32) throws
+    {
         let report = OnceReport(name: try LockName("db"), run: run)
         #expect(report.text == text)
         #expect(report.exitCode(waitsForEnd: true, alreadyDone: 9) == code)

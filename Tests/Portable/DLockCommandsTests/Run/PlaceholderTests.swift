@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test(arguments: ["v42", "2027-03-29", "2027-W13", "5$", "$5", "100%", "feature%2Fa", "%C3%A4", "{a}"])
-    func `Other slots have none`(_ slot: String) {
+    func `A slot without a variable or a template has no placeholder`(_ slot: String) {
         #expect(!Placeholder.occurs(in: slot))
     }
 }

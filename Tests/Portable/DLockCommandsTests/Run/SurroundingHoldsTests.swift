@@ -22,7 +22,7 @@ import Testing
         #expect(read.locks(in: "file:///a b:c") == [holds[0].lock])
     }
 
-    @Test func `An earlier version in between names its own lock only, which is the innermost`() throws {
+    @Test func `The one lock that an earlier dlock version names counts as the innermost`() throws {
         let (outer, inner) = (try Self.hold([0x61], 1, "file:///s"), try Self.hold([0x62], 2, "file:///s"))
         let own = [
             "DLOCK_NAME": "b", "DLOCK_HELD_STORE": "file:///s", "DLOCK_HELD_OWNER": inner.lock.owner.description,
@@ -34,7 +34,7 @@ import Testing
         }
     }
 
-    @Test func `Of thousands of locks the innermost are named`() throws {
+    @Test func `Of thousands of enclosing locks, DLOCK_HELD keeps the innermost`() throws {
         let text = try (0..<5_000).map { try Self.hold([0x61], $0, "file:///s").description }.joined(separator: " ")
         let told = SurroundingHolds(["DLOCK_HELD": text]).text
         #expect(told.utf8.count < 16_384 && told.utf8.count > 16_000 && text.hasSuffix(told))

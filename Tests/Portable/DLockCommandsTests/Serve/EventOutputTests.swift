@@ -10,7 +10,7 @@ struct EventOutputTests {
         .renewed(id: id, ServeEvent.Deadline(seconds: Double(seconds), reason: .expired))
     }
 
-    @Test func `A renewal replaces only one of the same request`() {
+    @Test func `In the backlog, a renewal replaces only a renewal of the same request`() {
         var backlog = EventBacklog()
         for event in [renewal(1, 1), renewal(2, 1), renewal(1, 20), .ended(id: 1, nil), renewal(1, 3)] {
             backlog.append(event)

@@ -71,7 +71,7 @@ struct RequestOrderTests {
         await scene.session.close()
     }
 
-    @Test func `Behind a request without an answer, each ends at its own timeout`() async throws {
+    @Test func `Requests behind an unanswered one each end at their own timeout`() async throws {
         let scene = try await stalledScene()
         scene.acquire(2, #""names":["a"],"timeout_seconds":1"#)
         scene.acquire(3, Self.attempt)

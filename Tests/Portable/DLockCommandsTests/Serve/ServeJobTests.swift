@@ -32,7 +32,7 @@ struct ServeJobTests {
             (.notStarted, nil, true), (nil, #""state":"interrupted""#, true),
         ] as [(RunOutcome?, String?, Bool)]
     )
-    func `Each outcome counts as in the library, with both guarantees`(
+    func `Each outcome of a job is recorded as in the library, under both guarantees`(
         _ outcome: RunOutcome?,
         _ atMostOnceRecord: String?,
         _ repeatsAtLeastOnce: Bool

@@ -10,7 +10,7 @@ struct ServeRequestTests {
         if case .bad(let id, let message) = request { (id, message) } else { nil }
     }
 
-    @Test func `An acquire has all its fields`() throws {
+    @Test func `All fields of an acquire request are parsed`() throws {
         let line = """
             {"op":"acquire","id":7,"names":["[[[[[[[[[\\"",{"hex":"fF01"}],"permits":3,"timeout_seconds":0.25,\
             "ttl_seconds":4,"hold_at_most_seconds":9,"label":"x","shared":null,"clock":12.5}\r
@@ -49,7 +49,7 @@ struct ServeRequestTests {
         #expect(refusal.message.contains(words))
     }
 
-    @Test func `A once has all its fields`() throws {
+    @Test func `All fields of a once request are parsed`() throws {
         let line = """
             {"op":"once","id":7,"names":["a"],"per_seconds":1.5,"from_seconds":-2,"guarantee":"at_least_once",\
             "timeout_seconds":0,"ttl_seconds":4,"hold_at_most_seconds":9,"label":"x","clock":12.5}
@@ -93,7 +93,7 @@ struct ServeRequestTests {
         (#"{"op":"clock"}"#, "missing"),
         (#"{"op":[[[[[[[[1]]]]]]]]}"#, "8 levels"),
     ])
-    func `Other bad lines have no id`(line: String, words: String) throws {
+    func `A bad line that opens no request is refused without an id`(line: String, words: String) throws {
         let refusal = try #require(badParts(of: read(line)))
         #expect(refusal.id == nil)
         #expect(refusal.message.contains(words))
@@ -103,11 +103,11 @@ struct ServeRequestTests {
         #""\ud800""#, #""\u12g4""#, #""\x""#, "\"\t\"", "\"", "01", "1.", "-", "+1", "1e", "NaN", "tru", "[1,]", "[,1]",
         "[1 2]", "{1:2}", "1,", "1}{",
     ])
-    func `What is not JSON is refused`(value: String) {
+    func `A request with malformed JSON is refused`(value: String) {
         #expect(throws: LockError.self) { try JSONReader.members(of: Array(#"{"a":\#(value)}"#.utf8)) }
     }
 
-    @Test func `Escapes, numbers and space are read`() throws {
+    @Test func `JSON escapes, numbers and whitespace are parsed`() throws {
         let line = #" { "a" : [ "é\u00e9\ud83d\ude00\/\\\b\f\n\r\t" , -12 , 2.5E+1 , false , { } , [ ] ] } "#
         let text = JSONValue.string("éé😀/\\\u{8}\u{C}\n\r\t")
         let values = [text, .integer(-12), .number(25), .boolean(false), .object([JSONValue.Member]()), .array([])]
@@ -118,7 +118,7 @@ struct ServeRequestTests {
         #expect(read(" \r") == nil)
     }
 
-    @Test func `A long line is reported once, and the next one is read`() {
+    @Test func `A line that is too long is reported once, and the next one is read`() {
         var splitter = LineSplitter(limit: 2)
         #expect(splitter.split(ArraySlice("ab\nabc".utf8)) == [.complete([97, 98]), .tooLong])
         #expect(splitter.split(ArraySlice("defg\na".utf8)) == [])

@@ -69,7 +69,7 @@ final class ServeScene: Sendable {
 
     func isWithinDeadline(_ id: Int64) -> Bool { (deadline(of: id)?.seconds ?? 0) > ownerTime }
 
-    /// Also checks that no event follows the `ended` of its id.
+    /// Expects one `ended` for each id, and no event of that id after it.
     func expectOneEnd(ofEach ids: Range<Int64>) throws {
         var ended: [Int64] = []
         for event in events {
@@ -104,7 +104,7 @@ final class ServeScene: Sendable {
         return nil
     }
 
-    /// That of the first loss or error.
+    /// The message of the first loss or error of an id.
     func message(of id: Int64) -> String? {
         for event in events {
             if case .lost(id, let failure) = event { return failure.message }
@@ -113,7 +113,7 @@ final class ServeScene: Sendable {
         return nil
     }
 
-    /// The latest one.
+    /// The latest deadline that was reported for an id.
     func deadline(of id: Int64) -> ServeEvent.Deadline? {
         for event in events.reversed() {
             if case .renewed(id, let deadline) = event { return deadline }

@@ -124,7 +124,7 @@ struct ServeSessionTests {
         await scene.session.close()
     }
 
-    @Test func `A short lease has a margin of a fifth`() {
+    @Test func `The safety margin of a short lease is a fifth of its TTL`() {
         let start = LeaseClock.Instant(offset: .zero)
         var owner = OwnerClock()
         owner.report(0, at: start)
@@ -133,7 +133,7 @@ struct ServeSessionTests {
         #expect(effect == .reportHeld(ServeEvent.Deadline(seconds: 8, reason: .expired)))
     }
 
-    @Test func `A release without an answer is pending`() async throws {
+    @Test func `A release that the store does not answer is reported as pending`() async throws {
         let scene = ServeScene()
         scene.acquire(1)
         #expect(await scene.reaches("held", for: 1))
