@@ -26,6 +26,8 @@ enum CertificateRefusal: Error, Hashable, Sendable {
     case otherServer(ServerIdentity, [ServerIdentity.AlternativeName])
     /// The certificate has this fingerprint, and not one of those that are trusted.
     case otherFingerprint(CertificateFingerprint)
+    /// NIOSSL has not reported the chain, or not in the order that ``ChainVerification`` relies on.
+    case unexpectedReports
 }
 
 extension CertificateRefusal: CustomStringConvertible {
@@ -66,6 +68,11 @@ extension CertificateRefusal: CustomStringConvertible {
         case .otherServer(let expected, let names): Self.describe(expected, names)
         case .otherFingerprint(let found):
             "its certificate has another fingerprint, \(found); if the provider has replaced it, update fingerprint=…"
+        case .unexpectedReports:
+            """
+            its certificate could not be checked: this version of swift-nio-ssl does not report the chain as expected; \
+            build with swift-nio-ssl 2.37, and report this to swift-distributed-locks
+            """
         }
     }
 

@@ -1,25 +1,33 @@
 import DistributedLocks
 
-/// Follows BoringSSL through the chain of one server, and adds the rules of OpenSSL that it lacks.
+/// Decides whether to accept one server's certificate chain, from BoringSSL's reports on it.
 ///
-/// BoringSSL builds the chain, and reports on its certificates in this order. It does not say why one has failed.
+/// BoringSSL builds the chain and checks its signatures. It reports each certificate as passed or failed, without a
+/// reason. This value adds the host name check and the rules of OpenSSL that BoringSSL lacks. It overrules a failure
+/// only for an intermediate CA of the CA file, or if the file has the server's own certificate (a pinned server).
 ///
-/// 1. The top one fails, unless it is a trusted root.
-/// 2. Those from the server fail if their extensions do not fit.
-/// 3. From the top down, each passes if its signature and dates are right. A top one that is no root is skipped.
-/// 4. Those that break a name constraint fail.
+/// The reports come in this order:
 ///
-/// Other certificates that the server has sent are never reported.
+/// 1. The top certificate fails, unless it is a trusted root.
+/// 2. Certificates that the server has sent fail if their extensions do not fit.
+/// 3. From the top down, each passes if its signature and dates are right. A top that is no root is skipped.
+/// 4. Certificates that break a name constraint fail.
+///
+/// Certificates outside the chain are never reported. NIOSSL does not promise this order, so a success out of order
+/// refuses the server, and so does ``checkCompletion()`` if reports are missing at the end.
 struct ChainVerification {
     let server: Certificate
-    /// `nil` if any name will do.
+    /// The name or address that the server's certificate must have; `nil` if any will do.
     let identity: ServerIdentity?
-    /// `nil` for the CAs of the system.
+    /// The CA file; `nil` for the CAs of the system.
     let anchors: TrustAnchors?
     let now: UnixTime
-    /// The intermediate CA of the CA file at which the chain ends. NIOSSL does not offer the flag for partial chains.
+    /// The intermediate CA of the CA file at which the chain ends. BoringSSL reports it as failed, since NIOSSL cannot
+    /// set the flag that allows partial chains.
     private var intermediateAnchor: Certificate?
     private var passed: [Certificate] = []
+    /// Whether the latest report has led to a successful check of the server's own certificate.
+    private var isComplete = false
 
     init(of server: Certificate, for identity: ServerIdentity?, anchors: TrustAnchors?, at now: UnixTime) {
         self.server = server
@@ -28,7 +36,7 @@ struct ChainVerification {
         self.now = now
     }
 
-    /// What is verified so far, from the top down.
+    /// The certificates that are verified so far, from the top down.
     var chain: [Certificate] { intermediateAnchor.map { [$0] + passed } ?? passed }
 
     var trustedIssuers: [Certificate] { anchors?.issuers ?? [] }
@@ -36,25 +44,41 @@ struct ChainVerification {
     /// Whether the CA file has the server's own certificate, so that its issuers do not matter.
     private var isPinned: Bool { anchors?.certificates.contains(server) ?? false }
 
-    /// Takes the report of a failure. Returns only if that failure does not matter.
+    /// Handles the report that a certificate has failed. Throws unless the failure is overruled.
     mutating func fail(_ certificate: Certificate) throws(CertificateRefusal) {
-        if isPinned { return try checkServer() }
+        isComplete = false
+        if isPinned {
+            try checkServer()
+            // No success follows if BoringSSL has found no issuer for the server.
+            isComplete = true
+            return
+        }
         guard chain.isEmpty, trustedIssuers.contains(certificate) else { throw cause(ofFailed: certificate) }
         intermediateAnchor = certificate
     }
 
-    /// Takes the report of a success.
+    /// Handles the report that a certificate has passed. The server's own comes last, and starts the added checks.
     mutating func pass(_ certificate: Certificate) throws(CertificateRefusal) {
-        // It was not skipped, so it is a root, and has failed because of its trust settings.
+        isComplete = false
+        // BoringSSL skips an intermediate CA at the top. An anchor that passes after its failure is therefore a root,
+        // which has failed because its trust settings do not allow servers.
         if passed.isEmpty, certificate == intermediateAnchor { throw .untrusted }
+        guard mayPassNext(certificate) else { throw .unexpectedReports }
         passed.append(certificate)
         guard certificate == server else { return }
         if !isPinned { try checkIssuers() }
         try checkServer()
         guard CertificatePolicies.areMet(by: belowTop.map(\.fields)) else { throw .noPolicy }
+        isComplete = true
     }
 
-    /// The whole verification for a CA file without a usable CA. What was sent only serves to explain a refusal.
+    /// To be called after the last report. Throws unless the reports have ended with the check of the server.
+    func checkCompletion() throws(CertificateRefusal) {
+        guard isComplete else { throw .unexpectedReports }
+    }
+
+    /// The whole verification if the CA file has no usable CA, so that only a pinned server can be accepted. There are
+    /// no reports then. The certificates in `sent` only serve to explain a refusal.
     func checkPin(sent: [Certificate]) throws(CertificateRefusal) {
         if isPinned { return try checkServer() }
         throw sent.lazy.compactMap(unfitAnchor).first ?? cause(ofFailed: server)
@@ -66,6 +90,15 @@ struct ChainVerification {
         guard let identity else { return }
         let names = server.extensions.alternativeNames
         guard names.contains(where: identity.matches) else { throw .otherServer(identity, names) }
+    }
+
+    /// Whether a success fits the expected order: first an anchor, then each certificate right after its issuer.
+    private func mayPassNext(_ certificate: Certificate) -> Bool {
+        if let issuer = chain.last { return certificate.mayBeIssued(by: issuer) }
+        // Any top will do for a pinned server. The system's CAs are not known here, and BoringSSL never reports one
+        // that has trust settings and is no root.
+        guard anchors != nil, !isPinned else { return true }
+        return trustedIssuers.contains { $0 == certificate || ($0.mayGoUnreported && certificate.mayBeIssued(by: $0)) }
     }
 
     private func checkIssuers() throws(CertificateRefusal) {
@@ -82,7 +115,8 @@ struct ChainVerification {
         }
     }
 
-    /// The chain without its top. In doubt the first certificate stays, which makes the check of policies stricter.
+    /// The chain without its anchor, for the policy check. If it is unclear whether the first certificate is the
+    /// anchor, it stays, which can only make that check stricter.
     private var belowTop: ArraySlice<Certificate> {
         guard intermediateAnchor == nil, let first = passed.first, first.isRoot else { return passed[...] }
         let isRoot = anchors?.certificates.contains(first) ?? true

@@ -1,9 +1,13 @@
 import DistributedLocks
 import NIOCore
 import NIOSSL
+import NIOTLS
 
-/// Verifies the server of one connection. Right behind the handler that encrypts, it says why a certificate was refused,
-/// which the TLS library does not say.
+/// Verifies the server of one TLS connection, and explains a refusal.
+///
+/// The verifier makes NIOSSL's handler, with the callback that suits the options, and follows that handler in the
+/// pipeline. There it replaces NIOSSL's bare handshake error with a ``CertificateRefusal``. No application data passes
+/// in either direction unless the server is accepted, even if NIOSSL stops calling its deprecated callback.
 final class ServerVerifier: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
@@ -12,6 +16,8 @@ final class ServerVerifier: ChannelInboundHandler {
     private let anchors: TrustAnchors?
     private let clock: WallClock
     private weak var encryption: NIOSSLClientHandler?
+    /// Whether the verdict depends on the reports of NIOSSL's deprecated callback.
+    private var needsReports = false
     private var verification: ChainVerification?
     private var refusal: CertificateRefusal?
 
@@ -29,13 +35,34 @@ final class ServerVerifier: ChannelInboundHandler {
         return handler
     }
 
+    /// Refuses the server after all if the handshake has succeeded without the reports that the verdict depends on.
+    ///
+    /// NIOSSL fires this event before it encrypts the writes that wait for the handshake, and closing makes them fail.
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if needsReports, case .handshakeCompleted? = event as? TLSUserEvent {
+            do {
+                try checkReports()
+            } catch {
+                refusal = error
+                context.fireErrorCaught(error)
+                return context.close(promise: nil)
+            }
+        }
+        context.fireUserInboundEventTriggered(event)
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        // NIOSSL still decrypts while it closes.
+        if refusal == nil { context.fireChannelRead(data) }
+    }
+
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         context.fireErrorCaught(explanation(of: error) ?? error)
     }
 
     private func explanation(of error: any Error) -> CertificateRefusal? {
         guard let error = error as? NIOSSLError else { return nil }
-        // Many connections end like this, and the first text of an error is costly.
+        // Many connections end with this error, and the first conversion of an error to text is slow.
         if case .uncleanShutdown = error { return nil }
         let text = "\(error)"
         if text.contains("KEY_USAGE_BIT_INCORRECT") { return .unfit(.notForServers("key usage")) }
@@ -43,8 +70,10 @@ final class ServerVerifier: ChannelInboundHandler {
         return refusal ?? unreportedRefusal
     }
 
+    /// Whether the operating system verifies the chain in place of BoringSSL, as on macOS without a CA file.
     private var isLeftToSystem: Bool { anchors == nil && SystemTrust.hasOwnVerifier }
 
+    /// The cause of a failed verification in which no callback has refused the server.
     private var unreportedRefusal: CertificateRefusal {
         // BoringSSL gives up without a report if it cannot read an extension.
         guard isLeftToSystem, let verification = try? begin(with: encryption?.peerCertificate) else {
@@ -68,13 +97,15 @@ final class ServerVerifier: ChannelInboundHandler {
                 channel.eventLoop.makeCompletedFuture { try begin(with: server).checkServer() }
             }
         }
+        needsReports = true
         let maker: any ReportingHandlerMaker = DeprecatedHandlerMaker()
         return try maker.make(context, indicating: name) { [self] result, certificate in
             verdict { try report(result, of: certificate) }
         }
     }
 
-    /// Only the first certificate counts: the server proves that it has the key of no other.
+    /// Compares the server's certificate with the pinned ones, by fingerprint or in the CA file. Only the first
+    /// certificate counts, since the handshake proves possession of its key alone.
     private func checkPin(_ sent: [NIOSSLCertificate]) throws(CertificateRefusal) {
         if options.fingerprints.isEmpty {
             return try begin(with: sent.first).checkPin(sent: sent.compactMap(Certificate.init))
@@ -86,12 +117,18 @@ final class ServerVerifier: ChannelInboundHandler {
 
     private func report(_ result: NIOSSLVerificationResult, of original: NIOSSLCertificate) throws(CertificateRefusal) {
         guard let certificate = Certificate(original) else { throw .malformed }
-        // The callback must not drive the handler. This only reads what the handshake has stored.
+        // This runs inside the handshake, which must not be reentered. `peerCertificate` only reads stored state.
         if verification == nil { verification = try begin(with: encryption?.peerCertificate) }
         switch result {
         case .certificateVerified: try verification?.pass(certificate)
         case .failed: try verification?.fail(certificate)
         }
+    }
+
+    private func checkReports() throws(CertificateRefusal) {
+        if let refusal { throw refusal }
+        guard let verification else { throw .unexpectedReports }
+        try verification.checkCompletion()
     }
 
     private func begin(with original: NIOSSLCertificate?) throws(CertificateRefusal) -> ChainVerification {
@@ -110,8 +147,9 @@ final class ServerVerifier: ChannelInboundHandler {
     }
 }
 
-/// Only NIOSSL's deprecated callback shows the chain that BoringSSL verifies; its successor replaces the verifier. A
-/// call through a protocol causes no warning.
+/// Hides the warning for NIOSSL's deprecated verification callback, since a call through a protocol causes none.
+///
+/// Only that callback shows the chain that BoringSSL verifies. Its successor replaces BoringSSL's verification instead.
 private protocol ReportingHandlerMaker {
     func make(_ context: NIOSSLContext, indicating name: String?, report: @escaping NIOSSLVerificationCallback) throws
         -> NIOSSLClientHandler

@@ -10,6 +10,13 @@ import TestSupport
 
 /// Makes each certificate once, and has chains judged by OpenSSL and by the client. Its methods block.
 final class CertificateWorkshop {
+    /// How a connection has ended, and whether each side has got the other's data.
+    struct Outcome {
+        let error: (any Error)?
+        let serverHasRead: Bool
+        let clientHasRead: Bool
+    }
+
     let folder: TemporaryFolder
     private var certificates: [CertificateRecipe: String] = [:]
     private var keys: [[String]: String] = [:]
@@ -36,6 +43,10 @@ final class CertificateWorkshop {
         return folder.file(name)
     }
 
+    func originals(of recipes: [CertificateRecipe]) throws -> [NIOSSLCertificate] {
+        try recipes.flatMap { try NIOSSLCertificate.fromPEMFile(certificate($0)) }
+    }
+
     func isAcceptedByOpenSSL(_ chain: ChainCase) throws -> Bool {
         let trusted = try file("trusted", of: chain.trusted)
         let sent = try file("sent", of: chain.sent)
@@ -50,7 +61,7 @@ final class CertificateWorkshop {
         }
     }
 
-    /// Shakes hands in memory.
+    /// Connects a `TLSClient` in memory to a server that sends these certificates.
     ///
     /// - Returns: The error of the client; `nil` if its data has reached the server.
     func refusal(
@@ -64,31 +75,47 @@ final class CertificateWorkshop {
             options.trustRoots = "ca"
             options.contents["ca"] = try Array(Data(contentsOf: URL(filePath: file("trusted", of: trusted))))
         }
-        let server = EmbeddedChannel(handler: try serverHandler(sending: sent))
-        let client = EmbeddedChannel()
-        defer { [client, server].forEach(Self.end) }
-        let system = SystemTrust(folder: systemFolder) { variables[$0] }
-        try TLSClient(options, system: system).encrypt(client, to: "db.test")
-        let address = try SocketAddress(ipAddress: "127.0.0.1", port: 1)
-        server.connect(to: address, promise: nil)
-        client.connect(to: address, promise: nil)
-        client.writeAndFlush(ByteBuffer(string: "secret"), promise: nil)
-        do {
-            while let request = try client.readOutbound(as: ByteBuffer.self) {
-                try server.writeInbound(request)
-                while let reply = try server.readOutbound(as: ByteBuffer.self) { try client.writeInbound(reply) }
-                client.embeddedEventLoop.run()
-                try client.throwIfErrorCaught()
-            }
-        } catch {
-            return "\(error)"
-        }
-        guard try server.readInbound(as: ByteBuffer.self) != nil else { throw TestFailure("the handshake is stuck") }
+        let client = try TLSClient(options, system: SystemTrust(folder: systemFolder) { variables[$0] })
+        let outcome = try connect(toServerSending: sent) { try client.encrypt($0, to: "db.test") }
+        if let error = outcome.error { return "\(error)" }
+        guard outcome.serverHasRead else { throw TestFailure("the handshake is stuck") }
         return nil
     }
 
+    /// Runs a handshake in memory. Both sides write before it begins, and the exchange goes on after an error.
+    func connect(
+        toServerSending sent: [CertificateRecipe],
+        addHandlers: (any Channel) throws -> Void
+    ) throws -> Outcome {
+        let server = EmbeddedChannel(handler: try serverHandler(sending: sent))
+        let client = EmbeddedChannel()
+        defer { [client, server].forEach(Self.end) }
+        try addHandlers(client)
+        let address = try SocketAddress(ipAddress: "127.0.0.1", port: 1)
+        for channel in [server, client] {
+            channel.connect(to: address, promise: nil)
+            channel.writeAndFlush(ByteBuffer(string: "secret"), promise: nil)
+        }
+        var errors: [any Error] = []
+        while let request = try client.readOutbound(as: ByteBuffer.self) {
+            let serverResult = Result { try server.writeInbound(request) }
+            // One read, so that the server's data can arrive together with the end of the handshake.
+            var replies = ByteBuffer()
+            while let reply = try server.readOutbound(as: ByteBuffer.self) { replies.writeImmutableBuffer(reply) }
+            do { if replies.readableBytes > 0 { try client.writeInbound(replies) } } catch { errors.append(error) }
+            client.embeddedEventLoop.run()
+            do { try client.throwIfErrorCaught() } catch { errors.append(error) }
+            if case .failure(let error) = serverResult { errors.append(error) }
+        }
+        return Outcome(
+            error: errors.first,
+            serverHasRead: try server.readInbound(as: ByteBuffer.self) != nil,
+            clientHasRead: try client.readInbound(as: ByteBuffer.self) != nil
+        )
+    }
+
     private static func end(_ channel: EmbeddedChannel) {
-        // Else TLS waits for the peer's last word.
+        // Otherwise TLS waits for the peer's close_notify.
         channel.pipeline.fireChannelInactive()
         _ = try? channel.finish()
     }

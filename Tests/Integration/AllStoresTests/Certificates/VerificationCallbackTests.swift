@@ -1,0 +1,109 @@
+import DistributedLocks
+import Foundation
+import NIOCore
+import NIOSSL
+import TestSupport
+import Testing
+
+@testable import NetworkSupport
+@testable import ServerSupport
+
+/// Real handshakes in which NIOSSL's deprecated verification callback is not called, is ignored, or skips an anchor.
+@Suite(.timeLimit(.minutes(20))) struct VerificationCallbackTests {
+    /// What the handler that encrypts does with the callback of a `ServerVerifier`.
+    private enum Callback {
+        case obeyed, ignored, neverCalled
+    }
+
+    /// Stands in for the handlers of a store, which use a connection once they hear of its handshake.
+    private final class EventCounter: ChannelInboundHandler {
+        typealias InboundIn = ByteBuffer
+        var handshakes = 0
+
+        func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+            if "\(event)".contains("handshakeCompleted") { handshakes += 1 }
+        }
+    }
+
+    private struct Outcome: Equatable {
+        var refusal: CertificateRefusal?
+        var handshakes = 0
+        var serverHasRead = false
+        var clientHasRead = false
+    }
+
+    private static let versions: [TLSVersion] = [.tlsv12, .tlsv13]
+
+    @Test(arguments: versions)
+    func `A good server is accepted if NIOSSL calls the verification callback`(version: TLSVersion) async throws {
+        let outcome = try await Self.connect(version, callback: .obeyed)
+        #expect(outcome == Outcome(handshakes: 1, serverHasRead: true, clientHasRead: true))
+    }
+
+    @Test(arguments: versions)
+    func `No data passes if NIOSSL never calls the verification callback`(version: TLSVersion) async throws {
+        let outcome = try await Self.connect(version, callback: .neverCalled)
+        #expect(outcome == Outcome(refusal: .unexpectedReports))
+        #expect(outcome.refusal?.description.contains("build with swift-nio-ssl 2.37") == true)
+    }
+
+    @Test(arguments: versions)
+    func `No data passes if NIOSSL ignores a refusal by the verification callback`(version: TLSVersion) async throws {
+        let outcome = try await Self.connect(version, callback: .ignored)
+        #expect(outcome == Outcome(refusal: .namesake("root")))
+    }
+
+    @Test func `A server is accepted below an anchor of the CA file that BoringSSL never reports`() async throws {
+        // The authority key identifier has another serial number, so BoringSSL does not take it for a root.
+        let anchor = CertificateRecipe.root.with("authorityKeyIdentifier", "DER:300582037fffff")
+            .changed { $0.hasTrustSettings = true }
+        let refusal = try await blocking {
+            try CertificateWorkshop().refusal(of: [.server.issued(by: anchor)], trusting: [anchor])
+        }
+        #expect(refusal == nil)
+    }
+
+    @Test func `A server is accepted below a CA of the system that BoringSSL never reports`() async throws {
+        let anchor = CertificateRecipe.intermediate.changed { $0.hasTrustSettings = true }
+        let other = CertificateRecipe.authority(.init("other"))
+        let refusal = try await blocking {
+            let workshop = try CertificateWorkshop()
+            let folder = HashedFolder(path: workshop.folder.file("system"))
+            try FileManager.default.createDirectory(atPath: folder.path, withIntermediateDirectories: false)
+            _ = try workshop.file("system/anchor.pem", of: [anchor])
+            _ = try workshop.file("system/other.pem", of: [other])
+            try ChildProgram.run(["openssl", "rehash", folder.path])
+            _ = try workshop.file("system/ca-certificates.crt", of: [other])
+            return try workshop.refusal(of: [.server.issued(by: anchor)], trusting: nil, systemFolder: folder)
+        }
+        #expect(refusal == nil)
+    }
+
+    /// Builds the pipeline of `TLSClient.encrypt`, with a handler that behaves as a later NIOSSL might.
+    private static func connect(_ version: TLSVersion, callback: Callback) async throws -> Outcome {
+        try await blocking {
+            let workshop = try CertificateWorkshop()
+            let roots = try workshop.originals(of: [.root])
+            var configuration = TLSConfiguration.makeClientConfiguration()
+            configuration.maximumTLSVersion = version
+            configuration.trustRoots = .certificates(roots)
+            // Without verification NIOSSL loads no CAs, so the callback refuses the server, but BoringSSL goes on.
+            configuration.certificateVerification = callback == .ignored ? .none : .noHostnameVerification
+            let context = try NIOSSLContext(configuration: configuration)
+            let anchors = TrustAnchors(roots, at: WallClock.system.now)
+            let verifier = ServerVerifier(ServerTLS(), host: "db.test", anchors: anchors, clock: .system)
+            var handler = try verifier.makeEncryption(context)
+            if callback == .neverCalled { handler = try NIOSSLClientHandler(context: context, serverHostname: nil) }
+            let counter = EventCounter()
+            let outcome = try workshop.connect(toServerSending: [.server.issued(by: .root)]) {
+                try $0.pipeline.syncOperations.addHandlers(handler, verifier, counter)
+            }
+            return Outcome(
+                refusal: try outcome.error.map { try #require($0 as? CertificateRefusal, "\($0)") },
+                handshakes: counter.handshakes,
+                serverHasRead: outcome.serverHasRead,
+                clientHasRead: outcome.clientHasRead
+            )
+        }
+    }
+}
