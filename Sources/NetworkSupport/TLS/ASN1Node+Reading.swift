@@ -1,5 +1,7 @@
 import SwiftASN1
 
+// Accessors for the ASN.1 tree of a certificate. The bytes come from an untrusted server, so no accessor throws or
+// traps: a node of an unexpected shape gives nil, false, 0 or no children.
 extension ASN1Node {
     /// The elements of a sequence or an explicit tag; none for a primitive value.
     var children: [ASN1Node] {
@@ -16,13 +18,13 @@ extension ASN1Node {
     /// The number of a context-specific tag.
     var tag: UInt? { identifier.tagClass == .contextSpecific ? identifier.tagNumber : nil }
 
-    /// Also `nil` for an identifier with a UUID, which is too large for swift-asn1.
+    /// `nil` for another type, and for an object identifier that has a UUID, which is too large for swift-asn1.
     var objectIdentifier: ASN1ObjectIdentifier? { try? ASN1ObjectIdentifier(berEncoded: self) }
 
-    /// The type is checked first, since swift-asn1 uses reflection for its error, which is slow.
+    /// Whether this is the boolean true. The type is checked first, since swift-asn1's errors use slow reflection.
     var isTrue: Bool { identifier == .boolean && (try? Bool(berEncoded: self)) == true }
 
-    /// An integer with any tag, as a limit; 0, the strictest, if it is negative or unreadable.
+    /// An integer with any tag, such as a path length. A negative or unreadable one gives 0, the strictest limit.
     var limit: Int {
         guard bytes != nil, let value = try? Int(derEncoded: self, withIdentifier: identifier) else { return 0 }
         return max(value, 0)
@@ -32,7 +34,8 @@ extension ASN1Node {
 
     subscript(tag tag: UInt) -> ASN1Node? { children.first { $0.tag == tag } }
 
-    /// Whether one of the first eight bits of a bit string is set. `ASN1BitString` refuses padding that OpenSSL ignores.
+    /// Whether bit `number`, from 0 to 7, of a bit string is set. This avoids `ASN1BitString`, which refuses padding
+    /// that OpenSSL ignores.
     func hasBit(_ number: Int) -> Bool {
         guard identifier == .bitString, var bytes, let padding = bytes.popFirst() else { return false }
         guard let first = bytes.first, number < bytes.count * 8 - Int(padding) else { return false }

@@ -1,8 +1,9 @@
 import SwiftASN1
 
-/// The algorithm of a key or a signature (RFC 5280, section 4.1.1.2), for the message of a refusal.
+/// The algorithm of a key or a signature (RFC 5280, section 4.1.1.2), and whether BoringSSL supports it.
 ///
-/// BoringSSL reports an algorithm that it lacks as it reports a wrong signature. These lists follow its sources.
+/// BoringSSL reports an unsupported algorithm just like a wrong signature. The lists below, taken from its sources,
+/// tell the two apart. They only choose the message of a refusal, and never decide whether a chain is accepted.
 struct CertificateAlgorithm: Sendable {
     private static let ellipticCurve = "1.2.840.10045.2.1"
     private static let rsaPSS = "1.2.840.113549.1.1.10"
@@ -10,11 +11,11 @@ struct CertificateAlgorithm: Sendable {
     private static let supportedSchemes: Set = [
         "1.3.101.112", "2.16.840.1.101.3.4.3.17", "2.16.840.1.101.3.4.3.18", "2.16.840.1.101.3.4.3.19",
     ]
-    /// Also RSA, and the curves P-224, P-256, P-384 and P-521.
+    /// The schemes above, RSA, and the curves P-224, P-256, P-384 and P-521.
     private static let supportedKeys = supportedSchemes.union([
         "1.2.840.113549.1.1.1", "1.3.132.0.33", "1.2.840.10045.3.1.7", "1.3.132.0.34", "1.3.132.0.35",
     ])
-    /// Also RSA and ECDSA, each with the four sizes of SHA-2.
+    /// The schemes above, and RSA and ECDSA, each with the four sizes of SHA-2.
     private static let supportedSignatures = supportedSchemes.union([
         "1.2.840.113549.1.1.11", "1.2.840.113549.1.1.12", "1.2.840.113549.1.1.13", "1.2.840.113549.1.1.14",
         "1.2.840.10045.4.3.1", "1.2.840.10045.4.3.2", "1.2.840.10045.4.3.3", "1.2.840.10045.4.3.4",
@@ -50,7 +51,7 @@ struct CertificateAlgorithm: Sendable {
         self.node = node
     }
 
-    /// Its name, if BoringSSL verifies no signature with such a key.
+    /// The name of the key's algorithm or curve, if BoringSSL cannot verify signatures with such a key.
     var unsupportedKey: String? {
         guard let identifier else { return nil }
         guard identifier == Self.ellipticCurve else { return Self.name(of: identifier, unlessIn: Self.supportedKeys) }
@@ -58,7 +59,7 @@ struct CertificateAlgorithm: Sendable {
         return Self.name(of: curve.description, unlessIn: Self.supportedKeys)
     }
 
-    /// Its name, if BoringSSL cannot verify such a signature.
+    /// The name of the signature's algorithm, if BoringSSL cannot verify such a signature.
     var unsupportedSignature: String? {
         guard let identifier else { return nil }
         return identifier == Self.rsaPSS
@@ -69,7 +70,7 @@ struct CertificateAlgorithm: Sendable {
 
     private var parameters: ASN1Node? { node?[1] }
 
-    /// RFC 4055, section 3.1, has the parameters and their defaults.
+    /// Describes RSA-PSS parameters that BoringSSL refuses. RFC 4055, section 3.1, defines them and their defaults.
     private var unsupportedPSS: String? {
         let hash = Self(parameters?[tag: 0]?[0]).identifier
         guard let hash, let size = Self.pssHashSizes[hash] else {

@@ -1,8 +1,10 @@
 import SwiftASN1
 
-/// The extensions of a certificate (RFC 5280, section 4.2). One that cannot be read permits nothing.
+/// The X.509 extensions of a certificate (RFC 5280, section 4.2), each parsed when it is asked for.
+///
+/// An absent usage extension permits every usage. One that is unreadable, or appears twice, permits none.
 struct CertificateExtensions: Sendable {
-    /// All but the key identifiers may be critical, as in OpenSSL.
+    /// The known extensions, by object identifier. As in OpenSSL, all but the two key identifiers may be critical.
     enum Kind: String {
         case subjectKey = "2.5.29.14"
         case authorityKey = "2.5.29.35"
@@ -22,6 +24,7 @@ struct CertificateExtensions: Sendable {
         case netscapeType = "2.16.840.1.113730.1.1"
     }
 
+    /// Bit numbers in the key usage.
     enum KeyUsage: Int {
         case digitalSignature = 0
         case keyEncipherment = 2
@@ -29,18 +32,20 @@ struct CertificateExtensions: Sendable {
         case keyCertSign = 5
     }
 
+    /// Bit numbers in the Netscape certificate type, a forerunner of the extended key usage.
     enum NetscapeType: Int {
         case server = 1
         case authority = 5
     }
 
+    /// The tags of `dNSName` and `iPAddress` in a `GeneralName`.
     private enum NameTag {
         static let host: UInt = 2
         static let address: UInt = 7
     }
 
     private var values: [Kind: ArraySlice<UInt8>] = [:]
-    /// The critical ones; `nil` stands for all of an unknown kind.
+    /// The extensions that are marked critical; `nil` stands for any unknown one.
     private(set) var critical: Set<Kind?> = []
 
     init(_ nodes: [ASN1Node]) {
@@ -48,14 +53,14 @@ struct CertificateExtensions: Sendable {
             let kind = node[0]?.objectIdentifier.flatMap { Kind(rawValue: $0.description) }
             if node[1]?.isTrue == true { critical.insert(kind) }
             guard let kind else { continue }
-            // One that appears twice counts as unreadable.
+            // A duplicate gets an empty value, which cannot be parsed.
             values[kind] = has(kind) ? [] : node.children.last?.bytes ?? []
         }
     }
 
     func has(_ kind: Kind) -> Bool { values[kind] != nil }
 
-    /// The value; `nil` if there is none, or it cannot be read.
+    /// The parsed value of an extension; `nil` if the extension is absent or unreadable.
     subscript(kind: Kind) -> ASN1Node? { values[kind].flatMap { try? BER.parse($0) } }
 
     /// The elements of a value that is a sequence.
@@ -72,7 +77,7 @@ struct CertificateExtensions: Sendable {
         return !purposes.isDisjoint(with: elements(of: .extendedKeyUsage).compactMap(\.objectIdentifier))
     }
 
-    /// Whether the key identifiers say that another key has signed it.
+    /// Whether the key identifiers say that the certificate was signed by another key than its own.
     var namesOtherKey: Bool {
         guard let own = self[.subjectKey]?.bytes, let signer = self[.authorityKey]?[tag: 0]?.bytes else { return false }
         return own != signer
@@ -83,7 +88,7 @@ struct CertificateExtensions: Sendable {
     /// How many CAs may be below this one; `nil` for any number.
     var pathLength: Int? { elements(of: .basicConstraints).first { $0.identifier == .integer }?.limit }
 
-    /// The servers for which the certificate was issued.
+    /// The subject alternative names: the hosts and addresses for which the certificate was issued.
     var alternativeNames: [ServerIdentity.AlternativeName] {
         elements(of: .alternativeNames).map { name in
             switch (name.tag, name.bytes) {
@@ -94,6 +99,7 @@ struct CertificateExtensions: Sendable {
         }
     }
 
+    /// Whether an IP address is among the subject alternative names.
     var namesAddresses: Bool { elements(of: .alternativeNames).contains { $0.tag == NameTag.address } }
 
     /// Whether the name constraints permit or exclude IP addresses.

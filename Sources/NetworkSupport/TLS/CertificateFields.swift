@@ -1,8 +1,9 @@
 import SwiftASN1
 
-/// The parts of a certificate (RFC 5280, section 4.1) that NIOSSL does not show.
+/// The fields of an X.509 certificate (RFC 5280, section 4.1) that NIOSSL does not expose, parsed with swift-asn1.
 ///
-/// They are read as BER, since OpenSSL and BoringSSL accept some encodings that DER forbids.
+/// The parser must not refuse a certificate that OpenSSL and BoringSSL accept. They allow some encodings that DER
+/// forbids, so the bytes are read as BER.
 struct CertificateFields: Sendable {
     /// RSA with MD2, MD4 and MD5; then RSA (twice), DSA and ECDSA with SHA-1.
     private static let weakSignatures: Set<ASN1ObjectIdentifier> = [
@@ -14,7 +15,7 @@ struct CertificateFields: Sendable {
     let hasWeakSignature: Bool
     /// Whether subject and issuer are the same, byte for byte.
     let hasIdenticalNames: Bool
-    /// The size of the key; `nil` unless it is one of RSA.
+    /// The size of an RSA key, or 0 if it is unreadable; `nil` for other keys.
     let rsaBits: Int?
     let keyAlgorithm: CertificateAlgorithm
     let signatureAlgorithm: CertificateAlgorithm
@@ -22,7 +23,7 @@ struct CertificateFields: Sendable {
 
     init?(_ bytes: [UInt8]) {
         guard let certificate = try? BER.parse(bytes), let body = certificate[0] else { return nil }
-        // The serial number, signature algorithm, issuer, validity, subject and key.
+        // The untagged fields: serial number, signature algorithm, issuer, validity, subject and key.
         let required = body.children.filter { $0.tag == nil }
         guard required.count == 6 else { return nil }
         isVersion1 = (body[tag: 0]?[0]?.limit ?? 0) == 0

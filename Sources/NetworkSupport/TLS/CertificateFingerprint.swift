@@ -6,6 +6,9 @@ import NIOSSL
 #endif
 
 /// The SHA-256 digest of a certificate, as `openssl x509 -fingerprint -sha256` prints it.
+///
+/// The URL option `fingerprint=` pins a server's certificate by this digest, in place of a check against CAs. The text
+/// is normalized, so equal digests compare equal. Computing one needs swift-crypto, and so the trait `Fingerprints`.
 struct CertificateFingerprint: Hashable, Sendable, CustomStringConvertible {
     /// 64 hexadecimal digits in lower case.
     let description: String
@@ -20,7 +23,6 @@ struct CertificateFingerprint: Hashable, Sendable, CustomStringConvertible {
     #if Fingerprints
         static let isAvailable = true
 
-        /// The fingerprint of a certificate.
         init?(of certificate: NIOSSLCertificate) {
             guard let bytes = try? certificate.toDERBytes() else { return nil }
             var hash = SHA256()
@@ -44,6 +46,7 @@ extension ServerTLS {
         set { fingerprints = newValue?.split(separator: ",", omittingEmptySubsequences: false).map(String.init) ?? [] }
     }
 
+    /// Refuses fingerprints that are malformed, that this build cannot compute, or that contradict other options.
     func validateFingerprints() throws(LockError) {
         guard !fingerprints.isEmpty else { return }
         guard CertificateFingerprint.isAvailable else {

@@ -2,19 +2,22 @@ import DistributedLocks
 import SwiftASN1
 
 /// What makes one certificate unfit for its place in a chain, whoever has issued it.
+///
+/// The extension of ``Certificate`` below finds the flaws. Its rules follow `openssl verify -purpose sslserver
+/// -auth_level 2`; docs/operating/tls.md lists the differences.
 enum CertificateFlaw: Hashable, Sendable, CustomStringConvertible {
     case expired(UnixTime)
     case notYetValid(UnixTime)
-    /// With the name of the extension that says so.
+    /// Carries the name of the extension that rules out servers.
     case notForServers(String)
     case notCA
     case notCAForServers
     case unknownCriticalExtension
     case weakKey(bits: Int)
     case weakSignature
-    /// With the name of the algorithm.
+    /// Carries the name of the algorithm.
     case unsupportedKey(String)
-    /// With the name of the algorithm.
+    /// Carries the name of the algorithm.
     case unsupportedSignature(String)
 
     /// The rest of a sentence about the certificate, and the remedy.
@@ -50,17 +53,18 @@ extension Certificate {
     }
 
     private static let serverAuth: ASN1ObjectIdentifier = "1.3.6.1.5.5.7.3.1"
-    /// Also any purpose, as in Go, and the two for server-gated cryptography, as in OpenSSL.
+    /// The extended key usages that allow a server: `serverAuth`, `anyExtendedKeyUsage` as in Go, and the two for
+    /// server-gated cryptography as in OpenSSL.
     private static let serverPurposes: Set<ASN1ObjectIdentifier> = [
         serverAuth, "2.5.29.37.0", "2.16.840.1.113730.4.1", "1.3.6.1.4.1.311.10.3.3",
     ]
     private static let unknownToBoringSSL: Set<CertificateExtensions.Kind?> = [
         .revocationLists, .addressBlocks, .autonomousSystems, .noOCSPCheck, .netscapeType,
     ]
-    /// OpenSSL rounds the strength of a key, so its level 2 begins a little below 2048 bits.
+    /// OpenSSL rounds the strength of a key, so its security level 2 begins a little below 2048 bits.
     private static let minimumRSABits = 1_963
 
-    /// The rules for every certificate, even a trust anchor.
+    /// The first flaw by the rules that apply to every certificate, even a trust anchor.
     func flaw(as role: Role, at now: UnixTime) -> CertificateFlaw? {
         if let flaw = flawOfDates(at: now) { return flaw }
         if !extensions.critical.isDisjoint(with: [nil, .subjectKey, .authorityKey]) {
@@ -70,7 +74,7 @@ extension Certificate {
         return role == .server ? flawOfServer : flawOfIssuer
     }
 
-    /// The further rules for a certificate that has its trust from an issuer.
+    /// The first flaw by the stricter rules for a certificate that is not itself a trust anchor.
     func flawBelowAnchor(as role: Role) -> CertificateFlaw? {
         if role == .issuer, !extensions.hasCAFlag { return .notCA }
         if !extensions.critical.isDisjoint(with: Self.unknownToBoringSSL) { return .unknownCriticalExtension }

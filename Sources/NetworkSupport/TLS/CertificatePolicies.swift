@@ -1,9 +1,11 @@
 import SwiftASN1
 
-/// Whether a chain has a certificate policy, if one of its CAs requires that (RFC 5280, section 6.1).
+/// Checks that some certificate policy holds for a whole chain, if a certificate in it requires one (RFC 5280, section
+/// 6.1). A value is the state of that algorithm on its way from the anchor down to the server.
 ///
-/// BoringSSL checks this last. It reports a failure without a certificate, on which NIOSSL's verification callback
-/// traps. So such a chain has to be refused before, and this check must never be more lenient than BoringSSL's.
+/// BoringSSL makes the same check as its last step. It reports a failure without a certificate, and NIOSSL's
+/// verification callback traps on such a report. To prevent that crash, the client refuses the chain earlier, so this
+/// check must never be more lenient than BoringSSL's.
 struct CertificatePolicies {
     private enum Policy: Hashable {
         case any
@@ -14,18 +16,21 @@ struct CertificatePolicies {
         }
     }
 
+    /// The policies that hold for the certificates so far.
     private var valid: Set<Policy> = [.any]
-    // Each counts the certificates until its rule begins.
+    // The RFC's explicit_policy, policy_mapping and inhibit_anyPolicy. Each counts down the certificates until its
+    // restriction applies.
     private var untilPolicyIsRequired = Int.max
     private var untilMappingEnds = Int.max
     private var untilAnyPolicyEnds = Int.max
 
-    /// Checks the certificates below the anchor, with the server's last.
+    /// Checks the certificates below the anchor, ordered from the top down to the server's.
     static func areMet(by path: [CertificateFields]) -> Bool {
         guard path.contains(where: { $0.extensions.has(.policyConstraints) }) else { return true }
         var state = CertificatePolicies()
         for (index, certificate) in path.enumerated() {
             let isIssuer = index < path.count - 1
+            // A self-issued CA certificate only links two keys of one CA, so the RFC does not count it.
             let isRollover = isIssuer && certificate.hasIdenticalNames
             state.narrow(to: certificate.extensions, isRollover: isRollover)
             if isIssuer { state.map(by: certificate.extensions) }
@@ -61,6 +66,7 @@ struct CertificatePolicies {
         untilMappingEnds = min(untilMappingEnds, constraints?[tag: 1]?.limit ?? .max)
         untilAnyPolicyEnds = min(untilAnyPolicyEnds, extensions[.inhibitAnyPolicy]?.limit ?? .max)
 
+        // An unreadable policy extension fails the chain.
         let kinds: [CertificateExtensions.Kind] = [.policyConstraints, .policyMappings, .inhibitAnyPolicy]
         if kinds.contains(where: { extensions.has($0) && extensions[$0] == nil }) {
             untilPolicyIsRequired = 0

@@ -1,6 +1,10 @@
-/// Finds the words for a refusal. Nothing here decides whether a chain is accepted.
+// Works out why a chain was refused, for the error message. NIOSSL's callback says which certificate has failed, but
+// not why, so the cause is inferred from that certificate and from the part of the chain that has passed.
+// Nothing here decides whether a chain is accepted: a wrong guess only gives a misleading message.
 extension ChainVerification {
+    /// The most likely reason why BoringSSL has reported this certificate as failed.
     func cause(ofFailed certificate: Certificate) -> CertificateRefusal {
+        // BoringSSL checks name constraints after the whole chain has passed.
         if chain.last == server { return brokenConstraint(by: certificate) }
         if let flaw = server.flaw(as: .server, at: now) { return .unfit(flaw) }
         let role: Certificate.Role = certificate == server ? .server : .issuer
@@ -17,7 +21,7 @@ extension ChainVerification {
         certificate == server ? .unfit(flaw) : .unfitIssuer(certificate.name, flaw)
     }
 
-    /// Why BoringSSL did not get the issuer of a certificate, if the CA file has it.
+    /// The flaw of a certificate's issuer, if the CA file has that issuer but it was withheld from BoringSSL as unfit.
     func unfitAnchor(above certificate: Certificate) -> CertificateRefusal? {
         guard !certificate.isSelfIssued else { return nil }
         guard let issuer = anchors?.certificates.first(where: certificate.namesAsIssuer) else { return nil }
@@ -34,7 +38,8 @@ extension ChainVerification {
         return .wrongSignature(issuer.name)
     }
 
-    /// The CAs below it have not been reported yet, so they cannot be counted.
+    /// Guesses whether a CA has failed because of its path length. The CAs below it have not been reported yet, so
+    /// they cannot be counted.
     private func exceedsPathLength(_ issuer: Certificate) -> Bool {
         guard let limit = issuer.extensions.pathLength, !server.namesAsIssuer(issuer) else { return false }
         return limit == 0 || trustedIssuers.contains(where: issuer.namesAsIssuer)

@@ -2,12 +2,13 @@ import DistributedLocks
 import NIOSSL
 import SystemCLibrary
 
-/// A folder of CAs with names from `openssl rehash`, and the bundle in it.
+/// The system's folder of CAs, with one file for each under a name from `openssl rehash`, and a bundle of them all.
 ///
-/// By default BoringSSL parses the whole bundle, and asks the folder only for other subjects. With the folder alone it
-/// parses just the CA that it needs.
+/// By default BoringSSL parses the whole bundle, which is slow, and searches the folder only for other subjects. Given
+/// the folder alone, it parses just the CA that it needs. This type decides whether that shortcut is safe: it must not
+/// change any verdict, so in doubt the bundle is loaded.
 struct HashedFolder: Sendable {
-    /// NIOSSL's first choice on Linux.
+    /// The first place where NIOSSL searches for the system's CAs on Linux.
     static let system = HashedFolder(path: "/etc/ssl/certs")
 
     private static let maximumLength = 1 << 20
@@ -18,7 +19,8 @@ struct HashedFolder: Sendable {
 
     /// Whether the folder has exactly the bundle's certificates for each subject of the bundle.
     ///
-    /// The names matter too: a link keeps its old name if the file behind it is replaced.
+    /// Each must be under the hash of its subject, where BoringSSL will search. This needs a check, since a link
+    /// keeps its old name if the file behind it is replaced.
     func canReplaceBundle(at now: UnixTime) -> Bool {
         guard let blocks = Self.contents(of: bundlePath).flatMap(PEMBlock.all), !blocks.isEmpty else { return false }
         var textsByHash: [String: [String]] = [:]
@@ -31,7 +33,8 @@ struct HashedFolder: Sendable {
         }
     }
 
-    /// Like BoringSSL, this stops at the first missing number.
+    /// Whether the files `HASH.0`, `HASH.1` and so on have these PEM texts and no others. Like BoringSSL, this stops at
+    /// the first missing file.
     private func hasExactly(_ texts: [String], under hash: String) -> Bool {
         var missing = texts
         var number = 0
@@ -44,7 +47,8 @@ struct HashedFolder: Sendable {
         return missing.isEmpty
     }
 
-    /// BoringSSL tries only one CA of a name. Which one depends on what else it has loaded.
+    /// Whether CAs of one name all give the same verdicts. BoringSSL tries only one of them, and which one depends on
+    /// what else it has loaded.
     private static func areInterchangeable(_ texts: [String], at now: UnixTime) -> Bool {
         guard texts.count > 1 else { return true }
         let originals = (try? NIOSSLCertificate.fromPEMBytes(Array(texts.joined().utf8))) ?? []
@@ -59,9 +63,9 @@ struct HashedFolder: Sendable {
         try? certificate.original.extractPublicKey().toSPKIBytes()
     }
 
-    /// A file that is too long counts as empty, so that it matches nothing.
+    /// `nil` if the file is missing or unreadable. A file that is too long counts as empty, so it matches nothing.
     private static func contents(of path: String) -> [UInt8]? {
-        // Every second file is missing, and its error message would be wasted.
+        // Each scan of a hash ends at a missing file. This saves building an error message for it.
         guard access(path, F_OK) == 0 else { return nil }
         let file = SmallFile(path, what: "the CA file", protection: .none)
         guard let bytes = try? file.read(atMost: maximumLength) else { return nil }

@@ -1,10 +1,14 @@
 import SystemCLibrary
 
-/// The text of one certificate in a bundle. It only serves to compare files: BoringSSL reads what is trusted.
+/// The PEM text of one certificate in the system's CA bundle, with cheap access to single bytes of its DER form.
+///
+/// ``HashedFolder`` uses this to compare the bundle with other files without parsing whole certificates. No trust comes
+/// from these bytes: BoringSSL reads the trusted files itself.
 struct PEMBlock {
     private static let header = Array("-----BEGIN CERTIFICATE-----\n".utf8)
     private static let footer = Array("-----END CERTIFICATE-----\n".utf8)
     private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
+    /// The value of each base64 character, by its byte.
     private static let digits = (UInt8.min...UInt8.max).map { alphabet.firstIndex(of: $0) ?? 0 }
     private static let lineLength = 64
 
@@ -26,7 +30,8 @@ struct PEMBlock {
         return blocks
     }
 
-    /// `prefix(while:)` takes over a million instructions for a usual bundle.
+    /// The bytes up to the first dash. This uses `memchr`, since `prefix(while:)` takes over a million instructions for
+    /// a usual bundle.
     private static func beforeDash(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let count = bytes.withUnsafeBytes { buffer in
             guard let start = buffer.baseAddress else { return 0 }
@@ -36,7 +41,8 @@ struct PEMBlock {
         return bytes.prefix(count)
     }
 
-    /// A byte of the certificate in DER; 0 past its end. It is wrong unless the lines have their usual length.
+    /// Decodes one byte of the certificate's DER form; 0 past its end. The result is wrong unless the lines have the
+    /// usual 64 characters.
     subscript(index: Int) -> UInt8 {
         let (number, skippedBits) = (index * 8).quotientAndRemainder(dividingBy: 6)
         let bits = digit(number) << 6 | digit(number + 1)

@@ -2,12 +2,13 @@
     import Crypto
 #endif
 
-/// Predicts the name under which BoringSSL looks for a CA in a folder, as `openssl x509 -subject_hash` prints it.
+/// Predicts the file name under which BoringSSL searches a folder for a CA, as `openssl x509 -subject_hash` prints it.
 ///
-/// Parsing whole certificates is the cost to avoid, so this knows only usual subjects. For others, such as those with
-/// double spaces, it predicts no name or one that no folder has.
+/// The purpose is to avoid parsing whole certificates, so this reads just enough DER, and handles only usual subjects.
+/// For others, such as those with double spaces, it gives no name or one that no folder has. That is safe:
+/// ``HashedFolder`` then finds no match, and the whole CA bundle is loaded.
 enum SubjectHash {
-    /// The place of a value in DER.
+    /// The byte offsets of one DER value.
     private struct Element {
         let tagIndex: Int
         let content: Range<Int>
@@ -26,7 +27,7 @@ enum SubjectHash {
     private static func subject(of block: PEMBlock) -> Range<Int>? {
         guard let certificate = element(0, in: 0..<searchedLength, block) else { return nil }
         guard let body = element(0, in: certificate.content, block)?.content else { return nil }
-        // It follows the optional version, the serial number, signature algorithm, issuer and validity.
+        // The subject follows the optional version, the serial number, signature algorithm, issuer and validity.
         return element(block[body.lowerBound] == versionTag ? 5 : 4, in: body, block)?.content
     }
 
@@ -54,7 +55,7 @@ enum SubjectHash {
         return takeElement(from: &rest, block)
     }
 
-    /// The content is cut off at the end of `rest`.
+    /// Removes the first DER value from `rest`. Content that would reach past the end of `rest` is cut off there.
     private static func takeElement(from rest: inout Range<Int>, _ block: PEMBlock) -> Element? {
         guard let tagIndex = rest.popFirst(), let lengthIndex = rest.popFirst() else { return nil }
         var length = Int(block[lengthIndex])
@@ -69,6 +70,7 @@ enum SubjectHash {
         return Element(tagIndex: tagIndex, content: content)
     }
 
+    /// The first four bytes of the SHA-1 digest, as a little-endian number in hex; `nil` without swift-crypto.
     private static func hash(_ subject: [UInt8]) -> String? {
         #if Fingerprints
             var hash = Insecure.SHA1()

@@ -1,15 +1,17 @@
 import DistributedLocks
 import NIOSSL
 
-/// The CAs of the system, with those that `SSL_CERT_FILE` and `SSL_CERT_DIR` add.
+/// Makes a TLS context that trusts the system's CAs, for a configuration without a CA file.
+///
+/// `SSL_CERT_FILE` and `SSL_CERT_DIR` only add CAs, and never replace those of the system.
 struct SystemTrust: Sendable {
     #if canImport(Darwin)
-        /// NIOSSL asks the Security framework in place of BoringSSL.
+        /// Whether the operating system verifies chains: here NIOSSL asks the Security framework in place of BoringSSL.
         static let hasOwnVerifier = true
         private static let defaultPaths: Set<String> = []
     #else
         static let hasOwnVerifier = false
-        /// NIOSSL loads these anyway, and many images set the variables to them.
+        /// Paths to skip in the variables. NIOSSL loads them anyway, and many container images name them.
         private static let defaultPaths: Set = [HashedFolder.system.bundlePath, HashedFolder.system.path]
     #endif
 
@@ -25,22 +27,23 @@ struct SystemTrust: Sendable {
         self.folders = folders.filter { !Self.defaultPaths.contains($0) }
     }
 
-    /// As in OpenSSL, a file that cannot be loaded is left out.
+    /// Adds the CAs to a configuration. As in OpenSSL, a file that cannot be loaded is ignored.
     func makeContext(_ configuration: TLSConfiguration, at now: UnixTime) throws -> NIOSSLContext {
         let paths = files + folders.flatMap(Self.hashedFiles)
         let found = paths.flatMap { (try? NIOSSLCertificate.fromPEMFile($0)) ?? [] }.compactMap(Certificate.init)
-        // An expired one would hide its renewal.
+        // BoringSSL tries only one CA of a name, so an expired CA would hide its renewal.
         let added = found.filter { $0.flawOfDates(at: now) == nil }.compactMap(\.asAnchor)
         var configuration = configuration
         configuration.additionalTrustRoots = [.certificates(added)]
-        // An added CA would hide its namesakes in the folder, but not those in the bundle.
+        // The hashed folder is faster to load than the bundle. But an added CA would hide CAs of the same name in the
+        // folder, while it does not hide those in the bundle.
         if added.isEmpty, !Self.hasOwnVerifier, systemFolder.canReplaceBundle(at: now) {
             configuration.trustRoots = .file(systemFolder.path)
         }
         do {
             return try NIOSSLContext(configuration: configuration)
         } catch _ where !added.isEmpty && !Self.hasOwnVerifier {
-            // The system may have no CAs of its own.
+            // The system may have no CAs of its own, so retry with the added ones alone.
             configuration.trustRoots = .certificates([])
             return try NIOSSLContext(configuration: configuration)
         }

@@ -120,7 +120,7 @@ extension ChainCase {
         ]
     }
 
-    /// A chain that only BoringSSL refuses would end the process.
+    /// If `CertificatePolicies` accepted a chain that BoringSSL refuses, NIOSSL's callback would trap.
     static var policies: [Self] {
         let strict = middle.with("policyConstraints", "requireExplicitPolicy:0").with("certificatePolicies", "1.2.3")
         let any = "2.5.29.32.0"

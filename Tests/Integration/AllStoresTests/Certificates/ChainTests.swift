@@ -4,9 +4,9 @@ import Testing
 
 @testable import ServerSupport
 
-/// All stores share this code.
+/// Compares the verdicts of `TLSClient`, which all stores share, with those of `openssl verify`.
 @Suite(.timeLimit(.minutes(20))) struct ChainTests {
-    @Test func `Chains are judged as by OpenSSL, and a refusal names its cause`() async throws {
+    @Test func `Certificate chains are judged as by OpenSSL, and a refusal names its cause`() async throws {
         let failures = try await blocking {
             let workshop = try CertificateWorkshop()
             return try ChainCase.all.compactMap { try $0.failure(in: workshop) }
@@ -14,7 +14,7 @@ import Testing
         #expect(failures == [])
     }
 
-    @Test func `The manual has each difference from OpenSSL`() throws {
+    @Test func `The TLS manual lists each verdict that differs from OpenSSL on purpose`() throws {
         let page = URL(filePath: #filePath).appending(path: "../../../../../docs/operating/tls.md").standardized
         let text = try String(contentsOf: page, encoding: .utf8)
         #expect(ChainCase.Difference.allCases.filter { !text.contains($0.rawValue) } == [])

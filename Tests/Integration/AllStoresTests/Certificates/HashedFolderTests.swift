@@ -16,9 +16,10 @@ import Testing
     @Test(arguments: [
         ([.root, other], [.root, other]), ([.root], [.root, other]), ([.root, renewed], [renewed, .root]),
     ])
-    func `The bundle is not loaded if the folder has its CAs`(bundle: [CertificateRecipe], hashed: [CertificateRecipe])
-        async throws
-    {
+    func `The system's CA bundle is not loaded if the hashed folder has the same CAs`(
+        bundle: [CertificateRecipe],
+        hashed: [CertificateRecipe]
+    ) async throws {
         try await withSystem(bundle: bundle, hashed: hashed) { workshop, folder in
             // Only the folder can make the client trust this server.
             let sent = [CertificateRecipe.server.issued(by: .root)]
@@ -30,21 +31,21 @@ import Testing
         ([.root, other], [.root]), ([.root], [.root, rekeyed]), ([.root], [renewed]), ([], [.root]),
         ([.root, expired], [.root, expired]), ([.root, rekeyed], [.root, rekeyed]),
     ])
-    func `The bundle is loaded if the folder could change a verdict`(
+    func `The system's CA bundle is loaded if the hashed folder could change a verdict`(
         bundle: [CertificateRecipe],
         hashed: [CertificateRecipe]
     ) async throws {
         try await withSystem(bundle: bundle, hashed: hashed) { _, folder in try Self.loadsBundle(folder) }
     }
 
-    @Test func `The bundle is loaded if a link has the name of a former CA`() async throws {
+    @Test func `The system's CA bundle is loaded if a link has the hash of a replaced CA`() async throws {
         try await withSystem(bundle: [.root], hashed: [Self.other]) { workshop, folder in
             _ = try workshop.file("system/0.pem", of: [.root])
             return try Self.loadsBundle(folder)
         }
     }
 
-    @Test func `An added CA does not hide its namesake in the bundle`() async throws {
+    @Test func `A CA from SSL_CERT_FILE does not hide a system CA of the same name`() async throws {
         try await withSystem(bundle: [.root], hashed: [.root]) { workshop, folder in
             try Self.loadsBundle(folder, variables: ["SSL_CERT_FILE": workshop.file("added", of: [Self.rekeyed])])
         }
