@@ -5,6 +5,7 @@ import pathlib
 import sys
 
 import charts
+import failures
 import lease
 import modules
 import stores
@@ -17,6 +18,8 @@ def main() -> int:
     pictures = {
         "two-terminals.svg": terminals.draw(),
         "lease.svg": lease.draw(),
+        "paused-holder.svg": failures.draw_paused_holder(),
+        "failover.svg": failures.draw_failover(),
         "modules.svg": modules.draw(),
         "stores.svg": stores.draw(),
         "redis-benchmarks.svg": charts.draw(charts.REDIS),
