@@ -9,13 +9,13 @@ import UnixSignals
 
 /// The Swift program of README.md is here once more, line by line, so that it is compiled; a test compares them.
 @Suite struct ReadmeTests {
-    /// Only compiled: it needs a server, and runs until the process gets a signal.
+    /// Only compiled: it uses the default folder, and runs until the process gets a signal.
     private func program() async throws {
-        let locks = try LockService(url: "redis://db1")
+        let locks = LockService(try FileStore(directory: FileStore.defaultDirectory()))
         try await takeLock(locks)
 
         let report = try PeriodicJobService(locks.lock("report"), each: .day, zone: "UTC") { _ in
-            print("runs once a day, on one server")
+            print("runs once a day, in one process")
         }
         let logger = Logger(label: "server")
         try await ServiceGroup(services: [locks, report], gracefulShutdownSignals: [.sigterm], logger: logger).run()
