@@ -2,20 +2,21 @@ import Synchronization
 
 /// A place in a queue that outlasts a claim: the next request with the same object returns to it.
 ///
-/// A pool needs this, since its first waiter holds a lease, which an outage can end. Only the stores whose places are
-/// times of the server use it.
+/// A pool needs this, since its first waiter holds a lease, which an outage can end. That waiter then asks again, and
+/// must not fall behind later ones. Only Redis and PostgreSQL use it: there a place is the server's time of arrival.
+///
+/// The object also detects outages by late replies, so that the waiter can pause for the others (``OutagePause``).
 package final class KeptPlace: Sendable {
     private struct State {
+        /// The place, as the server has reported it.
         var time: Int64?
-        /// A later answer of the server shows an outage.
-        var answerDue: LeaseClock.Instant?
+        /// When the next reply is due. A reply after this time shows an outage.
+        var replyDue: LeaseClock.Instant?
         var pauseEnd: LeaseClock.Instant?
     }
 
     /// The place of a claim that has found the queue empty.
     private static let front: Int64 = 1
-    /// As long as a server waits for missing waiters.
-    private static let pause = Duration.seconds(3)
     private static let leastSlack = Duration.milliseconds(500)
     private static let mostSlack = Duration.milliseconds(2_500)
 
@@ -24,10 +25,10 @@ package final class KeptPlace: Sendable {
     /// Until when other clients may be on their way back from the last outage; `nil` if there was none.
     var pauseEnd: LeaseClock.Instant? { state.withLock { $0.pauseEnd } }
 
-    /// A request begins. Returns the place of the former ones, if they had one.
+    /// Returns the place of the earlier requests, if they had one. Call it at the start of each request.
     package func beginRequest() -> Int64? {
         state.withLock { state in
-            state.answerDue = nil
+            state.replyDue = nil
             return state.time
         }
     }
@@ -36,23 +37,23 @@ package final class KeptPlace: Sendable {
 
     /// The server has confirmed that the claim waits. The next heartbeat follows within `interval`.
     package func wasConfirmed(at now: LeaseClock.Instant, interval: Duration) {
-        noteAnswer(at: now)
+        recordReply(at: now)
         let slack = min(max(interval / 2, Self.leastSlack), Self.mostSlack)
-        state.withLock { $0.answerDue = now.advanced(by: interval + slack) }
+        state.withLock { $0.replyDue = now.advanced(by: interval + slack) }
     }
 
     package func wasGranted(at now: LeaseClock.Instant) {
-        noteAnswer(at: now)
+        recordReply(at: now)
         state.withLock { $0.time = $0.time ?? Self.front }
     }
 
-    /// The next request queues at the end.
+    /// Drops the place, so that the next request queues at the end.
     func forget() { state.withLock { $0 = State() } }
 
-    private func noteAnswer(at now: LeaseClock.Instant) {
+    private func recordReply(at now: LeaseClock.Instant) {
         state.withLock { state in
-            guard let due = state.answerDue, due < now else { return }
-            state.pauseEnd = now.advanced(by: Self.pause)
+            guard let due = state.replyDue, due < now else { return }
+            state.pauseEnd = now.advanced(by: OutagePause.length)
         }
     }
 }

@@ -2,10 +2,14 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Reads Leases, and keeps the latest view of each.
+/// Reads the Kubernetes Lease objects of locks, and keeps the latest view of each.
+///
+/// A view records since when each entry has been unchanged, which decides when that entry expires. So each new view is
+/// made from the one before it, and a reply that arrives out of order never replaces a newer view.
 final class LeaseCache: Sendable {
     private struct State {
         var views: [LockName: LeaseView] = [:]
+        /// Above this many views, those that this client does not use are dropped.
         var limit = 256
     }
 
@@ -35,6 +39,7 @@ final class LeaseCache: Sendable {
         return (views, reply.body?["metadata"]["continue"].string)
     }
 
+    /// Makes a view from the reply to a read or write, and stores it unless the cache has a newer one.
     func take(_ reply: APIClient.Reply, of name: LockName) throws(LockError) -> LeaseView {
         let object: LeaseObject?
         do throws(LeaseProblem) {
@@ -48,7 +53,8 @@ final class LeaseCache: Sendable {
         return state.withLock { state in
             let last = state.views[name]
             let view = view(name, object, after: last, reply.server)
-            // A later request can have a lower version, after a deletion or a restore.
+            // A reply is newer if its request was sent after the last reply came, or if its version is not lower. The
+            // version alone does not decide, since it can fall after a deletion or a restore.
             if last.map({ $0.received < reply.server.sent || $0.object?.version ?? 0 <= object?.version ?? 0 }) ?? true
             {
                 state.views[name] = view
@@ -61,7 +67,10 @@ final class LeaseCache: Sendable {
         }
     }
 
-    /// Returns whether the cache is up to date. A new object has to be read: its tokens need a later `Date`.
+    /// Applies an event of a watch, and returns whether the cache is up to date.
+    ///
+    /// A Lease that is new to the cache has to be read instead: its tokens need a current `Date` header, which an event
+    /// lacks.
     func take(event object: LeaseObject) -> Bool {
         let name = object.annotation.name
         return state.withLock { state in
@@ -82,8 +91,10 @@ final class LeaseCache: Sendable {
     {
         let margin = api.cluster.configuration.clockMargin
         var view = LeaseView(name, object, after: last, server: server, margin: margin, at: api.clock.now)
-        // The other waiters could not write either.
-        if let recovery = api.health.lastRecovery { view.spareWaiters(until: recovery.advanced(by: .seconds(3))) }
+        // During an outage the other waiters could not write their heartbeats either, so they get time to return.
+        if let recovery = api.health.lastRecovery {
+            view.spareWaiters(until: recovery.advanced(by: OutagePause.length))
+        }
         return view
     }
 }

@@ -1,13 +1,12 @@
 import DistributedLocks
 import Synchronization
 
-/// Whether this client has just returned from an outage. Other clients' waiters may then still be on their way back, so
-/// its requests have a queue pause instead of skipping them.
+/// Records whether this client has just returned from an outage.
+///
+/// The waiters of other clients may then still be reconnecting, and look dead. So for ``OutagePause/length`` this
+/// client flags its requests, and the scripts pause the queue instead of skipping those waiters.
 final class RecentOutage: Sendable {
-    /// As long as a pause; see queue.lua.
-    private static let length = Duration.seconds(3)
-
-    /// Spares most requests the mutex and the clock.
+    /// Lets most requests skip the mutex and the clock.
     private let mayBeRecent = Atomic(false)
     private let end = Mutex<LeaseClock.Instant?>(nil)
 
@@ -27,7 +26,7 @@ final class RecentOutage: Sendable {
         guard mayBeRecent.load(ordering: .relaxed) else { return false }
         let now = clock.now
         return end.withLock { end in
-            let isRecent = end.map { $0.duration(to: now) < Self.length } ?? false
+            let isRecent = end.map { $0.duration(to: now) < OutagePause.length } ?? false
             mayBeRecent.store(isRecent, ordering: .relaxed)
             return isRecent
         }
