@@ -10,7 +10,7 @@
 //
 // So a pipe or terminal is "parked": kept only as an `O_PATH` reference, which does not count as a writer, and opened
 // for each message. A stream that cannot be reopened, such as a socket, stays open at most until the script has exited.
-// CDLockHold.h declares `dlock_error_stream_open`.
+// CDLockHold.h declares the functions that Swift calls.
 
 /// Parks standard error, and replaces descriptor 2 with `null`, a descriptor of /dev/null. Call it after leaving the
 /// script's session.
@@ -18,12 +18,6 @@ void dlock_error_stream_park(pid_t script, int null);
 
 /// The descriptor that has to stay open for the functions below; -1 if there is none.
 int dlock_error_stream_descriptor(void);
-
-/// Whether this process keeps the stream open, so that its reader cannot see end of file.
-bool dlock_error_stream_keeps_reader_waiting(void);
-
-/// Closes a stream that keeps its reader waiting. Later messages are dropped. Async-signal-safe.
-void dlock_error_stream_drop(void);
 
 /// Writes a short text, unless that would block. Only for a parked stream. Async-signal-safe.
 void dlock_error_stream_write(const char *text);

@@ -1,3 +1,9 @@
+// The front of `dlock hold`: the process that the script has started, and waits for.
+//
+// A shell continues only when its command has exited, but the lock needs a process that stays. So `dlock hold` forks. The child, the
+// keeper, acquires the lock. The parent, the front, only forwards signals to it. The front exits with 0 only after the keeper has sent
+// one byte, which says that the lock is held. In any other case the script sees the keeper's exit status, or the signal.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif
@@ -6,7 +12,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <sysexits.h>
@@ -20,15 +25,12 @@
 
 static const int forwarded[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 
-/// How often the front looks for its caller where the system cannot report its end, in milliseconds.
+/// How often the front checks whether its parent has exited, where the system has no pidfd. In milliseconds.
 enum { caller_interval = 200 };
 
+// Only the front uses these two. They are static because its signal handler needs them.
 static pid_t keeper;
 static volatile sig_atomic_t last_signal;
-
-/// The keeper's end of the connection to the front. A socket, since an heir and a guard close those.
-static int to_front = -1;
-static atomic_bool was_dismissed;
 
 // MARK: The front
 
@@ -55,7 +57,7 @@ static _Noreturn void die_of(int signal_number) {
     _exit(128 + signal_number);
 }
 
-/// Returns when the keeper has news or has ended. Exits if the caller ends first.
+/// Returns when the keeper has sent its byte, or has exited. Exits if `caller`, the parent of the front, exits first.
 static void await_keeper(int to_keeper, pid_t caller) {
     struct pollfd polled[2] = {{to_keeper, POLLIN, 0}, {dlock_process_open(caller), POLLIN, 0}};
     while (polled[0].revents == 0) {
@@ -66,8 +68,9 @@ static void await_keeper(int to_keeper, pid_t caller) {
     }
 }
 
-static _Noreturn void end_as_keeper(void) {
-    // Once the keeper is reaped, its number may be that of another process.
+/// Reaps the keeper, and ends with its exit code or its signal.
+static _Noreturn void exit_like_keeper(void) {
+    // No signal may be forwarded once the keeper is reaped, since its pid can be reused.
     sigset_t all;
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, NULL);
@@ -85,11 +88,11 @@ static _Noreturn void front_main(int to_keeper, pid_t caller) {
     dlock_title_set(WAITING_HOLD_TITLE);
     forward_signals();
     await_keeper(to_keeper, caller);
-    char news;
-    if (!read_message(to_keeper, &news, sizeof news)) {
-        end_as_keeper();
+    char dismissal;
+    if (!read_message(to_keeper, &dismissal, sizeof dismissal)) {
+        exit_like_keeper();
     }
-    // It came too late to end the wait, but the shell has to see it.
+    // This signal came too late to end the keeper's wait, but the shell has to see it.
     if (last_signal != 0) {
         die_of(last_signal);
     }
@@ -98,13 +101,14 @@ static _Noreturn void front_main(int to_keeper, pid_t caller) {
 
 // MARK: The keeper
 
-int dlock_front_split(void) {
+int dlock_front_split(int *to_front) {
     pid_t caller = getppid();
+    // A socket, because the processes that the keeper forks later (the heir and the guard) close all sockets.
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0) {
         return errno;
     }
-    // Ctrl-Z has to stop both at once. A keeper that stopped itself later could miss the `fg`.
+    // Ctrl-Z has to stop both processes at once. A keeper that stopped itself later could miss the `fg`.
     if (!dlock_signal_was_ignored(SIGTSTP)) {
         signal(SIGTSTP, SIG_DFL);
     }
@@ -117,19 +121,17 @@ int dlock_front_split(void) {
         front_main(ends[0], caller);
     }
     close(ends[0]);
-    to_front = ends[1];
-    fcntl(to_front, F_SETFD, FD_CLOEXEC);
+    fcntl(ends[1], F_SETFD, FD_CLOEXEC);
+    *to_front = ends[1];
     return 0;
 }
 
-bool dlock_front_await_end(bool watches_output) {
+void dlock_front_await_end(int to_front, bool watches_output) {
     struct pollfd polled[2] = {{to_front, POLLIN, 0}, {watches_output ? STDOUT_FILENO : -1, 0, 0}};
     while (poll(polled, 2, -1) < 0) {
     }
-    return !atomic_load(&was_dismissed);
 }
 
-bool dlock_front_dismiss(void) {
-    atomic_store(&was_dismissed, true);
+bool dlock_front_dismiss(int to_front) {
     return write_message(to_front, "", 1);
 }

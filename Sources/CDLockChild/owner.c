@@ -17,7 +17,7 @@
 
 // `dlock serve` holds locks for another process, its "owner", which sends requests to its standard input. This file
 // reads that input, and reports the end as soon as the input closes or the owner dies. The owner is watched through a
-// pidfd, or polled where there is none. `owner.number` is its pid.
+// pidfd, or polled where there is none.
 //
 // The file also has the guard of `dlock serve`: a forked process that keeps the file store's kernel locks until that
 // same end, if `dlock serve` is killed first.
@@ -35,20 +35,20 @@ struct dlock_owner dlock_owner_watch(pid_t pid) {
 }
 
 void dlock_owner_name(struct dlock_owner owner, char *name, size_t size) {
-    dlock_shell_script_name(owner.number, name, size);
+    dlock_shell_script_name(owner.pid, name, size);
 }
 
 /// Whether the owner has a pid but no pidfd, so that poll(2) cannot report its death.
 static bool needs_polling(struct dlock_owner owner) {
-    return owner.descriptor < 0 && owner.number > 0;
+    return owner.descriptor < 0 && owner.pid > 0;
 }
 
 static bool is_gone(struct dlock_owner owner) {
     // Prefer getppid(2), which changes when the owner dies. kill(2) still succeeds for a zombie.
     if (owner.is_parent) {
-        return getppid() != owner.number;
+        return getppid() != owner.pid;
     }
-    return kill(owner.number, 0) != 0 && errno == ESRCH;
+    return kill(owner.pid, 0) != 0 && errno == ESRCH;
 }
 
 static enum owner_event await_event(struct dlock_owner owner, short input_events, int timeout) {

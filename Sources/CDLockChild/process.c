@@ -70,14 +70,22 @@ int dlock_process_prepare(void) {
     return dlock_signals_prepare();
 }
 
-static void *call_function(void *function) {
-    ((void (*)(void))function)();
+struct call {
+    void (*function)(int);
+    int argument;
+};
+
+static void *call_function(void *context) {
+    const struct call *call = context;
+    call->function(call->argument);
     return NULL;
 }
 
-void dlock_process_leave_forked_thread(void (*rest)(void)) {
+void dlock_process_leave_forked_thread(int argument, void (*rest)(int argument)) {
+    // The new thread may read this stack, since the function does not return once that thread exists.
+    struct call call = {rest, argument};
     pthread_t thread;
-    if (dlock_first_number() == getpid() || pthread_create(&thread, NULL, call_function, (void *)rest) != 0) {
+    if (dlock_first_number() == getpid() || pthread_create(&thread, NULL, call_function, &call) != 0) {
         return;
     }
     // It stays, since /proc/self is of no use once the first thread has ended.

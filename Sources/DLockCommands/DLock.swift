@@ -73,20 +73,42 @@ public struct DLock: AsyncParsableCommand {
     /// To be called first thing on the main thread: signals must be blocked before any other thread exists.
     public static func runAndExit() -> Never {
         SignalSource.blockAll()
+        if ProcessArguments().first == "hold" { forkAndHold() }
+        dlock_process_leave_forked_thread(0) { _ in DLock.runCommandLine() }
+        runCommandLine()
+    }
+
+    private static func runCommandLine() -> Never {
+        runTasks { try await run(ProcessArguments()) }
+    }
+
+    /// Starts `dlock hold`, which has to fork before it has threads. Only the child, the ``Keeper``, runs Swift tasks.
+    private static func forkAndHold() -> Never {
+        let frontSocket: Int32
         do {
-            if ProcessArguments().first == "hold" { try HoldFront.split() }
+            frontSocket = try HoldFront.split()
         } catch {
             finish(with: error)
         }
-        dlock_process_leave_forked_thread { DLock.runTasks() }
-        runTasks()
+        dlock_process_leave_forked_thread(frontSocket) { DLock.runKeeper(frontSocket: $0) }
+        runKeeper(frontSocket: frontSocket)
     }
 
-    private static func runTasks() -> Never {
+    private static func runKeeper(frontSocket: Int32) -> Never {
+        runTasks {
+            try await runWithoutParser(HoldCommand.self) {
+                let arguments = try HoldArguments.read(ProcessArguments().dropFirst())
+                let keeper = try Keeper(arguments, front: HoldFront(socket: frontSocket), signals: .started())
+                return await keeper.run()
+            }
+        }
+    }
+
+    private static func runTasks(_ body: @escaping @Sendable () async throws -> Void) -> Never {
         dlock_executor_install()
         Task {
             do {
-                try await run(ProcessArguments())
+                try await body()
                 Console.exit(0)
             } catch {
                 finish(with: error)
@@ -101,11 +123,6 @@ public struct DLock: AsyncParsableCommand {
             return try await runWithoutParser(verb == .run ? RunCommand.self : LeadCommand.self) {
                 let runner = try CommandRunner(Invocation.read(arguments.dropFirst(), verb), signals: .started())
                 return verb == .run ? await runner.run() : await runner.lead()
-            }
-        }
-        if arguments.first == "hold" {
-            return try await runWithoutParser(HoldCommand.self) {
-                try await Keeper(HoldArguments.read(arguments.dropFirst()), signals: .started()).run()
             }
         }
         if let descriptor = ReleaseCommand.descriptor(in: arguments) { return try ReleaseCommand.release(descriptor) }

@@ -33,7 +33,7 @@ int dlock_process_prepare(void);
 /// has the id of its parent, so it would spin or trap at its first contended lock.
 ///
 /// It returns if this process is not forked, or if there is no thread to be had; then nothing contends with the caller either.
-void dlock_process_leave_forked_thread(void (*rest)(void));
+void dlock_process_leave_forked_thread(int argument, void (*rest)(int argument));
 
 /// Lets all threads of this process share one heap.
 ///

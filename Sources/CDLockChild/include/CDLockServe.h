@@ -15,7 +15,7 @@ struct dlock_heir;
 /// `dlock serve`.
 struct dlock_owner {
     /// The owner's pid; 0 if the owner is outside this pid namespace, in which case only the input is watched.
-    pid_t number;
+    pid_t pid;
     /// A pidfd of the owner (pidfd_open(2)), or -1 where the system has none.
     int descriptor;
     /// Whether the owner is the parent of the watching process.

@@ -3,42 +3,65 @@ import DistributedLocks
 import Synchronization
 import SystemCLibrary
 
-/// The processes that share the descriptor of a hold, together with the guard that ends them if the keeper dies.
+/// Phase 2 of a ``Keeper``: the lock is held, and the script works under it.
+///
+/// The work is the processes that share the script's descriptor, and their descendants. Throughout this phase a guard
+/// process exists, which ends the work if the keeper dies or is stopped past the deadlines. ``finish()`` dismisses the
+/// guard, and leads to phase 3.
 final class HeldWork: GuardedWork {
+    /// Phase 3 of a ``Keeper``: the work has ended, and a `dlock release --fd` may be waiting for the result.
+    struct Ended {
+        fileprivate let keeper: dlock_keeper
+
+        /// Lets a waiting `dlock release --fd` return. Call it after the lock has been released.
+        func answerRelease(wasLost: Bool) { dlock_keeper_answer(keeper, !wasLost) }
+    }
+
     private enum Event {
         case ordered(ChildOrder)
-        /// The descriptor is closed, or released.
+        /// The last copy of the descriptor was closed, or the script has run `dlock release --fd`.
         case closed
     }
 
+    private let keeper: dlock_keeper
+    /// Other threads may still call in after ``finish()``, which unmaps the memory that is shared with the guard.
     private let hasGuard = Mutex(true)
     private let events = AsyncStream.makeStream(of: Event.self)
 
-    /// Detaches this process from the script, and starts the guard.
-    init(_ handle: HoldHandle, lockReturn: LockReturn?) throws {
+    /// Detaches this process from the script, starts the guard, and begins to watch the descriptor.
+    ///
+    /// `lockReturn` is the command with which the guard releases the lock if the keeper dies.
+    init(_ prepared: PreparedHold, lockReturn: LockReturn?) throws {
+        let keeper = prepared.keeper
+        self.keeper = keeper
         let error = withCStringArrays([lockReturn?.arguments ?? [], lockReturn?.environment.entries ?? []]) { arrays in
-            dlock_keeper_begin(lockReturn == nil ? nil : arrays[0], arrays[1])
+            dlock_keeper_begin(keeper, lockReturn == nil ? nil : arrays[0], arrays[1])
         }
-        if error == EBUSY { throw HoldError.inUse(descriptor: handle.descriptor) }
+        if error == EBUSY { throw HoldError.inUse(descriptor: prepared.descriptor) }
         guard error == 0 else { throw ChildLaunchError.system(errno: error) }
         let threadError = BlockingThread.start { [mailbox = events.continuation] in
-            dlock_keeper_await_close()
+            dlock_keeper_await_close(keeper)
             mailbox.yield(.closed)
         }
         guard threadError == 0 else {
-            finish()
+            _ = finish()
             throw ChildLaunchError.thread(errno: threadError)
         }
-        if dlock_keeper_keeps_reader_waiting() { closeErrorsWithScript() }
+        if dlock_error_stream_keeps_reader_waiting() { closeErrorsWithScript() }
     }
 
-    /// The caller of a script may wait for the end of its standard error, while a background job keeps the lock.
+    /// Closes standard error in the keeper and the guard when the script exits.
+    ///
+    /// The script's caller may wait for the end of that stream, while a background job keeps the lock.
     private func closeErrorsWithScript() {
         @Sendable func closeErrors() {
-            hasGuard.withLock { dlock_keeper_drop_errors($0) }
+            hasGuard.withLock { hasGuard in
+                dlock_error_stream_drop()
+                if hasGuard { dlock_keeper_report_script_exit(keeper) }
+            }
         }
-        let threadError = BlockingThread.start {
-            dlock_keeper_await_script()
+        let threadError = BlockingThread.start { [keeper] in
+            dlock_keeper_await_script(keeper)
             closeErrors()
         }
         if threadError != 0 { closeErrors() }
@@ -46,15 +69,16 @@ final class HeldWork: GuardedWork {
 
     func setDeadlines(_ deadlines: GuardDeadlines?) {
         hasGuard.withLock { hasGuard in
-            if hasGuard { dlock_keeper_set_deadlines(deadlines.terminateNanoseconds, deadlines.killNanoseconds) }
+            guard hasGuard else { return }
+            dlock_keeper_set_deadlines(keeper, deadlines.terminateNanoseconds, deadlines.killNanoseconds)
         }
     }
 
-    /// Carries out orders until the work has ended.
+    /// Returns when the work has ended, and sends it the signals that are ordered until then.
     ///
     /// - Parameters:
-    ///   - orders: The orders to terminate and to kill.
-    ///   - beforeTerminating: Called once at most.
+    ///   - orders: The orders to terminate and to kill the work, which follow a loss.
+    ///   - beforeTerminating: Called at most once, just before TERM is sent.
     func supervise(orders: AsyncStream<ChildOrder>, beforeTerminating: () -> Void) async {
         let mailbox = events.continuation
         let relay = Task {
@@ -66,25 +90,24 @@ final class HeldWork: GuardedWork {
             switch event {
             case .ordered(.terminate):
                 beforeTerminating()
-                dlock_keeper_terminate_work()
-            case .ordered(.kill): dlock_keeper_kill_work()
+                dlock_keeper_terminate_work(keeper)
+            case .ordered(.kill): dlock_keeper_kill_work(keeper)
             case .ordered, .closed: break
             }
+            // The first event starts the wait for the work. The loop goes on, since a kill may still be ordered.
             if isEnding { continue }
             isEnding = true
-            Task {
-                await BlockingThread.perform { dlock_keeper_await_work() }
+            Task { [keeper] in
+                await BlockingThread.perform { dlock_keeper_await_work(keeper) }
                 mailbox.finish()
             }
         }
     }
 
-    /// Dismisses the guard. Call it once.
-    func finish() {
+    /// Dismisses the guard. Call it once, when no work runs under the lock.
+    func finish() -> Ended {
         hasGuard.withLock { $0 = false }
-        dlock_keeper_dismiss_guard()
+        dlock_keeper_dismiss_guard(keeper)
+        return Ended(keeper: keeper)
     }
-
-    /// Lets a waiting `dlock release --fd` return.
-    func answerRelease(wasLost: Bool) { dlock_keeper_answer(!wasLost) }
 }

@@ -1,19 +1,33 @@
-import CDLockChild
 import DistributedLocks
 import SystemCLibrary
 
-/// One `dlock hold`: wait for the lock, let the script continue, and give the lock back after its work.
+/// The background process of one `dlock hold`, which holds a lock for a shell script.
+///
+/// The script waits for this process's parent, the ``HoldFront``. The keeper goes through three phases. Each has a type
+/// that offers only the calls of that phase, and is made from the one before:
+///
+/// ```
+/// PreparedHold ──▶ HeldWork ──────────────────────▶ HeldWork.Ended
+/// wait for the     let the script continue, and     release the lock, and answer
+/// lock             wait for the end of its work     `dlock release --fd`
+/// ```
+///
+/// The script continues only when the lock is held and a guard process watches the keeper. The lock is released only
+/// after the script's work has ended. If the lock is lost first, the keeper ends that work.
 struct Keeper {
     private let arguments: HoldArguments
+    private let front: HoldFront
     private let signals: SignalSource
-    private let handle: HoldHandle
+    private let prepared: PreparedHold
     private let requester: CommandRequester
 
-    init(_ arguments: HoldArguments, signals: SignalSource) throws {
+    init(_ arguments: HoldArguments, front: HoldFront, signals: SignalSource) throws {
         self.arguments = arguments
+        self.front = front
         self.signals = signals
-        handle = try HoldHandle(arguments.descriptor)
-        let script = try handle.prepare(random: .system)
+        let handle = try HoldHandle(arguments.descriptor)
+        prepared = try PreparedHold(handle, random: .system)
+        let script = prepared.script
         try arguments.warn(of: handle, script)
         let label = arguments.request.label ?? script.name
         requester = try CommandRequester(arguments.request) { holder in
@@ -23,7 +37,7 @@ struct Keeper {
         }
     }
 
-    /// Errors have been printed when it returns. The script sees the result only if it has not got the lock.
+    /// Runs the hold, and prints its errors. The script sees the result only if it has not got the lock.
     func run() async -> ChildExit {
         let end: ChildExit
         do {
@@ -31,54 +45,63 @@ struct Keeper {
         } catch {
             end = .exited(await requester.report(error))
         }
+        // This also releases the locks if an error came between the grant and the script's work.
         await requester.service.close()
         return end
     }
 
-    /// Before the script has the locks, they are given back when the service closes.
     private func acquireAndKeep() async throws -> ChildExit {
+        // The heir is a process that releases the locks if the keeper dies while it has no guard.
         defer { requester.heir.dismiss() }
-        dlock_keeper_hide_arguments()
-        try HoldFront.watch(includingOutput: arguments.printsEnvironment, interrupting: signals)
+
+        // Phase 1: wait for the locks.
+        prepared.hideArguments()
+        try front.watch(includingOutput: arguments.printsEnvironment, interrupting: signals)
         let (leases, signal) = await signals.interrupting { try await acquire() }
         if let signal { return .signalled(signal) }
-
-        // No signal ends the release: it is meant for the script.
+        // From here on a signal is meant for the script, so none may interrupt the release.
         let held = HeldLocks(leases: try leases.get(), requester: requester, limits: arguments.limits, signals: nil)
         if let loss = held.leases.handOut() { throw loss }
         if arguments.printsEnvironment { try printVariables(of: held) }
         leaveFolder()
-        let work = try HeldWork(handle, lockReturn: held.lockReturn)
+
+        // Phase 2: start the guard, let the script continue, and wait for the end of its work.
+        let work = try HeldWork(prepared, lockReturn: held.lockReturn)
         requester.heir.dismiss()
         let watch = held.makeWatch()
         watch.inform(work)
-
         var isLost = false
-        // This process may have been stopped before the guard had its deadlines.
-        if held.leases.state.isValid, HoldFront.dismiss() { isLost = await protect(work, under: held, watch) }
+        // The leases are checked again: this process may have been stopped before the guard had its deadlines.
+        if held.leases.state.isValid, front.dismiss() {
+            isLost = await protect(work, under: held, watch)
+        }
         let wasOrdered = watch.hasOrdered
-        work.finish()
+
+        // Phase 3: release the locks.
+        let ended = work.finish()
         if isLost {
             await held.release()
         } else {
             isLost = await held.releaseAfterWork(wasOrdered: wasOrdered).loss != nil
         }
-        work.answerRelease(wasLost: isLost)
+        ended.answerRelease(wasLost: isLost)
         return .exited(isLost ? DLockExit.lost : 0)
     }
 
-    /// A block ends before its keeper has released the lock. The script's next `--no-wait` must not fail for that.
+    /// Acquires the locks. With `--no-wait` it tries again if an earlier hold on the same file was being released.
+    ///
+    /// A shell block ends before its keeper has released the lock, and the script's next hold must not fail for that.
     private func acquire() async throws -> LeaseGroup {
-        let followsRelease = arguments.request.timeout == .zero && handle.hasRelease
+        let followsRelease = arguments.request.timeout == .zero && prepared.seesRelease
         do {
             return try await requester.acquire()
         } catch let error as LockError where error.isConflict && followsRelease {
-            try await handle.awaitRelease(clock: requester.clock)
+            try await prepared.awaitRelease(clock: requester.clock)
             return try await requester.acquire()
         }
     }
 
-    /// A process keeps its current folder busy, so that the script could not unmount it.
+    /// Changes to the root folder, since the script could not unmount the keeper's current folder.
     private func leaveFolder() {
         if !requester.choice.needsCurrentFolder() { _ = chdir("/") }
     }
@@ -90,7 +113,7 @@ struct Keeper {
         guard error == 0 else { throw .outputFailed(errno: error) }
     }
 
-    /// Waits for the end of the work, and ends it on a loss. Returns whether it has reported one.
+    /// Waits for the end of the work, and ends it when `watch` orders that. Returns whether a loss was printed.
     private func protect(_ work: HeldWork, under held: HeldLocks, _ watch: LossWatch) async -> Bool {
         let watching = Task { await watch.run() }
         defer { watching.cancel() }
@@ -99,16 +122,16 @@ struct Keeper {
         var hasReported = false
         await work.supervise(orders: watch.orders) {
             limit = Task { try await limitCleanup(watch) }
-            // A blocked stream must not delay the signals. It gets its report after the release.
+            // A blocked standard error must not delay the signals. The loss is then printed after the release.
             guard !Console.errorIsBlocked else { return }
-            // Before the signals, since the readers of standard error may end with the script.
+            // The loss is printed before the signals, since the readers of standard error may end with the script.
             held.reportOrderToEnd()
             hasReported = true
         }
         return hasReported
     }
 
-    /// The watch orders no kill if the lease is renewed after all.
+    /// Orders the kill that `--kill-after` asks for. The watch itself orders none if the lease is renewed after TERM.
     private func limitCleanup(_ watch: LossWatch) async throws {
         guard let killAfter = arguments.limits.killAfter else { return }
         try await requester.clock.sleep(for: max(killAfter, LossPlan.grace))

@@ -15,7 +15,7 @@ struct ServeOwner: Sendable {
     }
 
     /// `nil` if the owner is outside this process namespace.
-    var processID: Int32? { process.number > 0 ? process.number : nil }
+    var processID: Int32? { process.pid > 0 ? process.pid : nil }
 
     var programName: String {
         var name = [CChar](repeating: 0, count: 80)
