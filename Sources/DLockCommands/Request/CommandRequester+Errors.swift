@@ -20,7 +20,7 @@ extension CommandRequester {
         switch error {
         case .busy(let name, let contention), .timedOut(let name, _, let contention):
             // Also with --quiet: no later run would get the lock either.
-            let isNested = await isKeptOutByParent(of: name)
+            let isNested = await nesting.parentBlocks(request, on: name, in: service)
             if isNested {
                 Console.error("\(error); an enclosing dlock holds it, so take the lock only once, in the stricter mode")
             }
@@ -44,13 +44,6 @@ extension CommandRequester {
         let isInURL = choice.store.hasWrittenPassword || choice.text.contains("password-")
         guard !isInURL, EnvironmentVariable.value(of: variable) == nil else { return "" }
         return "; an enclosing dlock removes its password from \(variable) and DLOCK_STORE, so use ?password-file="
-    }
-
-    private func isKeptOutByParent(of name: LockName) async -> Bool {
-        guard nesting.outerHolds.contains(where: { $0.name == name }) else { return false }
-        guard let status = await service.statusForMessage(of: name) else { return false }
-        let canShare = !request.isExclusive || request.pool.isGiven
-        return status.isHeld(by: nesting.outerHolds, exclusively: canShare)
     }
 
     /// Reports what has been in the way for longer than `--alert-after`, even with `--quiet`. Returns whether it has.

@@ -62,7 +62,7 @@ struct CommandRequester: Sendable {
         after waited: Duration = .zero,
         onQueued: @escaping @Sendable (Contention) -> Void = { _ in }
     ) async throws -> LeaseGroup {
-        if request.isExclusive, !request.noWait { await nesting.warn(ofWaitingFor: request.names, in: service) }
+        if !request.noWait { await nesting.warn(of: request, in: service) }
         let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: clock, processID: shownProcessID)
         let mayWarn = Atomic(!request.quiet)
         return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { showLine in

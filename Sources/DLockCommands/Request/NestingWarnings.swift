@@ -14,13 +14,24 @@ struct NestingWarnings: Sendable {
         configuration.onDeadlock = { name, deadlock in Console.error(text(of: deadlock, waitingFor: name)) }
     }
 
-    /// Warns of an exclusive request that waits for its own parent.
-    func warn(ofWaitingFor names: [LockName], in service: LockService) async {
+    /// Warns of a request that waits for its own parent.
+    func warn(of request: Request, in service: LockService) async {
         if quiet || isForPool { return }
-        for name in Set(outerHolds.map(\.name)).intersection(names).sorted() {
-            guard await service.statusForMessage(of: name)?.isHeld(by: outerHolds) == true else { continue }
+        for name in Set(request.names).sorted() {
+            guard await parentBlocks(request, on: name, in: service) else { continue }
             Console.error("an enclosing dlock holds \"\(name)\"; waiting for it to end")
         }
+    }
+
+    /// Whether the enclosing `dlock` processes alone keep the request from getting this lock.
+    func parentBlocks(_ request: Request, on name: LockName, in service: LockService) async -> Bool {
+        guard outerHolds.contains(where: { $0.name == name }) else { return false }
+        guard let status = await service.statusForMessage(of: name) else { return false }
+        let modes = status.holders(among: outerHolds).map(\.mode)
+        if modes.contains(.exclusive) { return true }
+        if let limit = request.permits { return modes.count(where: { $0 == .permit(of: limit) }) >= limit }
+        let canShare = request.shared || isForPool
+        return !canShare && !modes.isEmpty
     }
 
     private func text(of deadlock: Contention.Deadlock, waitingFor name: LockName) -> String {

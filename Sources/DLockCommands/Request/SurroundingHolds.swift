@@ -92,7 +92,11 @@ extension SurroundingHolds.Hold: CustomStringConvertible {
 extension LockStatus {
     /// Whether one of the enclosing holds still holds this lock.
     func isHeld(by outer: [OuterHold], exclusively: Bool = false) -> Bool {
-        let holders = exclusively ? holders.filter { $0.mode == .exclusive } : holders
-        return holders.contains { holder in outer.contains { $0.name == name && $0.owner == holder.owner } }
+        holders(among: outer).contains { !exclusively || $0.mode == .exclusive }
+    }
+
+    /// The holders of this lock that are enclosing holds.
+    func holders(among outer: [OuterHold]) -> [Participant] {
+        holders.filter { holder in outer.contains { $0.name == name && $0.owner == holder.owner } }
     }
 }

@@ -66,6 +66,28 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        ("--permits 1 x", "--permits 1"),
+        ("--permits 2 x -- dlock run --permits 2 x", "--permits 2"),
+        ("x", "--shared"),
+    ])
+    func `A nested run says that it waits for itself if its parents leave it no permit`(outer: String, inner: String)
+        async throws
+    {
+        let nested = try await tool.shell("dlock run \(outer) -- dlock run \(inner) --wait 100ms x -- true")
+        #expect(nested.exitCode == 75)
+        #expect(nested.errors.contains("dlock: an enclosing dlock holds \"x\"; waiting for it to end\n"))
+        #expect(nested.errors.contains("an enclosing dlock holds it, so take the lock only once"))
+    }
+
+    @Test func `A nested run does not blame its parent if another process has the last permit`() async throws {
+        let other = try await tool.hold("x", "--permits", "2")
+        let nested = try await tool.shell("dlock run --permits 2 x -- dlock run --permits 2 --wait 100ms x -- true")
+        #expect(nested.exitCode == 75)
+        #expect(!nested.errors.contains("enclosing"), "\(nested.errors)")
+        try await other.release()
+    }
+
     /// The variables of the command are still there, but its lock has ended.
     @Test func `What a command has left behind does not take the lock for its own`() async throws {
         let script = """
