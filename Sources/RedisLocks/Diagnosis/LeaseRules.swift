@@ -65,9 +65,13 @@ struct LeaseRules {
         let silence = Duration.milliseconds(milliseconds)
         let (needed, found) = ((silence + Self.election) * 3 / 2, "it begins after \(silence.shortText) (\(setting))")
         guard ttl < needed else { return Self.failover.ok("\(found), and the lease outlasts it") }
+        var longerLease = "Use a lease (--ttl) of \(Self.roundedUp(needed)) or more"
+        if let grace = configuration.restartGrace, needed > grace {
+            longerLease += " and as long a restart-grace for all clients"
+        }
         return Self.failover.warning(
             "\(found), and the lease is \(ttl.shortText)",
-            remedy: "Use a lease (--ttl) of \(Self.roundedUp(needed)) or more, or lower \(setting)."
+            remedy: "\(longerLease), or lower \(setting)."
         )
     }
 }

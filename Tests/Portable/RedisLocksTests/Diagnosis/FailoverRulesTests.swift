@@ -50,6 +50,16 @@ import Testing
         #expect(try finding(advised).verdict == .ok && finding(advised - 1).verdict == .warning)
     }
 
+    @Test(arguments: [("30s", true), ("60s", false)])
+    func `The advice of a lease that restart-grace refuses says to raise the grace`(_ grace: String, _ isShort: Bool)
+        throws
+    {
+        let configuration = try RedisConfiguration(url: "\(Self.url)?restart-grace=\(grace)")
+        let finding = LeaseRules(configuration, ttl: .seconds(30))
+            .failover(after: 30_000, setting: "down-after-milliseconds", right: "")
+        #expect(try #require(finding.remedy).contains("restart-grace") == isShort)
+    }
+
     /// The findings about three sentinels, the first of which sees something else.
     private func sentinels(_ change: (inout SentinelView) -> Void) throws -> [Finding] {
         let configuration = try RedisConfiguration(url: Self.url)
