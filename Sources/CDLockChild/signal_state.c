@@ -23,10 +23,16 @@ static const char *const line_prefixes[] = {
     [SIGNALS_PENDING] = "\nShdPnd:",
 };
 
-/// The text of /proc/N/status; empty if it cannot be read.
+/// The part of /proc/PID/status that has the masks; empty if the file cannot be read.
 struct status {
     char text[4096];
 };
+
+/// How the line after the masks begins.
+static const char after_masks[] = "\nCapInh:";
+
+/// More than the length of all lines with masks.
+enum { masks_length = 512 };
 
 static void read_status(pid_t pid, struct status *status) {
     status->text[0] = 0;
@@ -34,9 +40,22 @@ static void read_status(pid_t pid, struct status *status) {
     if (fd < 0) {
         return;
     }
-    ssize_t count = read(fd, status->text, sizeof status->text - 1);
+    // The kernel makes the whole text at the first read, so all parts show the same moment.
+    size_t length = 0;
+    while (strstr(status->text, after_masks) == NULL) {
+        // The list of groups comes before the masks, and can fill the buffer many times.
+        if (length == sizeof status->text - 1) {
+            memmove(status->text, status->text + length - masks_length, masks_length + 1);
+            length = masks_length;
+        }
+        ssize_t count = read(fd, status->text + length, sizeof status->text - 1 - length);
+        if (count <= 0) {
+            break;
+        }
+        length += (size_t)count;
+        status->text[length] = 0;
+    }
     close(fd);
-    status->text[count > 0 ? count : 0] = 0;
 }
 
 static enum dlock_answer status_has(const struct status *status, enum signal_state state, int signal_number) {

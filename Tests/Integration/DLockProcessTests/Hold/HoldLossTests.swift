@@ -149,6 +149,23 @@ struct HoldLossTests {
         try await HoldScene.play(scene)
     }
 
+    /// In /proc/PID/status the groups come before the signal masks, by which a prompt is recognized.
+    @Test func `The interactive shell of a user in a thousand groups is spared`() async throws {
+        let scene = #"""
+            open_prompt
+            echo 'echo $$ >shell' >started
+            groups='$(seq -s, 100000001 100001000)'
+            enter "$HOLD; exec setpriv --groups $groups bash --rcfile started"
+            await test -s shell
+            enter ': >prompted'
+            await test -e prompted
+            dlock release --force x
+            await all_ended
+            lives $(<shell)
+            """#
+        try await HoldScene.play(scene)
+    }
+
     @Test(arguments: HoldScene.shells)
     func `A subshell or a script at a prompt is ended`(shell: String) async throws {
         let scene = #"""
