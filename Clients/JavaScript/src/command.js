@@ -120,8 +120,7 @@ export function earlyExit({ program }, status) {
 
 /** @param {Command} command @param {string} op */
 export function unknownOperation({ program }, op) {
-    const advice = "Install a dlock newer than release 0.5.0, from swift-distributed-locks, on PATH, " +
-        "or set the option `dlock`.";
+    const advice = "Install dlock 0.6.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
     return new InvalidRequestError("unsupported", `${program} is too old for ${op}(). ${advice}`);
 }
 

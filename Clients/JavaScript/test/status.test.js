@@ -68,7 +68,7 @@ storeTest("connect gives up on a silent server, and a signal ends it and a statu
 storeTest("an older dlock gets no new request, and its locks work", async (store) => {
     const { dlock, requests } = store.scriptedAnswers([[], [], [HELD], [], []], { hello: { version: "0.5.0" } });
     const locks = store.warnedClient(dlock);
-    const refused = (call) => assert.rejects(call, { kind: "unsupported", message: /Install a dlock newer than/ });
+    const refused = (call) => assert.rejects(call, { kind: "unsupported", message: /Install dlock 0.6.0 or later/ });
     // The first three calls come before the hello.
     const [, , token] = await Promise.all([
         refused(locks.once("a", { each: "day" }, assert.fail)),

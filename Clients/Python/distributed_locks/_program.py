@@ -77,7 +77,7 @@ class Program:
 
     def lacks(self, op: str) -> LockError:
         return unsupported(
-            f"{self._path} is too old for {op}(), which needs a dlock newer than release 0.5.0. Install the wheel of "
+            f"{self._path} is too old for {op}(), which needs dlock 0.6.0 or later. Install the wheel of "
             "swift-distributed-locks, which contains one; or put one on PATH; or pass Locks(dlock=...)."
         )
 

@@ -75,7 +75,7 @@ class OlderDlockTests(LocksTest):
         for call in calls:
             locks = self.open(old)
             for _moment in ("before the hello", "after it"):
-                with self.assertRaisesRegex(InvalidRequestError, "newer than release 0.5.0. Install") as caught:
+                with self.assertRaisesRegex(InvalidRequestError, "dlock 0.6.0 or later. Install") as caught:
                     call(locks)
                 self.assertEqual(caught.exception.kind, "unsupported")
                 with locks.lock("a") as lease:
