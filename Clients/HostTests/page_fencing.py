@@ -48,3 +48,13 @@ class FencingPageTests(PageTests, HostTest):
         self.assertEqual(self.run_to_end(*self.example()).lines("saved:"), [])
         self.environment["DLOCK_TOKEN_OFFSET"] = str(highest_fence)
         self.assertEqual(self.run_to_end(*self.example()).lines("saved:"), ["paid", "shipped"])
+
+    def test_a_read_that_raises_the_fence_keeps_an_earlier_holder_from_writing(self):
+        database = self.database()
+        database.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY, body TEXT, fence BIGINT)")
+        database.execute("INSERT INTO orders (id, body) VALUES (42, 'paid')")
+        earlier, later = ({"id": 42, "body": "shipped", "token": token} for token in (1, 2))
+        reads = [database.execute(self.statement("Read, then write"), holder).fetchall() for holder in (earlier, later, earlier)]
+        self.assertEqual(reads, [[("paid",)], [("paid",)], []])
+        writes = [database.execute(self.statement("Update"), holder).rowcount for holder in (earlier, later)]
+        self.assertEqual(writes, [0, 1])
