@@ -108,6 +108,12 @@ require_test_packages() {
         --no-binary pure-sasl pure-sasl==0.6.2
 }
 
+# The site's generator, with the packages that decide how a page is rendered. It formats Python signatures with ruff.
+require_site_packages() {
+    require_python_packages .venv-docs zensical==0.1.9 mkdocstrings==1.0.8 mkdocstrings-python==2.0.12 griffelib==2.5.0 \
+        Markdown==3.11.5 pymdown-extensions==14.1 Pygments==2.21.1 markdown-it-py==4.4.0 ruff==0.17.8
+}
+
 # What runs the clients for JavaScript and Python. Deno is among the packages.
 require_client_tests() {
     require_command node nodejs

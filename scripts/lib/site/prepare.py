@@ -1,0 +1,76 @@
+"""Writes the input of the site's generator into an empty folder: the pages, and a configuration with their navigation.
+
+Usage: prepare.py FOLDER [URL]. Prints each fault, and exits with 1 if there is one.
+"""
+
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from navigation import Entry, Navigation
+from pages import PYTHON_PAGE, PYTHON_SOURCE, Pages
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+INDEX = "docs/README.md"
+HOME_PAGES = {
+    "Overview": "README.md",
+    "All pages": INDEX,
+    "Changelog": "CHANGELOG.md",
+    "Security": "SECURITY.md",
+    "Contributing": "CONTRIBUTING.md",
+}
+
+
+def tracked_files() -> list[str]:
+    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    output = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True).stdout
+    return sorted(path for path in output.split("\0") if (ROOT / path).is_file())
+
+
+def menu(navigation: Navigation) -> list[Entry]:
+    home: list[Entry] = [{title: page} for title, page in HOME_PAGES.items() if page not in navigation.pages]
+    sections = {"Home": home, **navigation.sections}
+    sections["Reference"] = [*sections["Reference"], {"Python API": PYTHON_PAGE}]
+    return [{title: entries} for title, entries in sections.items() if entries]
+
+
+def write_pages(pages: Pages, folder: Path) -> None:
+    for path, content in pages.files.items():
+        file = folder / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(content)
+    shutil.copytree(HERE / "assets", folder / "assets")
+
+
+def write_configuration(navigation: Navigation, url: str | None, file: Path) -> None:
+    configuration = {
+        "INHERIT": str(HERE / "zensical.yml"),
+        "site_url": url,
+        "nav": menu(navigation),
+    }
+    # JSON is a subset of YAML.
+    file.write_text(json.dumps(configuration, indent=2))
+
+
+def main(folder: str, url: str = "") -> int:
+    tracked = tracked_files()
+    manual = [path for path in tracked if path.startswith("docs/") and path.endswith(".md") and path != INDEX]
+    pages = Pages(ROOT, tracked)
+    for path in [*HOME_PAGES.values(), PYTHON_SOURCE, *manual]:
+        pages.add(path)
+    navigation = Navigation(INDEX, pages.read(INDEX))
+    write_pages(pages, Path(folder, "pages"))
+    write_configuration(navigation, url or None, Path(folder, "zensical.yml"))
+
+    unlisted = [f"{INDEX}: no section links to {path}" for path in manual if path not in navigation.pages]
+    faults = pages.faults + unlisted
+    for fault in faults:
+        print(fault, file=sys.stderr)
+    return 1 if faults else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
