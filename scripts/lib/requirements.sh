@@ -128,6 +128,7 @@ require_host_tests() {
     require_command redis-server redis-server   # Celery's broker
     require_command uwsgi_python3 uwsgi-plugin-python3   # PyPI has only its source
     require_command esbuild esbuild
+    require_command sqlite3 sqlite3   # for the tutorial
     [ -n "${DLOCK_SOAK:-}" ] || return 0
     require_command npm npm
     # The tests of what is missing are skipped.
