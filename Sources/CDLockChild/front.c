@@ -1,8 +1,8 @@
 // The front of `dlock hold`: the process that the script has started, and waits for.
 //
 // A shell continues only when its command has exited, but the lock needs a process that stays. So `dlock hold` forks. The child, the
-// keeper, acquires the lock. The parent, the front, only forwards signals to it. The front exits with 0 only after the keeper has sent
-// one byte, which says that the lock is held. In any other case the script sees the keeper's exit status, or the signal.
+// keeper, acquires the lock. The parent, the front, only forwards signals to it. The front exits with 0 when the keeper has sent
+// one byte, which says that the lock is held. Without that byte the script sees the keeper's exit status, or the signal.
 
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE

@@ -15,9 +15,9 @@
 #include "program.h"
 #include "system.h"
 
-// An "heir" is a forked process that releases the locks of `dlock` if `dlock` dies. The heir covers the time in which
-// `dlock` holds some locks and waits for others, when there is no command and so no guard yet. owner.c forks the guard
-// of `dlock serve` in the same way.
+// An "heir" is a forked process that releases the locks of `dlock` if `dlock` dies. The heir covers the times without
+// a guard: while `dlock` holds some locks and waits for others, and while it waits for the store after the work.
+// owner.c forks the guard of `dlock serve` in the same way.
 //
 // The heir acts only at end of file on its "lifeline", a pipe whose writing end the parent holds. So a parent that
 // dismisses its heir must kill it before closing that pipe.

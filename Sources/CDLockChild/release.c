@@ -1,8 +1,9 @@
 // `dlock release --fd`: ends a hold without closing the script's descriptor, and waits for the keeper's answer.
 //
 // The request and the answer are locks on bytes of the script's file (handle.h). Unlocking BYTE_WANTED has the same effect on the
-// keeper as the last close. The keeper unlocks BYTE_KEPT when it is done, and has locked BYTE_RELEASED if the lock was not lost. So the
-// script continues only after the keeper has released the lock, and a keeper that has died counts as a loss.
+// keeper as the last close. The keeper unlocks BYTE_KEPT when it is done, and has locked BYTE_RELEASED if the lock was not lost. So
+// without a loss the script continues only after the keeper has released the lock. After a loss BYTE_KEPT is unlocked at once
+// (held_work.c). A keeper that has died counts as a loss too.
 
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE

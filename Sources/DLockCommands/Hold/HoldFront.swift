@@ -5,8 +5,8 @@ import SystemCLibrary
 
 /// The keeper's connection to the front: the `dlock hold` process that the script waits for.
 ///
-/// The front is the parent of the keeper. It exits with 0 only when the keeper dismisses it, so the script continues
-/// only once the lock is held. If the front dies before that, the keeper has to stop waiting for the lock.
+/// The front is the parent of the keeper. It runs until the keeper dismisses it or exits, so the script continues only
+/// once the lock is held or refused. If the front dies before that, the keeper has to stop waiting for the lock.
 final class HoldFront: Sendable {
     private let socket: Int32
     private let wasDismissed = Atomic(false)

@@ -4,7 +4,8 @@
 /// The waiter knows the held resources from their *entries*, the claims that holders add under the pool's name. It only
 /// considers *open* resources, which no earlier waiter can use, and as a rule it just tries those without an entry. It
 /// queues for a lock in two cases: the lock is held without an entry, so that no entry will show its release; or the
-/// holder may yield, and learns of a waiter only from its lock's queue. Such a holder publishes an *offer*.
+/// holder may yield, and learns of a waiter only from its lock's queue. Such a holder publishes an *offer*, unless
+/// it runs version 0.2.0.
 struct PoolSearch: Sendable {
     /// After this time a holder that was asked to yield is not counted on any more, and another one is asked.
     private static let yieldTimeout = Duration.seconds(120)

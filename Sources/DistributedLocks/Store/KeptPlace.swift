@@ -3,7 +3,8 @@ import Synchronization
 /// A place in a queue that outlasts a claim: the next request with the same object returns to it.
 ///
 /// A pool needs this, since its first waiter holds a lease, which an outage can end. That waiter then asks again, and
-/// must not fall behind later ones. Only Redis and PostgreSQL use it: there a place is the server's time of arrival.
+/// must not fall behind later ones. Only Redis, PostgreSQL and Kubernetes use it: there a place is the server's
+/// time of arrival.
 ///
 /// The object also detects outages by late replies, so that the waiter can pause for the others (``OutagePause``).
 package final class KeptPlace: Sendable {

@@ -2,8 +2,8 @@ import DistributedLocks
 import NetworkSupport
 import SystemCLibrary
 
-/// The cluster, the user and the namespace to use, chosen as `kubectl` does: from a named kubeconfig, else from the
-/// pod's service account, else from `~/.kube/config`. A pod's settings are put into the form of kubeconfig entries.
+/// The cluster, the user and the namespace to use: from a named kubeconfig, else from the pod's service account unless
+/// a context is named, else from `~/.kube/config`. A pod's settings are put into the form of kubeconfig entries.
 ///
 /// Settings that this client does not support, such as impersonation, are refused rather than ignored.
 struct KubeContext: Sendable, CustomReflectable {

@@ -2,8 +2,8 @@ import DistributedLocks
 
 /// Predicts from a store's recent requests whether it will need its connection again soon: a value without I/O.
 ///
-/// A busy store does not park, which means to close its connection while it only waits for locks. The requests of
-/// waiting itself never make a store busy, or no waiter could park.
+/// A busy store does not park, which means to close its connection while it only waits for locks. Acquires and
+/// heartbeats never make a store busy, or no waiter could park.
 struct RecentUse: Sendable {
     private var lastRead: LeaseClock.Instant?
     private var busyUntil: LeaseClock.Instant?
