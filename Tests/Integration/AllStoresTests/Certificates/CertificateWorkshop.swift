@@ -8,7 +8,11 @@ import TestSupport
 @testable import NetworkSupport
 @testable import ServerSupport
 
-/// Makes each certificate once, and has chains judged by OpenSSL and by the client. Its methods block.
+/// A test helper that makes certificates from recipes with the `openssl` program, and gets two verdicts on a chain of
+/// them: that of `openssl verify`, and that of `TLSClient` in a real handshake. Tests compare the two.
+///
+/// The server's name is always `db.test`. Each certificate and key is made once, so equal recipes give the same bytes.
+/// The methods block.
 final class CertificateWorkshop {
     /// How a connection has ended, and whether each side has got the other's data.
     struct Outcome {
@@ -43,10 +47,13 @@ final class CertificateWorkshop {
         return folder.file(name)
     }
 
+    /// The certificates as NIOSSL's objects.
     func originals(of recipes: [CertificateRecipe]) throws -> [NIOSSLCertificate] {
         try recipes.flatMap { try NIOSSLCertificate.fromPEMFile(certificate($0)) }
     }
 
+    /// The reference verdict. Any certificate of the CA file may end the chain (`-partial_chain`), and weak keys and
+    /// hashes are refused (`-auth_level 2`).
     func isAcceptedByOpenSSL(_ chain: ChainCase) throws -> Bool {
         let trusted = try file("trusted", of: chain.trusted)
         let sent = try file("sent", of: chain.sent)
@@ -62,6 +69,9 @@ final class CertificateWorkshop {
     }
 
     /// Connects a `TLSClient` in memory to a server that sends these certificates.
+    ///
+    /// `trusted` is the client's CA file. If it is `nil`, the client trusts the system's CAs: those in `systemFolder`,
+    /// and those that the environment `variables` name.
     ///
     /// - Returns: The error of the client; `nil` if its data has reached the server.
     func refusal(
@@ -82,7 +92,8 @@ final class CertificateWorkshop {
         return nil
     }
 
-    /// Runs a handshake in memory. Both sides write before it begins, and the exchange goes on after an error.
+    /// Runs a handshake in memory. Both sides write before it begins, and the exchange goes on after an error, so the
+    /// outcome shows any data that leaks despite a refusal.
     func connect(
         toServerSending sent: [CertificateRecipe],
         addHandlers: (any Channel) throws -> Void
@@ -143,6 +154,7 @@ final class CertificateWorkshop {
             words += ["-extfile", folder.file("extensions")]
         }
         var path = folder.file("certificate-\(certificates.count)")
+        // An empty database, since `openssl ca` refuses a subject that it has already certified.
         try folder.write("", to: "index")
         try ChildProgram.run(words + ["-outdir", folder.path, "-out", path])
         if recipe.hasTrustSettings {
@@ -153,6 +165,7 @@ final class CertificateWorkshop {
         return path
     }
 
+    /// Returns the path of the party's private key. Its signing request lies beside it, with the suffix `.request`.
     private func key(of party: CertificateRecipe.Party) throws -> String {
         let label = [party.key] + party.algorithm
         if let path = keys[label] { return path }

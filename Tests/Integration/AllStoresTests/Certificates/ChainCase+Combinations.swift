@@ -1,13 +1,22 @@
-/// The cases that depend on several certificates.
+/// Test cases of TLS verification whose verdict depends on how several certificates combine. `ChainTests` runs them.
+///
+/// `trusted` is the client's CA file, and `sent` is the server's chain, its own certificate first. The client must give
+/// the verdict of `openssl verify`, or the opposite one if the case names a deliberate `difference`. A refusal must
+/// contain the text `cause`.
+///
+/// An anchor is a CA in the CA file, root or not. A pin is the server's own certificate in that file. An extra is a
+/// certificate that the server sends, but that is not part of its chain.
 extension ChainCase {
     private static let root = CertificateRecipe.root
     private static let middle = CertificateRecipe.intermediate
     private static let server = CertificateRecipe.server.issued(by: middle)
     private static let other = CertificateRecipe.authority(.init("other"))
     private static let lower = CertificateRecipe.authority(.init("lower")).issued(by: middle)
+    /// A server at the end of the longest chain: `root`, `middle`, `lower`.
     private static let deep = server.issued(by: lower)
     private static let past = 2020...2021
 
+    /// CAs that were renewed, cross-signed or given a new key, so that several certificates have the same name.
     static var renewals: [Self] {
         let sent = [server, middle]
         let expired = middle.valid(in: past)
@@ -36,6 +45,7 @@ extension ChainCase {
         ]
     }
 
+    /// Anchors in OpenSSL's `TRUSTED CERTIFICATE` format, marked as trusted for servers.
     static var trustSettings: [Self] {
         let anchor = middle.changed { $0.hasTrustSettings = true }
         let weak = server.changed { $0.hash = "sha1" }
@@ -50,8 +60,10 @@ extension ChainCase {
         ]
     }
 
+    /// Untrusted issuers, forged signatures and extras. An extra must neither rescue a bad chain nor spoil a good one.
     static var strangers: [Self] {
         let impostor = middle.changed { $0.subject.key = "impostor" }
+        // Without a key identifier, only the signature tells the impostor from the real issuer.
         let forged = server.issued(by: impostor).with("authorityKeyIdentifier", "none")
         let forgedCA = lower.issued(by: impostor).with("authorityKeyIdentifier", "none")
         let stranger = server.issued(by: other)
@@ -75,6 +87,7 @@ extension ChainCase {
         ]
     }
 
+    /// CAs that restrict what lies below them: the number of further CAs, or the names and addresses of servers.
     static var limits: [Self] {
         let last = middle.with("basicConstraints", "CA:TRUE,pathlen:0")
         let short = root.with("basicConstraints", "CA:TRUE,pathlen:0")
@@ -98,7 +111,9 @@ extension ChainCase {
         ]
     }
 
+    /// Malformed extensions that OpenSSL tolerates.
     static var encodings: [Self] {
+        // `CA:TRUE`, with the length 3 in the long form (81 03), which DER forbids.
         let longLength = middle.with("basicConstraints", "DER:3081030101ff")
         let odd = server.with("basicConstraints", "CA:FALSE,pathlen:0")
         return [
@@ -120,12 +135,15 @@ extension ChainCase {
         ]
     }
 
-    /// If `CertificatePolicies` accepted a chain that BoringSSL refuses, NIOSSL's callback would trap.
+    /// CAs that require a certificate policy. `CertificatePolicies` is the client's own check of these. If it accepted
+    /// a chain that BoringSSL refuses, NIOSSL's callback would trap.
     static var policies: [Self] {
         let strict = middle.with("policyConstraints", "requireExplicitPolicy:0").with("certificatePolicies", "1.2.3")
+        // The OID of anyPolicy. 1.2.3 and 1.2.4 are made-up policies.
         let any = "2.5.29.32.0"
         let plain = lower.with("certificatePolicies", any)
         let mapping = plain.with("policyMappings", "1.2.3:1.2.4")
+        // The CAs above the server, lowest first, and the server's policies that the client accepts below them.
         let paths: [(issuers: [CertificateRecipe], accepted: [String?])] = [
             ([plain, strict], ["1.2.3", any]),
             ([lower, strict], []),

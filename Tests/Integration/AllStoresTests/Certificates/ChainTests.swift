@@ -5,6 +5,9 @@ import Testing
 @testable import ServerSupport
 
 /// Compares the verdicts of `TLSClient`, which all stores share, with those of `openssl verify`.
+///
+/// The client adds rules of its own to BoringSSL's verification, and OpenSSL is the reference for them. A `ChainCase`
+/// is a CA file with the chain that a server sends. The verdicts may differ only where the case and the manual say so.
 @Suite(.timeLimit(.minutes(20))) struct ChainTests {
     @Test func `Certificate chains are judged as by OpenSSL, and a refusal names its cause`() async throws {
         let failures = try await blocking {
@@ -27,6 +30,9 @@ import Testing
         #expect(refusals["no CA"]?.contains("may not issue") == true)
     }
 
+    /// Connects to one good server under several environments. Returns the errors by the environment's name; those in
+    /// which the server is accepted are absent. In "overruled", a CA file without the root overrides a variable with
+    /// it.
     private static func refusalsWithVariables() throws -> [String: String] {
         let workshop = try CertificateWorkshop()
         let folder = workshop.folder.file("hashed")

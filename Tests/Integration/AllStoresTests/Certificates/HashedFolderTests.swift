@@ -7,10 +7,16 @@ import Testing
 @testable import NetworkSupport
 @testable import ServerSupport
 
+/// Checks when the TLS client may skip the system's CA bundle, which is slow to parse.
+///
+/// A system has its CAs twice: all in one bundle, and one per file in a hashed folder, where `openssl rehash` links
+/// each under the hash of its subject. The client may use the folder alone only if that cannot change any verdict. The
+/// arguments of a test are the CAs of the bundle, and those of the folder.
 @Suite(.timeLimit(.minutes(20))) struct HashedFolderTests {
     private static let other = CertificateRecipe.authority(.init("Other CA"))
     private static let renewed = CertificateRecipe.root.valid(in: 2021...2121)
     private static let expired = CertificateRecipe.root.valid(in: 2020...2021)
+    /// A CA with the root's name and another key. BoringSSL tries only one CA of a name, so it matters which is loaded.
     private static let rekeyed = CertificateRecipe.root.changed { $0.subject.key = "second" }
 
     @Test(arguments: [
@@ -40,6 +46,7 @@ import Testing
 
     @Test func `The system's CA bundle is loaded if a link has the hash of a replaced CA`() async throws {
         try await withSystem(bundle: [.root], hashed: [Self.other]) { workshop, folder in
+            // Replaces the file behind the link, which keeps the hash of the former subject.
             _ = try workshop.file("system/0.pem", of: [.root])
             return try Self.loadsBundle(folder)
         }
@@ -56,6 +63,7 @@ import Testing
         return try TLSClient(ServerTLS(), system: system).prepare().context.configuration.trustRoots == .default
     }
 
+    /// Builds a folder like `/etc/ssl/certs` with these CAs, and expects that `condition` holds for it.
     private func withSystem(
         bundle: [CertificateRecipe],
         hashed: [CertificateRecipe],

@@ -6,6 +6,12 @@ import Testing
 @testable import NetworkSupport
 
 /// Feeds `ChainVerification` with the reports that BoringSSL makes, and with others that a later version might make.
+///
+/// A report says that one certificate of the server's chain has passed or failed. The client's verification relies on
+/// their order, from the top of the chain down, which NIOSSL does not promise. Any other order must refuse the server.
+///
+/// An anchor is a CA in the client's CA file (`trusting`; `nil` stands for the system's CAs). A server is pinned if
+/// that file has its own certificate.
 @Suite(.timeLimit(.minutes(20))) struct ReportOrderTests {
     /// One call of NIOSSL's verification callback.
     enum Report: Hashable, CustomStringConvertible {
@@ -25,6 +31,7 @@ import Testing
     private static let lower = CertificateRecipe.authority(.init("lower")).issued(by: middle)
     private static let server = CertificateRecipe.server.issued(by: lower)
     private static let fromRoot: [Report] = [.pass(root), .pass(middle), .pass(lower), .pass(server)]
+    /// BoringSSL reports an anchor that is no root as failed, and the client overrules that.
     private static let fromIntermediate: [Report] = [.fail(middle), .pass(lower), .pass(server)]
 
     @Test func `Below a root of the CA file, missing, reordered or repeated reports refuse the server`() async throws {
@@ -37,7 +44,8 @@ import Testing
         #expect(accepted == [Self.fromIntermediate])
     }
 
-    /// The top cannot be checked: BoringSSL may skip it, and the system's CAs are not known.
+    /// The top of the chain cannot be checked: BoringSSL may skip it, and the system's CAs are not known. Every
+    /// non-empty tail of the right sequence is therefore accepted.
     @Test func `With the system's CAs, the reports must descend to the server without a gap`() async throws {
         let accepted = try await Self.accepted(of: Self.sequences(of: Self.fromRoot), trusting: nil)
         #expect(Set(accepted) == Set(Self.fromRoot.indices.map { Array(Self.fromRoot[$0...]) }))
@@ -67,7 +75,7 @@ import Testing
         #expect(try await Self.refusals(of: [[.pass(root), .pass(server)]], for: server, trusting: [root]) == [nil])
     }
 
-    /// Each sequence of these reports, with repetitions, from the empty one up to their number.
+    /// All sequences that can be made of these reports, with repetitions, of lengths 0 to `reports.count`.
     private static func sequences(of reports: [Report]) -> [[Report]] {
         reports.reduce([[]]) { shorter, _ in [[]] + shorter.flatMap { start in reports.map { start + [$0] } } }
     }
@@ -79,6 +87,7 @@ import Testing
         zip(sequences, try await refusals(of: sequences, trusting: trusted)).filter { $1 == nil }.map(\.0)
     }
 
+    /// Plays each sequence to a fresh verification. An element of the result is `nil` if the server was accepted.
     private static func refusals(
         of sequences: [[Report]],
         for server: CertificateRecipe = server,

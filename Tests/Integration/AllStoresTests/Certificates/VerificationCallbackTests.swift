@@ -8,7 +8,12 @@ import Testing
 @testable import NetworkSupport
 @testable import ServerSupport
 
-/// Real handshakes in which NIOSSL's deprecated verification callback is not called, is ignored, or skips an anchor.
+/// Real handshakes in which NIOSSL's deprecated verification callback is not called, is ignored, or skips an anchor (a
+/// trusted CA).
+///
+/// The client's `ServerVerifier` judges a server by the certificates that BoringSSL reports to that callback. If a
+/// later NIOSSL drops the callback or its result, the server must be refused, and no data may pass in either direction.
+/// A good server must still be accepted where BoringSSL rightly leaves out the anchor.
 @Suite(.timeLimit(.minutes(20))) struct VerificationCallbackTests {
     /// What the handler that encrypts does with the callback of a `ServerVerifier`.
     private enum Callback {
@@ -47,6 +52,8 @@ import Testing
         #expect(outcome.refusal?.description.contains("build with swift-nio-ssl 2.37") == true)
     }
 
+    /// With `.ignored` BoringSSL has no CAs, so it fails a certificate whose issuer has the name of a trusted CA. The
+    /// verifier calls that refusal `namesake`.
     @Test(arguments: versions)
     func `No data passes if NIOSSL ignores a refusal by the verification callback`(version: TLSVersion) async throws {
         let outcome = try await Self.connect(version, callback: .ignored)
@@ -63,6 +70,7 @@ import Testing
         #expect(refusal == nil)
     }
 
+    /// BoringSSL never reports a CA that has trust settings (OpenSSL's `TRUSTED CERTIFICATE`) and is no root.
     @Test func `A server is accepted below a CA of the system that BoringSSL never reports`() async throws {
         let anchor = CertificateRecipe.intermediate.changed { $0.hasTrustSettings = true }
         let other = CertificateRecipe.authority(.init("other"))

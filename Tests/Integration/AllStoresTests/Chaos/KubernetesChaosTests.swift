@@ -5,6 +5,11 @@ import Testing
 @testable import KubernetesLocks
 @testable import ServerSupport
 
+/// Several processes contend for locks on a real Kubernetes API server, while random faults hit them, their connections
+/// and the server. `ChaosRun` records what each process sees, and checks that history against the library's promises,
+/// such as mutual exclusion. No holder or waiter may remain at the end.
+///
+/// A fault with `loss: .everything` destroys locks on purpose, so grants from before its end are exempt from the check.
 @Suite struct KubernetesChaosTests {
     @Test func `No promise breaks under chaos on a Kubernetes API server and its etcd`() async throws {
         var options = ChaosOptions()
@@ -12,8 +17,9 @@ import Testing
         let (namespace, names) = (try await TestNamespace(), options.allNames)
         let cluster = namespace.cluster
         defer { cluster.remove() }
+        // `clock-margin` is by how much the clocks of API servers may differ; the default is 10 s.
         try await namespace.with(namespace.url("clock-margin=0")) { locks, _ in
-            // A restart takes as long as a short run.
+            // Only for runs of a minute or more, since one restart takes as long as a short run.
             let crashes = [
                 ChaosFault("the API server crashed, and started again", begin: cluster.kill, end: cluster.restart),
                 ChaosFault("etcd crashed, and started again", begin: cluster.etcd.kill, end: cluster.restart),

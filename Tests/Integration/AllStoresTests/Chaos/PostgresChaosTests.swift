@@ -5,7 +5,12 @@ import Testing
 
 @testable import ServerSupport
 
-/// Many processes on a real server, some of them through PgBouncer, and a guarded counter: see `scripts/chaos`.
+/// Many processes contend for locks on a real PostgreSQL server, some through the pooler PgBouncer, while random faults
+/// hit them, their connections and the servers. See also `scripts/chaos`.
+///
+/// `ChaosRun` checks the recorded history against the library's promises, such as mutual exclusion, and that no lock
+/// remains. Meanwhile `GuardedCounter` increments a counter under the lock `counter`. Only the SQL guard protects it,
+/// which fails a transaction whose lock is lost.
 @Suite(.serialized) struct PostgresChaosTests {
     @Test(arguments: sized([.system], soak: PostgresKind.allCases))
     func `No promise breaks under chaos on a PostgreSQL server and its pooler`(_ kind: PostgresKind) async throws {
@@ -34,6 +39,8 @@ import Testing
         }
     }
 
+    /// The faults of the servers. With `loss: .everything`, grants from before the fault's end are exempt from the
+    /// check.
     private static func faults(_ server: TestPostgres, _ pooler: TestPooler, _ service: LockService, names: [String])
         -> [ChaosFault]
     {

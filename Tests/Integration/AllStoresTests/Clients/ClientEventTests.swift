@@ -5,9 +5,16 @@ import Testing
 
 @testable import ServerSupport
 
-/// What can happen to a program that holds a lock, to its child `dlock serve`, and to the server.
+/// Checks the JavaScript and Python clients when their program, its child or the server is blocked, stopped or killed.
+/// A live program must keep its lock or be told of the loss, and a dead one must free it.
 ///
-/// Each test has all clients at once, so that they share its wait for a lease.
+/// The owner (a `holder` here) is the program that uses a client. Its child is `dlock serve`, which holds and renews
+/// the lock for it. On files a guard process keeps the lock of a killed child while the owner works. A `ClientScene` is
+/// an empty store with a Swift client as the rival. A holder stays in its locked block until `leave()`, even after a
+/// loss; `block()` stalls its event loop until `unblock()`, which returns the result of an immediate check of the
+/// lease.
+///
+/// Each test runs all clients at once, so that they share its wait for a lease.
 @Suite(.timeLimit(.minutes(10))) struct ClientEventTests {
     private static let stores = [TestedStore.redis, .folder]
 
@@ -58,6 +65,7 @@ import Testing
         }
     }
 
+    /// With `forks`, a process that the owner has started outlives it, and must not keep the lock.
     @Test(arguments: stores, [false, true])
     func `The lock of a killed owner is free before its lease ends`(_ store: TestedStore, forks: Bool) async throws {
         try await ClientScene.with(store) { scene in
@@ -120,6 +128,7 @@ import Testing
         }
     }
 
+    /// File locks do not expire, so the lock must outlast its TTL without renewals.
     @Test func `On files the lock of a stopped child stays held`() async throws {
         try await ClientScene.with(.folder) { scene in
             let holders = try await scene.holders(ttl: .seconds(1))

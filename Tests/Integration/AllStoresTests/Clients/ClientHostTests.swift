@@ -4,11 +4,13 @@ import Testing
 
 @testable import ServerSupport
 
-/// The clients inside the servers, frameworks and bundlers that people use. The tests are in `Clients/HostTests`.
+/// Checks that the JavaScript and Python clients lock correctly inside hosts: the servers, frameworks and bundlers that
+/// people use. The tests are Python `unittest` files in `Clients/HostTests`. This suite gives each file a store and the
+/// built `dlock`, and fails if the file fails or runs no test.
 @Suite(.timeLimit(.minutes(20))) struct ClientHostTests {
     static let folder = "\(PackageRoot.path)/Clients/HostTests"
 
-    /// The files whose names start with `soak_` need long installations.
+    /// The files to run. Those whose names start with `soak_` need long installations, and run only with `--soak`.
     static func testFiles() throws -> [String] {
         let prefixes = sized(["test_"], soak: ["test_", "soak_"])
         let files = try FileManager.default.contentsOfDirectory(atPath: folder)
@@ -24,6 +26,7 @@ import Testing
         try await run("test_classic.py", on: .zookeeper)
     }
 
+    /// Each file `page_NAME.py` runs the code blocks of one page of the manual.
     static func pageFiles() throws -> [String] {
         try FileManager.default.contentsOfDirectory(atPath: folder).filter { $0.hasPrefix("page_") }.sorted()
     }
@@ -47,7 +50,8 @@ import Testing
         }
     }
 
-    /// Gives each test of the file a timeout of its own.
+    /// Waits for unittest's last line, "Ran N tests". The timeout restarts with all new output, so that it limits each
+    /// test and not the whole file.
     private func waitForSummary(of process: PeerProcess) async throws {
         var report = ""
         while !report.contains("\nRan ") {

@@ -9,13 +9,17 @@ import Testing
 @testable import RedisLocks
 @testable import ServerSupport
 
-/// The conformance suite under the restrictions of managed services.
+/// Runs the conformance suite, the checks that every lock store must pass, on the Redis store under the restrictions of
+/// managed services. A `ServiceProfile` is a proxy in front of a real server that imposes some of them: the keys of a
+/// script in one hash slot, only declared keys, or no administrative commands.
 @Suite struct ManagedRedisConformanceTests {
     /// All restrictions at once; with `--soak` also each by itself.
     private static let profiles =
         [ServiceProfile(ServiceProfile.conforming)]
         + sized([], soak: ServiceProfile.conforming)
 
+    /// Dragonfly and Garnet run scripts on Lua 5.4, while Redis has 5.1. The fake server uses this library to imitate
+    /// them.
     private static let lua54 = Result { try Lua54.library(LuaHost.init(library:)) }
 
     private func run(_ check: ConformanceCheck, at address: String) async throws {

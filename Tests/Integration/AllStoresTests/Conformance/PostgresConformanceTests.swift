@@ -6,13 +6,15 @@ import Testing
 
 @testable import ServerSupport
 
+/// Runs the conformance suite, the checks that every lock store must pass, on real PostgreSQL servers: without a
+/// pooler, and through PgBouncer. A `PostgresKind` is a build of the server; `--soak` tests all of them.
 @Suite struct PostgresConformanceTests {
     /// Each check has names of its own, so all share a schema. Installing one takes longer than most checks.
     private static let schemas = Dictionary(
         uniqueKeysWithValues: PostgresKind.allCases.map { ($0, Once<TestSchema>()) }
     )
 
-    /// The server of the system runs behind PgBouncer, below.
+    /// Without `--soak` this leaves out the system's own server, which the next test covers through PgBouncer.
     @Test(arguments: sized([.postgres18], soak: PostgresKind.allCases), StoreConformance.checks)
     func conforms(_ kind: PostgresKind, _ check: ConformanceCheck) async throws {
         try await withSchema(kind, for: check) { try await run(check, $0, through: $0.server, $1) }
@@ -30,6 +32,8 @@ import Testing
         }
     }
 
+    /// Gives the body the shared schema. The `late.clock` checks set the server's clock back, so each of them gets a
+    /// server of its own, with a fake clock.
     private func withSchema(
         _ kind: PostgresKind,
         for check: ConformanceCheck,
@@ -51,6 +55,7 @@ import Testing
         return schema
     }
 
+    /// Runs a check through a proxy that lets it delay requests. `entry` is the server, or the pooler in front of it.
     private func run(
         _ check: ConformanceCheck,
         _ schema: TestSchema,
@@ -63,7 +68,7 @@ import Testing
             let network = ProxyNetwork(proxy)
             var fixture = StoreFixture {
                 let store = try PostgresStore(schema.url(at: "127.0.0.1:\(network.nextPort(entry.port))"))
-                // Otherwise a check that holds a request back would hold the login.
+                // Connects first. Otherwise a check that holds a request back would hold the login.
                 try await store.awaitConnection(for: LockName("any"), waitLimit: .unlimited)
                 return store
             }

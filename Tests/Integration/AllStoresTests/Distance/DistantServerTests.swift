@@ -4,7 +4,8 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// A healthy server in another region, and clients with default settings.
+/// Checks that locks work with default settings when a healthy server is in another region: latency alone must cause no
+/// loss and no error. A proxy adds the round trip for the distant clients. The near client has none, and observes.
 @Suite(.timeLimit(.minutes(30))) struct DistantServerTests {
     private static let roundTrip = Duration.milliseconds(150)
 
@@ -26,6 +27,7 @@ import Testing
         }
     }
 
+    /// A `KindLine` runs the holders and waiters of one kind of lock; `served` numbers the waiters from 1.
     @Test(arguments: Scenario.distantServer.stores)
     func `Every kind of lock is held and handed over on a distant server`(_ store: TestedStore) async throws {
         try await withClients(2, of: store) { distant, near in
@@ -64,7 +66,8 @@ import Testing
         }
     }
 
-    /// `SlowLinkTests` has thirty jobs in simulated time.
+    /// All jobs hold a read lock and write to its one history at the same time, as `--record` does. No record may be
+    /// lost, but a history keeps only the last ten. `SlowLinkTests` has thirty jobs in simulated time.
     @Test(arguments: Scenario.distantServer.stores)
     func `Jobs that start together are all recorded`(_ store: TestedStore) async throws {
         let count = sized(4, soak: 30)
@@ -86,7 +89,8 @@ import Testing
         }
     }
 
-    /// No reply can arrive before the wait ends. The timeouts outlast the test, so only the deadline can end it.
+    /// The scene's proxy holds all replies back, so none can arrive before the wait ends. The client's own timeouts
+    /// outlast the test, so only the deadline of the wait can end it. Afterwards the server must have no claim left.
     @Test(arguments: Scenario.distantServer.stores, [false, true])
     func `A wait that ends before the server's reply reports that its timeout was too short`(
         _ store: TestedStore,

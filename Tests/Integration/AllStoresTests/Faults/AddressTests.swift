@@ -7,18 +7,24 @@ import Testing
 
 @testable import ServerSupport
 
-/// Names with several addresses, URLs with several hosts, and addresses without a server.
+/// Checks how the client of each store with a server finds that server: names with several addresses, URLs with several
+/// hosts, and addresses without a server. A bad address must not block a good one, and an error must name its cause.
+///
+/// `Scenario.x.stores` are the stores that can run scenario x: all but the file store, and for several hosts not
+/// Kubernetes. `waitTimeout` (3 min) is the tests' limit for any wait, and `longLease` (15 min) is far beyond it.
 @Suite(.timeLimit(.minutes(10))) struct AddressTests {
-    /// Its addresses are those that the test's resolver has.
+    /// A client of a host name. The test's `FixedResolver` replaces both the name and the dummy port 1.
     private let named = ClientOptions(hosts: "localhost:1")
     private static let stores = Scenario.missingServer.stores
 
-    /// All its timeouts exceed `waitTimeout`. On ZooKeeper an attempt gets a sixth of the lease.
+    /// A client whose timeouts all exceed `waitTimeout`, so a test fails if it has to wait for one. The lease is
+    /// doubled because ZooKeeper limits an attempt to connect to a sixth of it.
     private func patientClient(of hosts: String) -> ClientOptions {
         ClientOptions(hosts: hosts, lease: longLease * 2, requestTimeout: longLease, connectWait: longLease)
     }
 
-    /// A request that does not wait tries all addresses, and no attempt has to time out.
+    /// Takes the lock with `tryAcquire`, and releases it. Even such a request must reach the good address, and without
+    /// waiting for the attempt on the bad one to time out.
     private func expectLockBeforeAnyTimeout(_ service: LockService) async throws {
         let start = ContinuousClock.now
         try await service.lock("job").expectFree()
@@ -29,7 +35,7 @@ import Testing
     func `A host name whose first address is bad connects through the second`(_ store: TestedStore, _ bad: BadServer)
         async throws
     {
-        // HTTP has no handshake of its own, so only that of TLS shows that an address is good.
+        // With `.direct`, Kubernetes is reached over TLS. Plain HTTP has no handshake that shows a bad address.
         try await store.withServer(store == .kubernetes ? .direct : ServerNeeds()) { target in
             let port = try Descriptors.freePort()
             let resolver = try FixedResolver("localhost", ("127.0.0.2", port), ("127.0.0.1", target.port))
@@ -49,6 +55,7 @@ import Testing
             let client = patientClient(of: "127.0.0.2:\(port),127.0.0.1:\(target.port)")
             try await bad.serve(at: "127.0.0.2", port) {
                 try await target.withService(client) { try await expectLockBeforeAnyTimeout($0) }
+                // One client passes a lock to another that waits, with no fault in between.
                 try await expectHandOver(of: { try target.open(client) }, after: {})
             }
         }
@@ -73,6 +80,7 @@ import Testing
         }
     }
 
+    /// At first the name resolves to a port without a server (`hasName`), or does not resolve at all.
     @Test(arguments: stores, [true, false])
     func `A server that appears later is waited for, and a warning says so`(_ store: TestedStore, hasName: Bool)
         async throws
@@ -111,7 +119,8 @@ import Testing
                     }
                     #expect((Duration.seconds(3)..<waitTimeout).contains(ContinuousClock.now - start))
                     #expect(bad == .silent || text.contains("localhost:1"), "\(text)")
-                    // An attempt that has not ended has no reason yet.
+                    // The attempt on a silent server is still pending, so the error has only the name, without IP
+                    // address and reason. On ZooKeeper that attempt has timed out within the 3 s.
                     let isOpen = bad == .silent && store != .zookeeper
                     #expect(text.contains(isOpen ? "localhost:1" : "localhost:1 (127.0.0.2): "), "\(text)")
                 }
@@ -144,6 +153,8 @@ import Testing
         }
     }
 
+    /// The bad server answers everything with HTTP status 400. For Kubernetes that is a valid reply, so there the store
+    /// has failed and is not unreachable.
     @Test(arguments: stores)
     func `A server that speaks another protocol is an error at once`(_ store: TestedStore) async throws {
         let words: [TestedStore: String] = [

@@ -8,9 +8,13 @@ import Workload
 
 @testable import ServerSupport
 
-/// The random workload of two clients, of which one has a network that breaks all the time. `DLOCK_SEEDS` says how many
-/// runs.
+/// Two clients contend for locks on a real server, and the network of one breaks all the time. Holders must exclude
+/// each other, every call must end, and no claim (holder or waiter) may remain.
+///
+/// `scene.service` is the client behind the breaking proxy, `scene.network`. A `Workload` makes random calls of the
+/// API, and the `BodyChecker` judges the bodies: the closures that ran under a lock.
 @Suite(.timeLimit(.minutes(30))) struct BrokenNetworkTests {
+    /// Two seeds, or one for every 10,000 that `DLOCK_SEEDS` asks of the simulations.
     private static let seeds = 0..<max(2, SimulationSeeds.asked / 10_000)
     private static let lease = Duration.seconds(1)
 
@@ -24,6 +28,7 @@ import Workload
         let client = ClientOptions(lease: Self.lease, requestTimeout: .milliseconds(800))
         try await store.withScene(client: client) { scene in
             var random = SeededGenerator(seed: seed)
+            // A body may go on for `forceDelay` after a forced release, since its holder learns of that late.
             let checker = Shared(BodyChecker(forceDelay: Self.lease * 3))
             try await scene.target.withService(client) { direct in
                 let workloads = [scene.service, direct].enumerated().map { number, service in
@@ -31,7 +36,7 @@ import Workload
                         checker.withLock { $0.take(event) }
                     }
                 }
-                // A slow machine needs more time for as many holds.
+                // At least 10 rounds, and more until there were 20 holds, which takes longer on a slow machine.
                 var rounds = 0
                 while rounds < 10 || checker.withLock({ $0.holdCount < 20 }) && rounds < 200 {
                     rounds += 1

@@ -4,7 +4,13 @@ import Testing
 
 @testable import ServerSupport
 
-/// Tasks that are cancelled while a request is under way: nothing of them remains, and no claim waits for them.
+/// Cancels tasks while one of their requests is under way. The task must end, and leave no claim (a holder's or
+/// waiter's record) on the server, where it would block others.
+///
+/// A scene is a real server with two clients of one lock: `lock` goes through a proxy (`network`), and `otherLock` does
+/// not. `scene.cancel` runs its closure, lets the proxy hold back the next request of a kind or its reply (the
+/// `RequestMoment`), and cancels the closure then. `remains` are the claims on the server. `expectHealthy` checks that
+/// both clients can get the lock, with growing tokens, and that nothing remains.
 @Suite(.timeLimit(.minutes(10))) struct CancellationTests {
     private static let stores = Scenario.cancellation.stores
     private static let moments = stores.flatMap { store in RequestMoment.allCases.map { (store, $0) } }
@@ -42,6 +48,7 @@ import Testing
     func `Cancelled waiters have left the queue when their tasks end`(_ store: TestedStore) async throws {
         try await store.withServer { target in
             var configuration = LockConfiguration()
+            // A cancelled acquire waits only this long for the removal of its claim; 1 s by default.
             configuration.cleanupTimeout = waitTimeout
             try await closing(LockService(try target.open(.patient), configuration: configuration)) { service in
                 let lock = try service.lock("job")
@@ -56,6 +63,7 @@ import Testing
         }
     }
 
+    /// A heartbeat is the request that keeps a waiter's place. The short lease makes one come soon.
     @Test(arguments: moments)
     func `A waiter that is cancelled during its heartbeat leaves the queue`(
         _ store: TestedStore,
@@ -125,7 +133,8 @@ import Testing
                 }
             }
             try await began.value()
-            // The release has to wait behind the renewal, so only the body ends before that is let go.
+            // The proxy holds the renewal until this closure returns, and the release queues behind the renewal. The
+            // closure therefore cancels the holder and waits only for its body; waiting for its task would deadlock.
             _ = try await scene.cancel(moment, at: .renewal) {
                 await withTaskCancellationHandler {
                     _ = await ended.value(for: ended.enter())

@@ -4,12 +4,21 @@ import Testing
 
 @testable import ServerSupport
 
-/// A connection that ends, or stands still, around a request.
+/// Cuts or stalls a connection around one request, on each store with a server. The client cannot know whether the
+/// server has acted. Still, it must not lose its lease or its place in the queue, act twice, or leave a claim behind.
+///
+/// A scene is a real server with two clients of one lock: `lock` goes through a proxy (`network`), and `otherLock` does
+/// not. `strike` applies a `NetworkFault` to the next request of a kind, runs its closure, and waits until the fault
+/// has happened; with an empty closure it hits a background request. `finish` releases the last lease, and checks that
+/// both clients can get the lock and that nothing remains. `queue()` starts an acquire and returns once it waits;
+/// `value(after:)` awaits its grant, and `turn(after:)` also releases it.
 @Suite(.timeLimit(.minutes(30))) struct LostReplyTests {
     private static let stores = Scenario.lostReplies.stores
     private static let faults = stores.flatMap { store in NetworkFault.allCases.map { (store, $0) } }
+    /// Only a lost request, a lost reply and a late reply.
     private static let basicFaults = faults.filter { NetworkFault.basic.contains($0.1) }
 
+    /// A scene whose request timeout suits the fault: short if the fault has to outlast it, and otherwise generous.
     private func withScene(
         _ store: TestedStore,
         _ fault: NetworkFault,
@@ -21,6 +30,7 @@ import Testing
         try await store.withScene(client: client, isConnected: isConnected, body)
     }
 
+    /// `step` is the operation that the fault hits, such as an acquire or a release; `survive` has the checks for each.
     @Test(arguments: faults, LostReply.allCases)
     func `A request survives a connection that is cut or stalls around it`(
         _ place: (store: TestedStore, fault: NetworkFault),
@@ -43,6 +53,7 @@ import Testing
         }
     }
 
+    /// The late reply makes the client send its acquire again. After the timeout only the holder's claim may remain.
     @Test(arguments: stores)
     func `A request that has queued twice times out, and leaves no place`(_ store: TestedStore) async throws {
         try await withScene(store, .replyLate) { scene in
@@ -56,6 +67,7 @@ import Testing
         }
     }
 
+    /// The short lease makes a renewal come soon.
     @Test(arguments: faults)
     func `A lease goes on although a renewal is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
         try await withScene(store, fault, lease: .seconds(6)) { scene in
@@ -80,6 +92,7 @@ import Testing
         }
     }
 
+    /// A heartbeat is the request that keeps a waiter's place in the queue.
     @Test(arguments: faults)
     func `A waiter is served although a heartbeat is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
         try await withScene(store, fault, lease: .seconds(6)) { scene in
@@ -102,16 +115,17 @@ import Testing
         }
     }
 
+    /// A blind retry would evict the waiter, which has the lock by then. The call must fail as unreachable instead.
     @Test(arguments: stores)
     func `A forced release whose reply is lost does not hit the next holder`(_ store: TestedStore) async throws {
-        // The holder may learn of its loss from a renewal.
+        // The holder may learn of its loss only from a renewal, so one has to come within the test.
         try await store.withScene(client: ClientOptions(lease: .seconds(30))) { scene in
             let holder = try await scene.otherLock.acquire()
             let waiter = try await scene.otherLock.queue()
             let outcome = try await scene.strike(.replyLost, .forcedRelease) {
                 try await scene.forceRelease(from: .any)
             }
-            // A store that finds its own write again knows the outcome.
+            // The Kubernetes store finds its own write again, and so knows the outcome.
             #expect(store == .kubernetes ? outcome.value?.count == 1 : outcome.isUnreachable, "\(outcome)")
             try await waitUntil("the loss") { holder.loss == .revoked }
             try await scene.finish(waiter.value(after: holder))

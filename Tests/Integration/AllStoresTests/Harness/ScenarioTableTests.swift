@@ -4,7 +4,8 @@ import Testing
 
 @testable import ServerSupport
 
-/// Keeps the documented table of test scenarios and stores in step with `Scenario`.
+/// Keeps the documented table of test scenarios and stores in step with `Scenario`, the list of faults that every store
+/// has to survive. A cell is "yes", or "no" with the reason why that store is exempt. A failure prints the right rows.
 @Suite struct ScenarioTableTests {
     private func cell(_ scenario: Scenario, _ store: TestedStore) -> String {
         scenario.obstacle(on: store).map { "no: \($0)" } ?? "yes"

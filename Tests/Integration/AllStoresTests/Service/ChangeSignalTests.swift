@@ -7,7 +7,11 @@ import Testing
 @testable import TestSupport
 @testable import ZooKeeperLocks
 
-/// What the waiters of a pool rely on. Their own timer would hide a missing signal.
+/// Checks the `ChangeSignal` on real stores. A reader passes one to `status(of:raising:)`, and the store must raise it
+/// when the holders of that name change. If the reader drops the signal, the store must remove the watch behind it.
+///
+/// The waiters of a pool rely on these signals. Tests of pools would not notice a missing one, since the waiters also
+/// poll on a timer.
 @Suite(.timeLimit(.minutes(10))) struct ChangeSignalTests {
     @Test(arguments: TestedStore.allCases)
     func `The departure of one of several readers raises a signal`(_ store: TestedStore) async throws {
@@ -63,7 +67,7 @@ import Testing
             if session.changes.descriptor < 0 { try skipTest("the system watches no more files for this user") }
             let file = try #require(FileHandle(forReadingAtPath: "/proc/self/fdinfo/\(session.changes.descriptor)"))
             let watches = String(decoding: try file.read(upToCount: 4_096) ?? Data(), as: UTF8.self)
-            // Only that of the directory, unless it has fired already.
+            // Only the directory's watch for `kept` may be left, and that is gone too if it has fired already.
             #expect(watches.ranges(of: "inotify wd").count <= 1)
             try await waitUntil("the end of the holder's watch") { session.registry.watched(for: lease.name).isEmpty }
 
@@ -73,7 +77,8 @@ import Testing
         }
     }
 
-    /// Redis and PostgreSQL raise a signal after 60 s without any change, so this cannot wait for `waitTimeout`.
+    /// Waits only 50 s, less than the usual `waitTimeout`: Redis and PostgreSQL raise a signal after 60 s without any
+    /// change, which would hide a missing one.
     private func expectRaised(_ signal: ChangeSignal) async throws {
         let isRaised = try await poll(for: .seconds(50)) { signal.isRaised }
         try #require(isRaised)
@@ -83,7 +88,7 @@ import Testing
         try await closing(all: [try LockService(url: url), try LockService(url: url)]) { services in
             let permit = try services[0].semaphore("slots", permits: 2, options: LockOptions(ttl: .seconds(600))).permit
             var leases = [try await permit.acquire(), try await permit.acquire()]
-            // The changes of the queue are over by then.
+            // Lets the acquires' own changes of the queue finish, so that only a release can raise the signal.
             await services[0].drain()
             try await Task.sleep(for: .milliseconds(200))
             while let lease = leases.popLast() {

@@ -13,6 +13,8 @@ import ZooKeeperLocks
 
 @testable import ServerSupport
 
+/// Checks stores that run on the application's SwiftNIO event loop group. Once a store is closed, the application may
+/// shut the group down, so the store must schedule no more work on it, even if it was closed during its handshake.
 @Suite(.timeLimit(.minutes(10))) struct EventLoopGroupTests {
     /// Uses a store on a group, closes it with a holder and a waiter, and shuts the group down.
     private static func useAndShutDown(_ url: String) async throws {
@@ -23,6 +25,8 @@ import ZooKeeperLocks
         var configuration = LockConfiguration()
         configuration.allowsBodiesOnEventLoop = true
         let fast = LockService(store, configuration: configuration)
+        // A body that blocks the loop would stop all renewals. It therefore runs there only if the configuration allows
+        // that, and its task prefers the store's executor.
         for (executor, isOnLoop) in [(store.executor, true), (nil, false), (globalConcurrentExecutor, false)] {
             let usual = Task(executorPreference: executor) { try await locks.withLock("a") { loop.inEventLoop } }
             #expect(try await !usual.value)
@@ -36,6 +40,7 @@ import ZooKeeperLocks
         _ = await waiter.result
         try await group.shutdownGracefully()
 
+        // Calls after the shutdown must still return, without the loop.
         #expect(await lease.release() == .alreadyLost(.closed))
         await #expect(throws: LockError.closed(store: store.label)) { try await locks.status(of: "a") }
         await locks.close()
@@ -64,7 +69,8 @@ import ZooKeeperLocks
         }
     }
 
-    /// SwiftNIO only prints a message about work for a loop that has shut down, so this needs a process of its own.
+    /// Runs both sequences above in a child process, and reads its standard error: SwiftNIO only prints a message about
+    /// work for a loop that has shut down. A silent server grants no lock, so it gets only `closeEarly`.
     private func expectCleanShutdown(_ url: String, isSilent: Bool = false) async {
         let result = await #expect(processExitsWith: .success, observing: [\.standardErrorContent]) {
             [url = url as String, isSilent = isSilent as Bool] in

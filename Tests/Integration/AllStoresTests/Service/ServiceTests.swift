@@ -6,8 +6,10 @@ import Testing
 
 @testable import ServerSupport
 
-/// Many tasks that use one service on a healthy store.
+/// Checks one `LockService` that many tasks use at once, on a healthy store: closing must leave no claim (holder or
+/// waiter) behind, and a burst of timeouts must not starve other work.
 @Suite(.serialized, .timeLimit(.minutes(10))) struct ServiceTests {
+    /// The long TTL keeps expiry from hiding a claim that was left behind.
     private func open(_ url: String) throws -> LockService {
         var configuration = LockConfiguration()
         configuration.ttl = .seconds(600)
@@ -19,6 +21,7 @@ import Testing
         try await store.withURL { url in
             let observer = try open(url)
             var checked = 0
+            // Six rounds (100 with `--soak`), and more if none of them could be checked.
             for round in 0..<100 where round < sized(6, soak: 100) || checked == 0 {
                 let (locks, grants) = (try open(url), Recorder<Int>())
                 let work = (0..<6).map { number in
@@ -30,7 +33,7 @@ import Testing
                     if round.isMultiple(of: 2) { withUnsafeCurrentTask { $0?.cancel() } }
                     await locks.close()
                 }.value
-                // Closing gives up on a server that stalls for a second.
+                // Closing gives up on a server that stalls for a second, and may then leave claims.
                 let wasHealthy = .now - start < .seconds(1)
                 for task in work {
                     switch await task.result {
@@ -47,6 +50,8 @@ import Testing
         }
     }
 
+    /// A detached lease belongs to no process. `withLease` borrows it: it runs a body under the lease, but does not
+    /// release it.
     @Test(arguments: TestedStore.withDetachedLeases)
     func `Borrowers of a detached lease share a claim that survives closing, and a release ends it for all`(
         _ kind: TestedStore
@@ -80,7 +85,7 @@ import Testing
             let (locks, count) = (try open(url), sized(1_000, soak: 5_000))
             let held = try await locks.lock("busy").acquire()
             let rounds = Recorder<Void>()
-            // Each of its requests fails if the burst delays it by the request timeout.
+            // Work on other names. Each of its requests fails if the burst delays it by the request timeout.
             let other = Task {
                 while true {
                     try await locks.withLock("other", timeout: .zero) {}

@@ -5,6 +5,12 @@ import Testing
 
 /// Many processes on sentinels and on a cluster, with `replicas=` for all replicas. Only `scripts/chaos` runs these.
 @Suite(.serialized, .enabled(if: ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"] != nil))
+/// Many processes contend for locks on Redis with sentinels and on a Redis cluster, while servers are killed, stopped
+/// and failed over. `ChaosRun` checks the recorded history against the library's promises, such as mutual exclusion.
+///
+/// The URL's `replicas=` makes every replica confirm a grant, so no failover may lose one. Only a fault with
+/// `loss: .everything` exempts earlier grants from the check. `settle()` waits until the servers have recovered. Only
+/// `scripts/chaos` runs these tests.
 struct TopologyChaosTests {
     private let kind = ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"].flatMap(ServerKind.init) ?? .system
     private let options = ChaosOptions()
@@ -46,9 +52,11 @@ struct TopologyChaosTests {
         }
     }
 
-    /// One of the names of the locks.
+    /// A random lock name, new at each access. It selects the primary or hash slot that a fault hits.
     private var name: String { options.allNames.randomElement() ?? "" }
 
+    /// Runs the chaos with the faults of this topology (`own`), and those that both topologies share. As peers,
+    /// processes of the `dlock` command contend for the lock "z".
     private func run(_ servers: any TestTopology, _ own: [ChaosFault]) async throws {
         let url =
             servers.url
@@ -71,7 +79,8 @@ struct TopologyChaosTests {
                 let primary = try await servers.primary(of: name)
                 try await primary.kill()
                 try await primary.restart(keepingData: false)
-                // Sentinels would have rewritten its file. Its arguments may make it a replica of its own replica.
+                // Sentinels would have rewritten a real server's configuration file. This one restarts with its first
+                // arguments, which may make it a replica of its own replica.
                 if !servers.sentinels.isEmpty { try await primary.promote() }
                 try await servers.settle()
             },
@@ -87,6 +96,7 @@ struct TopologyChaosTests {
         report.check()
     }
 
+    /// A fault that disables a primary with `begin`, waits for its successor, and brings it back with `end`.
     private func failover(
         _ words: String,
         _ servers: any TestTopology,
@@ -96,7 +106,7 @@ struct TopologyChaosTests {
         ChaosFault("a primary \(words) until a replica has taken over") { duration in
             let name = name
             let primary = try await servers.primary(of: name)
-            // A node that was started again has the usual time.
+            // A restarted node has the initial failure timeout of a minute again.
             try await servers.setDownAfter(milliseconds: 1_000)
             try await begin(primary)
             try await servers.successor(of: primary, for: name)
@@ -106,6 +116,7 @@ struct TopologyChaosTests {
         }
     }
 
+    /// Two faults for a server that is no primary: killed and restarted, or stopped and resumed.
     private func faults(
         of part: String,
         in servers: any TestTopology,

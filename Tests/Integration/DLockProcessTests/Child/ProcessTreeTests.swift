@@ -6,8 +6,12 @@ import Testing
 
 @testable import ServerSupport
 
-/// Each way to start a program, with each way to end a command. The rows of a column run at the same time, since they
-/// mostly wait. Their processes note their own times and never wait for the test.
+/// Checks that the work under `dlock run` gets TERM and time to clean up, and is gone before the lock is released,
+/// whatever shells and wrappers stand between `dlock` and that work.
+///
+/// The tests form a table: a row is a way to start the work, and a column is a way to end the command. The rows of a
+/// column run at the same time, since they mostly wait. Their processes record their own times and never wait for the
+/// test.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: geteuid() == 0, "needs root")) struct ProcessTreeTests {
     private struct Row {
         /// Also the name of its lock.
@@ -31,16 +35,18 @@ import Testing
         Row(name: "timeout-in-script", command: "-- sh script timeout 300 sh work"),
     ]
 
+    /// Why the command ends: `dlock` gets TERM, its lease cannot be renewed, its time limit is near, or a waiter
+    /// replaces it.
     enum Column: CaseIterable {
         case forwardedTerm, failingRenewals, holdAtMost, replaceable
-        /// `--hold-at-most`, enforced by the guard.
+        /// `dlock` is stopped, so its watchdog process, the guard, enforces `--hold-at-most`.
         case stoppedDLock
 
         var options: String {
             switch self {
             case .forwardedTerm: "--kill-after never"
             case .replaceable: "--replaceable --kill-after never"
-            // The shortest lease that leaves the whole 5 s.
+            // The shortest lease that leaves the whole 5 s between TERM and KILL.
             case .failingRenewals: "--ttl 24s"
             case .holdAtMost, .stoppedDLock: "--hold-at-most 14s --kill-after 7s"
             }
@@ -57,6 +63,7 @@ import Testing
             }
         }
 
+        /// Whether `dlock` must exit with 80, its code for a lost lock.
         var isLoss: Bool { self != .forwardedTerm && self != .replaceable }
     }
 
@@ -68,9 +75,10 @@ import Testing
         let work: Int32
     }
 
-    /// Notes the seconds since the system was started.
+    /// Shell code that writes `event=` and the system's uptime in seconds to standard error.
     private static func noting(_ event: String) -> String { "read now idle < /proc/uptime; echo \(event)=$now >&2" }
 
+    /// The script at the bottom of each row. On TERM it records the time as `asked`, and takes 0.5 s to clean up.
     private static let work = """
         exec >&2
         sleep 300 &
@@ -93,6 +101,7 @@ import Testing
         guard column == .failingRenewals else { return try await check(column, CommandLineTool()) }
         try await TestRedisServer.with { server in
             try await check(column, server.tool) {
+                // Renewals need PEXPIRE, so they fail from here on.
                 try await server.command(["ACL", "SETUSER", "default", "-pexpire"])
             }
         }
@@ -137,6 +146,7 @@ import Testing
         return try #require(Number(String(text)))
     }
 
+    /// Ends the command as the column says, and checks that the work is gone when the lock is released.
     private func end(_ run: Run, _ column: Column, _ tool: CommandLineTool, _ locks: LockService) async throws {
         var waiter: RunningProcess?
         switch column {

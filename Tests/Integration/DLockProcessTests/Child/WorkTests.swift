@@ -6,10 +6,16 @@ import Testing
 @testable import DLockCommands
 @testable import ServerSupport
 
-/// Which processes belong to a command that has to be ended: no next holder begins beside one of them, and none else is
-/// touched.
+/// Checks which processes `dlock run` ends when its command has to end. These are the command's work: its process
+/// group, and its descendants in other groups or sessions. The next holder must not begin while one of them lives, and
+/// no other process, such as a daemon that has detached itself, may be touched.
+///
+/// The guard is a second child of `dlock`, which kills the work and then releases the lock if `dlock` dies. `send()`
+/// writes the line that ends a script's `read line`; `release()` also waits for exit code 0. A trailing `; true` keeps
+/// a shell from replacing itself with its last command. In `ps`, state Z is a zombie and T is stopped.
 @Suite(.timeLimit(.minutes(10))) struct WorkTests {
-    /// What the command waits for, and how it is started.
+    /// The processes that must end with the command, by name, each with the shell line that starts it. `NOTE name`
+    /// stands for a script that writes its pid to the file `name`, and sleeps. The line of "a" also starts "b".
     private static let workers = [
         "member": "sh -c 'NOTE member' &",
         "timeout": "timeout 300 sh -c 'NOTE timeout' &",
@@ -20,7 +26,7 @@ import Testing
         "a": "echo a b | xargs -n 1 -P 2 sh -c 'NOTE $0' &",
         "b": "",
     ]
-    /// What the command has started, and what has left it.
+    /// The processes that have left the command by detaching themselves, and must survive it.
     private static let left = [
         "daemon": "(setsid sh -c 'NOTE daemon' &)",
         "nohup": "bash -c 'set -m; nohup sh -c \"NOTE nohup\" >/dev/null 2>&1 &'",
@@ -30,8 +36,8 @@ import Testing
     private let tool = CommandLineTool()
 
     init() {
-        // Each process writes its pid to a file, and then sleeps. The scripts are read by a shell, not executed: a fork
-        // of this process for another test may have the file open for writing.
+        // The scripts are read by a shell, not executed. A fork of this process for another test may have the file open
+        // for writing, and executing it would then fail with ETXTBSY.
         let note = "\(scratch.path("note")) "
         let lines = [Self.left, Self.workers].flatMap(\.values).map { $0.replacing("NOTE ", with: "exec sh \(note)") }
         scratch.create("note", "#!/bin/sh\necho $$ > \(scratch.path("$1"))\nexec sleep 300\n")
@@ -53,7 +59,7 @@ import Testing
         #expect(next.output.split(separator: "\n").allSatisfy { $0.hasPrefix("Z") }, "\(next.output)")
     }
 
-    /// Ends what has left the command, and expects that it still lived.
+    /// Expects that the detached processes still live, and kills them to clean up.
     private func expectLeftAlone() async throws {
         for (name, _) in Self.left {
             let pid = try #require(scratch.number(name))
@@ -91,6 +97,8 @@ import Testing
         #expect(try await holder.finished().exitCode == 128 + signal)
     }
 
+    /// Calls the supervisor of `dlock run` directly, with the orders that a loss sends. The "stubborn" worker ignores
+    /// TERM.
     @Test(arguments: [ChildOrder.terminate, .kill])
     func `All processes of a command end when the lock is lost`(_ order: ChildOrder) async throws {
         let (orders, holder) = AsyncStream.makeStream(of: ChildOrder.self)
@@ -108,7 +116,9 @@ import Testing
         try await expectLeftAlone()
     }
 
-    /// Starts others all the time, most of them in sessions of their own, and ends after five minutes at the latest.
+    /// A program that starts others all the time, most of them in sessions of their own, and ends after five minutes at
+    /// the latest. Its first argument is a file that it creates once the tree has grown; the path also identifies its
+    /// processes in `ps`.
     private static let forker = """
         import random, subprocess, sys, time
         depth, children, end = int(sys.argv[2]), [], time.monotonic() + 300
@@ -151,6 +161,9 @@ import Testing
         #expect(scratch.contains("cleaned"))
     }
 
+    /// The waiter makes `dlock` end the replaceable run, with KILL due in five minutes. TERM kills the inner shell,
+    /// which orphans the worker in the process group of `timeout`. The orphan needs its own TERM to clean up before
+    /// KILL.
     @Test func `Before a planned KILL, an orphan is asked to end while the command still runs`() async throws {
         let parent = "timeout 300 sh \(scratch.path("note")) worker; true"
         let script = "trap : TERM; sh -c '\(parent)'; read line"
@@ -162,6 +175,8 @@ import Testing
         #expect(try await waiter.finished().exitCode == 0)
     }
 
+    /// The same orphan, but no KILL is planned while the command runs. `dlock` then sends no early TERM, since many
+    /// programs take a second one to mean "end at once".
     @Test func `After a forwarded TERM, an orphan is left to the command while that runs`() async throws {
         let parent = "timeout 300 sh \(scratch.path("note")) worker; true"
         let script = "trap : TERM; sh -c '\(parent)'; sleep 0.5; echo orphaned; read line"
@@ -174,7 +189,8 @@ import Testing
         #expect(isGone(worker))
     }
 
-    /// As runuser does if it was paused together with its child.
+    /// The program stops itself again in its TERM handler, as runuser does if it was paused together with its child. It
+    /// can clean up only if `dlock` sends CONT once more.
     @Test func `A paused program of a script that stops once more after TERM is continued`() async throws {
         let lines = [
             "trap 'kill -STOP $$; echo cleaned' TERM", "echo $$ > \(scratch.path("paused"))", "kill -STOP $$", ":",
@@ -187,6 +203,8 @@ import Testing
         #expect(try await holder.finished().output == "cleaned\n")
     }
 
+    /// The outer `dlock` must leave the worker to the inner one, whether that is its child (`exec`) or runs below a
+    /// shell. The worker prints "asked" for each TERM. `-k never` rules out KILL.
     @Test(arguments: ["exec", ""])
     func `A program in the script of an inner dlock gets TERM once`(_ prefix: String) async throws {
         let worker = scratch.create("worker", "sleep 300 & trap 'echo asked' TERM; echo up; wait; read line")
@@ -194,11 +212,14 @@ import Testing
         let holder = try tool.startShell("exec dlock run -k never outer -c \"\(inner)\"")
         try await holder.waitForOutput("up")
         holder.signal(SIGTERM)
+        // This message comes a second after the command's end, which leaves time for a wrong second TERM.
         try await holder.waitForErrors("part of its process group still runs")
         holder.send()
         #expect(try await holder.finished().output == "up\nasked\n")
     }
 
+    /// The inner guard has to release the inner lock. While it is stopped, the outer lock must stay busy (exit code
+    /// 75).
     @Test func `The lock of an outer dlock lasts until the guard of the inner one has done its work`() async throws {
         let script = "echo $PPID > \(scratch.path("inner")); echo $$ > \(scratch.path("command")); exec sleep 300"
         let outer = try tool.start("run", "outer", "--", CommandLineTool.path, "run", "inner", "--", "sh", "-c", script)
@@ -217,6 +238,7 @@ import Testing
         let script = "sh -c 'echo $$ > \(scratch.path("member")); exec sleep 300' | cat"
         let holder = try tool.start("run", "name", "--", "sh", "-c", script)
         let member = try await scratch.awaitNumber("member")
+        // The command and the guard. `member` is a further process in the command's process group.
         let group = children(of: holder.processID)
         var guardian: Int32?
         for pid in group where await commandLine(of: pid) == "lock-guard" { guardian = pid }

@@ -4,12 +4,17 @@ import Testing
 
 @testable import ServerSupport
 
-/// `--alert-after`.
+/// Checks `dlock run --alert-after`, which exposes a hung job. A cron job may skip silently when its lock is busy. If
+/// the holder in its way is older than the limit, the run must name that holder and exit with 75 instead.
+///
+/// `--one-of` asks for a resource of a pool. A drain is a run without it, which waits for the whole pool.
 @Suite(.timeLimit(.minutes(10))) struct AlertTests {
+    /// Runs a job that skips a busy lock silently: `-q` is quiet, and `-E 0` makes a conflict exit with 0.
     private func skip(_ tool: CommandLineTool, after limit: String, _ options: [String]) async throws -> Finished {
         try await tool.run(["run", "-q", "-E", "0", "--alert-after", limit] + options + ["job", "--", "echo", "ran"])
     }
 
+    /// Expects that the holder with the label "stuck" causes no alert with a limit of 1 h, and causes one with 1 ms.
     private func expectAlert(_ tool: CommandLineTool, _ options: String...) async throws {
         let overlap = try await skip(tool, after: "1h", options)
         #expect(overlap.exitCode == 0)
@@ -46,6 +51,7 @@ import Testing
         #expect(try await skip(tool, after: "1ms", [option, "--no-wait"]).exitCode == 0)
     }
 
+    /// "repair" is the older holder, so the alert would name it if all resources counted.
     @Test func `In a pool, --alert-after counts only the holders of the run's own resources`() async throws {
         let tool = CommandLineTool()
         let repair = try await tool.hold("job", "--one-of=b", "--label", "repair")
@@ -70,6 +76,7 @@ import Testing
         _ = try await drain.finished()
     }
 
+    /// Resource b is free, but the earlier waiter "big" needs both a and b.
     @Test func `--alert-after reports a waiter that keeps a free resource from the run`() async throws {
         let tool = CommandLineTool()
         let holder = try await tool.hold("job", "--one-of=a")

@@ -5,7 +5,8 @@ import Testing
 @testable import DistributedLocks
 @testable import ServerSupport
 
-/// `--once-each` and `--zone`.
+/// Checks `dlock run --once-each PERIOD --zone ZONE`, which runs a job once in each calendar hour, day, week or month.
+/// A period must begin at its local time in the zone. The slot in a job's status is the start of its period, in UTC.
 @Suite(.timeLimit(.minutes(10))) struct CalendarTests {
     @Test(arguments: TestedStore.allCases)
     func `A month begins in its zone, and a day of UTC has the run of --once-per 1d`(_ store: TestedStore) async throws
@@ -20,7 +21,8 @@ import Testing
                 }
                 return (count, slots)
             }
-            // A period may end during the test.
+            // A period may end during the test, so the checks expect one run for each slot seen. Midnight in Kathmandu
+            // (UTC+5:45) is 18:15 UTC.
             let month = ["--once-each", "month", "--zone", "Asia/Kathmandu"]
             let monthly = try await runs("a", month, month)
             #expect(monthly.count == monthly.slots.count && monthly.slots.allSatisfy { $0.hasSuffix("T18:15:00.000Z") })
@@ -41,7 +43,9 @@ import Testing
         #expect(finished.exitCode == 64 && finished.output == "" && finished.errors.contains(text), "\(finished)")
     }
 
-    /// Python reads the same files. 2045 is beyond their tables.
+    /// Python reads the same zone files. 2045 is beyond their tables of transitions, so it tests their rule for later
+    /// years. The script picks two fixed days of each year, and the days around each change of the offset. For each it
+    /// prints the zone, the time at 22:00, and the starts of that day, its week and its month.
     @Test func `Months, weeks and days of every zone begin where Python's zoneinfo has them`() async throws {
         let script = """
             import zoneinfo

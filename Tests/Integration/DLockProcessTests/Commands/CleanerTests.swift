@@ -3,7 +3,11 @@ import Testing
 
 @testable import ServerSupport
 
-/// What an idle folder still knows after `systemd-tmpfiles --clean`.
+/// Checks that an idle file store keeps its lasting data when `systemd-tmpfiles --clean` removes old files. Otherwise
+/// jobs would run twice, and older deployments could follow newer ones.
+///
+/// That data is in the file `tokens` and in notes: small files beside a lock, with its sequence number, history or last
+/// job run. The cleaner spares files with the sticky bit. Earlier versions did not set it, which `chmod 600` imitates.
 @Suite(
     .timeLimit(.minutes(10)),
     .enabled(if: FileManager.default.isExecutableFile(atPath: "/bin/systemd-tmpfiles"), "needs systemd-tmpfiles")
@@ -12,7 +16,8 @@ struct CleanerTests {
     private let scratch = Scratch()
     private var folder: String { scratch.path("store") }
 
-    /// Treats every file as old.
+    /// Runs the cleaner with an age limit of 0, so that every file is old. The file `rubbish` proves that it has
+    /// worked.
     private func clean() async throws {
         scratch.create("store/rubbish")
         let rule = scratch.create("rule.conf", "e \(folder) - - - 0\n")
@@ -20,6 +25,7 @@ struct CleanerTests {
         try #require(!scratch.contains("store/rubbish"), "\(cleaned)")
     }
 
+    /// Stores what must not be forgotten: a sequence number with its history, and a job that has run for the slot "v1".
     private func makePromises(_ tool: CommandLineTool) async throws {
         #expect(try await tool.run("run", "--sequence", "412", "--record", "deploy", "--", "true").exitCode == 0)
         #expect(try await tool.run("run", "--slot", "v1", "bill", "--", "true").exitCode == 0)
@@ -45,6 +51,7 @@ struct CleanerTests {
         #expect(try await tool.status("pause").held)
     }
 
+    /// The sweep is the store's hourly pass over its folder. Without the file `swept`, the next run starts one.
     @Test func `The sweep protects the notes of earlier versions from systemd-tmpfiles`() async throws {
         let tool = CommandLineTool(store: folder)
         try await makePromises(tool)

@@ -3,7 +3,12 @@ import Testing
 
 @testable import ServerSupport
 
-/// The default folder of a user whose home or `/tmp` a hardened service does not see.
+/// Checks which folder `dlock` uses without a named store: `~/.local/state/dlock`, or `/tmp/dlock-UID` without a usable
+/// home. A hardened systemd service may see another home or `/tmp` than the user's shell. The two would then lock in
+/// different folders without excluding each other, so `dlock` must fail or warn.
+///
+/// Each script runs in a mount namespace of its own, and calls `dlock` as the made-up user 41001. Exit code 77 means
+/// access denied; `dlock doctor` exits with 1 for a warning, and with 2 for an unfit store.
 @Suite(
     .timeLimit(.minutes(10)),
     .enabled(if: Namespaces.ofMountsAreAllowed, "needs the right to mount, which root has"),
@@ -30,6 +35,7 @@ struct DefaultFolderTests {
         dlock() { setpriv --reuid 41001 --regid 41001 --clear-groups /tmp/dlock "$@"; }
         """
     private static let job = "dlock run --quiet backup -- printenv DLOCK_HELD_STORE"
+    /// `dlock` recognizes a systemd service by this variable.
     private static let service = "export INVOCATION_ID=1"
 
     private static let emptyHomes = "mount -t tmpfs -o ro,mode=755 none /tmp/homes"
@@ -43,7 +49,7 @@ struct DefaultFolderTests {
         )
     }
 
-    /// As `ProtectHome=yes` and `InaccessiblePaths=` do it.
+    /// Hides the home behind a mount with mode 000, as `ProtectHome=yes` and `InaccessiblePaths=` do.
     @Test(arguments: ["/tmp/homes", "/tmp/homes/app"])
     func `A hidden home is an error, and no reason to take another folder`(_ covered: String) async throws {
         let hide = "mount -t tmpfs -o ro,mode=000 none \(covered)"

@@ -4,7 +4,12 @@ import Testing
 
 @testable import ServerSupport
 
-/// `--sequence`, `--record` and `dlock history`.
+/// Checks the options that order deployments and keep their history. A run with `--sequence N` is skipped as superseded
+/// once a higher number has started, so that an old deployment never follows a newer one. `--record` adds a run to the
+/// lock's history, which `dlock history` shows.
+///
+/// `tool.hold` starts a run that keeps the lock until `release()` or `send()`; `tool.request` does not wait for the
+/// grant. Exit code 75 means that the lock was not granted.
 @Suite(.timeLimit(.minutes(10))) struct DeploymentTests {
     private func history(_ tool: CommandLineTool, _ words: String...) async throws -> [[String: Any]] {
         let output = try await tool.run(["history", "--json"] + words).output
@@ -14,6 +19,8 @@ import Testing
     @Test(arguments: TestedStore.allCases)
     func `Deployments never go backwards, and the history shows them`(_ store: TestedStore) async throws {
         try await store.with { tool in
+            // The numbers queue in this order behind a holder with number 1; `expected` are those that run. With
+            // `--newest-only`, a run also steps aside for a higher number that waits.
             for (name, numbers, options, expected) in [
                 ("a", [5, 3, 2], [], [5]), ("b", [2, 5], [], [2, 5]), ("c", [2, 3, 5], ["--newest-only"], [5]),
             ] as [(String, [Int], [String], [Int])] {
@@ -39,6 +46,7 @@ import Testing
                 #expect(records.map { $0["sequence"] as? Int } == [1] + expected)
                 #expect(records.allSatisfy { $0["exit_code"] as? Int == 0 }, "\(records)")
             }
+            // The command kills its `dlock`, so the end of this run is never recorded.
             _ = try await tool.run("run", "--record", "a", "sh", "-c", "kill -9 $PPID; sleep 600")
             _ = try await tool.run("release", "--force", "a")
             #expect(try await history(tool, "a").last?["state"] as? String == "interrupted")
@@ -82,6 +90,7 @@ import Testing
         }
         #expect(try await history(tool, "gpu").map { $0["resource"] as? String } == ["0,1", "0"])
         #expect(try await history(tool, "--resource", "1", "gpu").count == 1)
+        // A name this long can be locked, but its history cannot be stored. The command must run all the same.
         let end = try await tool.run("run", "--record", String(repeating: "x", count: 1_020), "echo")
         #expect(end.exitCode == 0 && end.output == "\n" && end.errors.contains("warning: the history of"))
     }
@@ -96,6 +105,7 @@ import Testing
         #expect(try await waiter.finished().exitCode == 0)
     }
 
+    /// `--slot a` runs a job only once. When the first waiter begins it, the second must exit and not wait for its end.
     @Test func `A start leaves the queue when its slot runs elsewhere`() async throws {
         let tool = CommandLineTool()
         let (other, first) = (try await tool.hold("job"), try tool.request("job", ["--slot", "a"]))

@@ -6,7 +6,12 @@ import Testing
 @testable import DLockCommands
 @testable import ServerSupport
 
+/// Checks `dlock doctor`, which reports whether a store is fit to hold locks. It exits with 0 if so, with 1 for
+/// warnings, with 2 if the store is unfit, and with 64 for a usage error. It must never print a password.
+///
+/// A finding is the result of one check; "unseen" means that the user lacks the right to make that check.
 @Suite struct DoctorTests {
+    /// A command line without `--store`.
     private struct Line: StoreNaming {
         var store: String?
     }
@@ -27,6 +32,7 @@ import Testing
             let gate = try await folder.run("doctor", "--store", url, "--fail-on", "unfit")
             #expect(gate.exitCode == 0 && gate.output.contains("warning  persistence"))
         }
+        // The server has ended by now.
         #expect(try await folder.run("doctor", "--store", url).exitCode == 2)
         #expect(try await folder.run("doctor", "--store", url, "--fail-on", "unfit").exitCode == 2)
         #expect(try await folder.run("doctor", "--fail-on", "unseen").exitCode == 64)
@@ -39,6 +45,8 @@ import Testing
         #expect(!(result.output + result.errors).contains("letmein"))
     }
 
+    /// The store file, normally `/etc/dlock/store`, names the machine's store. `DLOCK_STORE` overrides it, so a process
+    /// with another value does not exclude the others.
     @Test func `A variable that hides the store of the machine gets a warning`() throws {
         let folder = try TemporaryFolder()
         let file = StoreFile(path: try folder.file("store", "redis://db1\n", mode: 0o644))

@@ -3,8 +3,11 @@ import Testing
 
 @testable import ServerSupport
 
-/// What a command line says of locks that are hardly those that were meant. A machine with a default store of its own
-/// says other things.
+/// Checks that `dlock` warns or fails where a command line would take other locks than its user probably meant: locks
+/// of this machine only, because no store is named, or a name, folder or slot with a stray line break. Such a run would
+/// silently fail to exclude the others. Exit code 64 is a usage error.
+///
+/// The suite needs a machine without `/etc/dlock/store`, since that file names a store.
 @Suite(
     .timeLimit(.minutes(10)),
     .disabled(
@@ -15,7 +18,8 @@ import Testing
 struct HardlyMeantTests {
     private let tool = CommandLineTool()
 
-    /// Ends each command before it opens a store: the default one is not for tests.
+    /// Names no store. The invalid token offset ends each command with a usage error after its warnings, before it
+    /// opens the default store, which tests must not touch.
     private static let nowhere = ["DLOCK_STORE": "", "DLOCK_TOKEN_OFFSET": "none"]
 
     @Test(arguments: [["run", "--once-per", "1d"], ["run", "--slot", "v42"], ["lead"]])
@@ -24,6 +28,7 @@ struct HardlyMeantTests {
     {
         let (line, says) = (["job", "--", "true"], "only processes of this user on this machine take part")
         let told = try await tool.run(verb + line, environment: Self.nowhere)
+        // Two parts mean that the hint is printed exactly once.
         #expect(told.exitCode == 64 && told.errors.components(separatedBy: says).count == 2, "\(told.errors)")
         let quiet = try await tool.run(verb + ["--quiet"] + line, environment: Self.nowhere)
         #expect(!quiet.errors.contains(says))

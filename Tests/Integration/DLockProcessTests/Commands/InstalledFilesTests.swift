@@ -4,10 +4,10 @@ import Testing
 
 @testable import ServerSupport
 
-/// What `scripts/package` packs. That the package itself can be installed, upgraded and removed is tested with
-/// `--soak`.
+/// Checks the files that `scripts/package` packs: their paths, and that the systemd unit works. That the package itself
+/// can be installed, upgraded and removed is tested with `--soak`.
 @Suite(.timeLimit(.minutes(10))) struct InstalledFilesTests {
-    /// Lays all files below `$folder`.
+    /// The start of each script: installs all files below a temporary `$folder`.
     private static let preparation = """
         set -e
         folder=$(mktemp -d) && trap 'rm -r "$folder"' EXIT
@@ -35,7 +35,9 @@ import Testing
     }
 
     @Test func `The systemd unit is valid, and runs a job under its lock`() async throws {
-        // A unit can only be checked if its program is there. Warnings about the system's own units do not count.
+        // `systemd-analyze` can check a unit only if its program exists, so the copy points into `$folder`. Warnings
+        // about the system's own units do not count. The last line runs `ExecStart` without systemd, for the instance
+        // "report".
         let script = """
             unit="$folder/dlock@report.service"
             sed "s,/usr/bin/dlock,$folder/usr/bin/dlock," "$folder/usr/lib/systemd/system/dlock@.service" >"$unit"

@@ -2,10 +2,15 @@ import Testing
 
 @testable import ServerSupport
 
-/// What `dlock` says of a command line that does not do what was meant.
+/// Checks what `dlock` says about a mistaken command line. A likely mistake must get a hint or warning, a correct line
+/// that only resembles one must get none, and no error may repeat a secret. Exit code 64 is a usage error.
+///
+/// The usual form is `dlock run [OPTIONS] NAME -- COMMAND`. If the name is missing, the program's name takes its place,
+/// and the wrong command runs under the wrong lock.
 @Suite(.timeLimit(.minutes(10))) struct MistakeTests {
     private let tool = CommandLineTool()
 
+    /// Command lines that are a usage error with any of the test's texts in place of `WORD`.
     private static let lines = [
         ["WORD"], ["check", "WORD"], ["renew", "WORD"], ["release", "--force", "--owner", "WORD", "a"],
         ["status", "a", "WORD"], ["doctor", "WORD"], ["doctor", "--ttl=WORD"], ["run", "WORD"],
@@ -76,6 +81,8 @@ import Testing
         #expect(finished.exitCode == 0 && finished.errors == "", "\(finished)")
     }
 
+    /// `--slot` runs a job once for each value. An unexpanded value never changes, so every run but the first is
+    /// skipped.
     @Test func `A slot that no shell has expanded gets a warning at each run, also with --quiet`() async throws {
         for output in ["ran\n", ""] {
             let finished = try await tool.run("run", "--quiet", "--slot", "$(date +%F)", "job", "echo", "ran")
@@ -89,6 +96,9 @@ import Testing
         #expect(finished.output == "0\n64\n", "\(finished)")
     }
 
+    /// The script builds `/etc/dlock/store`, which names the default store, as Kubernetes mounts a ConfigMap: links in
+    /// a folder with mode 777. Such modes are safe only on a read-only mount; otherwise any user could change the
+    /// store.
     @Test(
         .enabled(if: Namespaces.ofMountsAreAllowed, "needs the right to mount, which root has"),
         arguments: [("ro", "644", 0), ("ro", "777", 0), ("rw", "644", 64)]

@@ -4,7 +4,9 @@ import Testing
 
 @testable import ServerSupport
 
-/// `--format prometheus` and `--held-here`.
+/// Checks the output of `dlock` for monitoring. `--format prometheus` must print valid metrics for any lock name.
+/// `status --held-here` is a silent probe that exits with 0 only if a holder runs on this machine. An unreachable store
+/// must give exit code 69 and no output, so that it is not mistaken for a free lock.
 @Suite(.timeLimit(.minutes(10))) struct MonitoringTests {
     @Test(arguments: TestedStore.allCases)
     func `Metrics show holders, waiters, idle names and jobs, and pass promtool`(_ store: TestedStore) async throws {
@@ -14,6 +16,8 @@ import Testing
             try await tool.waitUntil("a\"b", waiters: 1)
             let list = try await tool.run("list", "--format", "prometheus").output
             #expect(list.contains(#"dlock_holders{name="a\"b"} 1"#) && list.contains(#"dlock_waiters{name="a\"b"} 1"#))
+            // The names need escaping, and two of them differ only in a byte that is not UTF-8. The 70 numbers are idle
+            // names.
             let script = #"""
                 text=$(dlock status --format prometheus job 'a"b' "$(printf 'x\\\n\377')" "$(printf 'x\\\n\376')" $(seq 70))
                 printf '%s\n' "$text" | promtool check metrics && printf '%s\n' "$text"
@@ -43,6 +47,7 @@ import Testing
     {
         try await TestRedisServer.with { server in
             let (tool, id) = (server.tool, String(repeating: "a", count: 32))
+            // Plants the record of a holder on another machine. The waiter on this machine must not count as a holder.
             try await server.command(["SET", "x", "\(id) dlock 7 0 0 \(id) 1 another-machine -"])
             let waiter = try tool.request("x")
             try await tool.waitUntil("x", holders: 1, waiters: 1)

@@ -4,7 +4,10 @@ import Testing
 
 @testable import ServerSupport
 
-/// `--next`.
+/// Checks `dlock run --next`, which queues ahead of all ordinary waiters. Several such runs keep their own order. On
+/// files and ZooKeeper it works only for one named resource of a pool (`--one-of`), and is refused otherwise.
+///
+/// `release()` waits until a run has had the lock and ended, so releasing the runs in turn checks their order.
 @Suite(.timeLimit(.minutes(10))) struct NextTests {
     /// Queues an ordinary waiter, and then two with `--next`. Returns them in the order in which they must be served.
     private func queue(_ tool: CommandLineTool, _ option: String) async throws -> [RunningProcess] {
@@ -19,6 +22,7 @@ import Testing
         return [runs[1], runs[2], runs[0]]
     }
 
+    /// The stores with detached leases (Redis, PostgreSQL and Kubernetes) are also those with `--next` for any lock.
     @Test(arguments: TestedStore.withDetachedLeases)
     func `Runs with --next pass the waiters of a lock, and keep their own order`(_ store: TestedStore) async throws {
         try await store.with { tool in
@@ -29,7 +33,9 @@ import Testing
         }
     }
 
-    /// The ordinary waiter has asked the holder to yield, and so is the first in the queue of the resource too.
+    /// The holder offers to yield, which shows as a holder of the internal lock `gpu:pool:,yield`, but it ignores the
+    /// signal. The ordinary waiter has asked it to yield, and so is the first in the queue of the resource too. A drain
+    /// is a run without `--one-of`, which needs the whole pool; it must find the pool busy (exit code 75).
     @Test(arguments: TestedStore.allCases)
     func `Runs with --next pass the waiters of a pool, and a drain sees them`(_ store: TestedStore) async throws {
         try await store.with { tool in

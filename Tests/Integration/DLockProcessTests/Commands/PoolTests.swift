@@ -4,7 +4,11 @@ import Testing
 
 @testable import ServerSupport
 
-/// `--one-of`.
+/// Checks pools on the command line. `dlock run --one-of LIST NAME` takes one resource of the list, or `--count` of
+/// them, and passes it in `DLOCK_RESOURCE`. No two commands may have the same resource at once.
+///
+/// Each resource is an internal lock `NAME:pool:RESOURCE`. `release()` sends a run its line, and waits for exit code 0.
+/// Exit code 64 is a usage error, 75 a busy lock, and 80 a lost one.
 @Suite(.timeLimit(.minutes(10))) struct PoolTests {
     private let tool = CommandLineTool()
 
@@ -35,6 +39,7 @@ import Testing
             let busy = try await tool.run("run", "--no-wait", "--one-of", "0,1", "gpu", "--", "true")
             #expect(busy.exitCode == 75 && busy.errors.hasPrefix("dlock: \"gpu\" is busy: held by "), "\(busy)")
 
+            // Resource 2 is on no waiter's list, so this run passes both waiters.
             let next = try request(tool, "1,2,0", "job4")
             try await next.waitForOutput("gpu 2 ")
             runs[2].signal(SIGKILL)
@@ -46,7 +51,8 @@ import Testing
         }
     }
 
-    /// Redis and PostgreSQL drop a paused waiter by themselves.
+    /// A stopped waiter blocks those behind it: here the last one, although resource 1 is free. Redis and PostgreSQL
+    /// drop such a waiter by themselves.
     @Test(arguments: [TestedStore.folder, .zookeeper])
     func `An operator removes a paused waiter, which queues again when it continues`(_ store: TestedStore) async throws
     {
@@ -59,7 +65,7 @@ import Testing
             }
             #expect(try await tool.run("status", "gpu").output.contains(", wants 2 of 0,1, 1 ahead\n"))
             let owner = try #require(try await tool.status("gpu").waiters[1].owner)
-            // Again if it is stopped in the middle of reading a lock file.
+            // Tries again if the waiter was stopped in the middle of reading a lock file, which makes `status` fail.
             try await waitUntil("a pause") {
                 runs[2].signal(SIGSTOP)
                 guard processState(runs[2].processID) == "T" else { return false }
@@ -78,6 +84,7 @@ import Testing
         }
     }
 
+    /// A reservation is a lease from `dlock acquire`, which outlives that process. A step is a `run --lease` under it.
     @Test(arguments: TestedStore.withDetachedLeases)
     func `A reservation holds its resources across steps`(_ store: TestedStore) async throws {
         try await store.with { tool in
@@ -101,6 +108,7 @@ import Testing
         }
     }
 
+    /// A holder with `--yield-signal` gets that signal when a waiter needs its resource. The other two must go on.
     @Test(arguments: TestedStore.allCases)
     func `One waiter makes one holder yield`(_ store: TestedStore) async throws {
         try await store.with { tool in
@@ -124,6 +132,7 @@ import Testing
         }
     }
 
+    /// The holder takes the resource's internal lock directly, so the pool shows no holder, and `dlock` warns of that.
     @Test func `A pool with only waiters is not free`() async throws {
         let (repair, waiter) = (try await tool.hold("gpu:pool:0"), try request(tool, "0", "job"))
         try await tool.waitUntil("gpu", waiters: 1)

@@ -4,7 +4,11 @@ import Testing
 
 @testable import ServerSupport
 
-/// `--replaceable`.
+/// Checks `dlock run --replaceable`: a client that waits for the lock ends the running command, with TERM and after
+/// `--kill-after` (`-k`) with KILL. The waiter must start only when that command has gone. A run with `--no-wait` ends
+/// nothing, and finds the lock busy (exit code 75).
+///
+/// If the holder has a `--sequence` number, only a waiter with an equal or higher number replaces it.
 @Suite(.timeLimit(.minutes(10))) struct ReplaceableTests {
     private func start(_ tool: CommandLineTool, _ script: String, _ options: String...) throws -> RunningProcess {
         try tool.start(["run", "--replaceable"] + options + ["preview", "sh", "-c", script])
@@ -48,6 +52,7 @@ import Testing
         }
     }
 
+    /// `--also=a` takes a second lock, so the new run may wait for "a" and not for "preview".
     @Test func `An equal number replaces a run, also while it waits for a lock of --also`() async throws {
         let tool = CommandLineTool()
         let current = try start(tool, "echo up; read line", "--sequence=7", "--also=a")
@@ -63,6 +68,8 @@ import Testing
         let tool = CommandLineTool()
         let former = try start(tool, "\(trap) echo $$; exec sleep 300", option, "-k", trap.isEmpty ? "never" : "100ms")
         try await former.waitForOutput("\n")
+        // The new run asks for a mode that conflicts with the holder. Its command succeeds only if the former pid is
+        // gone.
         let wish = option == "--shared" ? "--exclusive" : option
         #expect(try await tool.run("run", wish, "preview", "sh", "-c", "! kill -0 \(former.output)").exitCode == 0)
         _ = try await former.finished()

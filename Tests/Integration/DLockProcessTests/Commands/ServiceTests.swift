@@ -4,10 +4,16 @@ import Testing
 
 @testable import ServerSupport
 
-/// `dlock` between a service manager and the service.
+/// Checks `dlock run` and `dlock lead` between a service manager such as systemd and the service. The command must get
+/// its variables and signals as if it ran directly, and no failure may leave the lock held.
+///
+/// `dlock` has two children: the command, and the guard, which kills the command and releases the lock if `dlock` dies.
+/// Exit code 69 is a failure of the store, 74 an unwritable standard output, and 128 + n the end by signal n.
 @Suite(.timeLimit(.minutes(10))) struct ServiceTests {
     private let tool = CommandLineTool()
 
+    /// A command ignores socket activation and the watchdog unless these variables have its own pid. `LISTEN_PIDFDID`
+    /// cannot be known before the command runs, so it is removed. Variables for another process stay as they are.
     @Test func `LISTEN_PID and WATCHDOG_PID with the pid of dlock are changed to the pid of the command`() async throws
     {
         let show = "sh -c 'echo $LISTEN_PID $WATCHDOG_PID ${LISTEN_PIDFDID-none} $$'"
@@ -19,6 +25,8 @@ import Testing
         #expect(other.output.hasPrefix("1 2 7 "))
     }
 
+    /// systemd signals every process of a service, so `dlock` must not forward its own TERM as well. It recognizes a
+    /// service by `INVOCATION_ID`. USR1 makes the script print its count.
     @Test func `A TERM to all processes of a service reaches the command only once`() async throws {
         let script = """
             import os, signal, time
@@ -33,14 +41,15 @@ import Testing
         #expect(await eventually { tool.scratch.number("ready") != nil })
         let others = children(of: service.processID)
         #expect(others.count == 2)
-        // dlock last: it waits only a moment for the others to get theirs, and this test may be held up in between.
+        // dlock comes last: it waits only a moment for the others to get TERM, and this test may be held up in between.
         for pid in others + [service.processID] { sendSignal(SIGTERM, to: pid) }
-        // Passed on after the other one.
+        // dlock forwards USR1 after any TERM, so the count is final.
         service.signal(SIGUSR1)
         #expect(try await service.finished().output == "1\n")
     }
 
-    /// systemd does that when the first process of a service was killed.
+    /// systemd sends TERM to the remaining processes when the first process of a service was killed. The guard must
+    /// survive it, since the lease would outlast the test.
     @Test func `The lock of a killed dlock is released although all other processes got TERM`() async throws {
         try await TestedStore.redis.with { tool in
             let script = "trap '' TERM; echo up; exec sleep 300"
@@ -56,9 +65,9 @@ import Testing
 
     @Test func `A HUP to all candidates ends the leader's command, and all of them stay in the election`() async throws
     {
-        // In sessions of their own, without a terminal; they end even if this test fails.
+        // The candidates run in sessions of their own, without a terminal. `timeout` ends them even if this test fails.
         let lead = "timeout 600 dlock lead --restart always e -- sh -c 'echo leads; exec sleep 300'"
-        // Unlike a shell, setsid does not add 128 to a signal.
+        // The inner shell turns a signal into 128 + its number, which setsid does not do.
         let script = #"exec setsid -w sh -c "\#(lead); exit \$?""#
         let leader = try tool.startShell(script)
         try await leader.waitForOutput("leads\n")
@@ -103,7 +112,8 @@ import Testing
             ),
             ("#! /no/such/shell -e\n", "its interpreter \"/no/such/shell\" was not found"),
         ] {
-            // Written by another process, see ChildSupervisorTests.
+            // Another process writes the file. A fork of this one, for another test, could keep it open for writing,
+            // and it could not be executed then.
             let finished = try await tool.shell(
                 "printf %s \"$TEXT\" > '\(path)'; chmod 700 '\(path)'; dlock run x -- '\(path)'",
                 environment: ["TEXT": text]

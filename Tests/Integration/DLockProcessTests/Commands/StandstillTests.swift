@@ -4,7 +4,11 @@ import Testing
 
 @testable import ServerSupport
 
-/// Pools and sequences say why they stand still.
+/// Checks that `dlock` says why work does not go on, so that no pool or deployment stands still without a clue, and
+/// that a pool gets past a damaged or blocked file.
+///
+/// A pool (`--one-of`) hands out named resources. A run with `--sequence` is skipped once a higher number has started.
+/// `release()` waits until a run has had its lock, and has exited with 0.
 @Suite(.timeLimit(.minutes(10))) struct StandstillTests {
     private let tool = CommandLineTool()
 
@@ -17,6 +21,8 @@ import Testing
         #expect(try await tool.run("run", "--sequence=1", "deploy", "true").errors.contains("--reset-sequence"))
     }
 
+    /// A waiter publishes its list in the store, so that later waiters can pass it for other resources. These names are
+    /// too long for that. The holder never waits, so it gets no such warning.
     @Test func `A waiter whose list is not published says so, and a forced release names the resource`() async throws {
         let names = ["a", "b", "c"].map { String(repeating: $0, count: 100) }
         let list = "--one-of=" + names.joined(separator: ",")
@@ -39,6 +45,8 @@ import Testing
         }
     }
 
+    /// `dlock acquire --one-of` prints two leases for a resource, separated by a space. An unquoted variable can lose
+    /// one.
     @Test func `A pool reservation that lacks its second lease is reported`() async throws {
         try await TestedStore.redis.with { tool in
             let whole = try await tool.run("acquire", "--one-of=0", "--ttl=1h", "gpu").output
@@ -52,6 +60,7 @@ import Testing
 
     @Test func `A pool skips a resource with a damaged file, and the doctor reports it`() async throws {
         let holder = try await tool.hold("gpu", "--one-of=1")
+        // Writes junk as the lock file of resource 0, whose name is derived from that of resource 1.
         let damage = #"cd "${DLOCK_STORE#file://}/locks" && echo junk > "$(ls *pool*1.lock | sed s/1.lock/0.lock/)""#
         try #require(try await tool.shell(damage).exitCode == 0)
         #expect(try await tool.run("run", "--one-of=0,2", "gpu", "printenv", "DLOCK_RESOURCE").output == "2\n")
@@ -64,6 +73,8 @@ import Testing
         for run in [waiter, holder] { try await run.release() }
     }
 
+    /// `flock` on the pool's lock file imitates a process that was stopped while writing it. The waiter cannot read the
+    /// pool meanwhile, and must keep trying.
     @Test func `A waiter of a pool outlasts a writer that is stopped`() async throws {
         let holder = try await tool.hold("gpu", "--one-of=0")
         let writer = try tool.startShell(
@@ -71,7 +82,7 @@ import Testing
         )
         try await writer.waitForOutput("up")
         let waiter = try tool.request("gpu", ["--one-of=1"])
-        // Longer than ten failed reads with their pauses.
+        // Longer than ten failed reads with their pauses, to catch a waiter that gives up after that many.
         try await Task.sleep(for: .seconds(20))
         #expect(waiter.output == "")
         for run in [writer, waiter, holder] { try await run.release() }

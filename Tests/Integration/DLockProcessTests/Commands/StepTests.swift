@@ -4,7 +4,12 @@ import Testing
 
 @testable import ServerSupport
 
-/// `dlock run --lease`, and several leases at a time.
+/// Checks locks that span the steps of a pipeline. `dlock acquire` prints a detached lease: a text for a lock that
+/// outlives the process. A step, `dlock run --lease`, renews it while a command runs, and must never release it. With
+/// `--also`, `acquire` takes several locks, all or none, and prints a lease for each.
+///
+/// A lease has the form `lease1:OWNER:TOKEN:TTL:MODE:NAME`. Exit code 64 is a usage error, 69 an unreachable store, 75
+/// a busy lock or a timeout, and 80 a lease that has ended.
 @Suite(.timeLimit(.minutes(10))) struct StepTests {
     private static let stores = TestedStore.withDetachedLeases
 
@@ -51,6 +56,7 @@ import Testing
             let step = try tool.start("run", "--lease", lease, "--", "sh", "-c", "echo up; sleep 600")
             try await step.waitForOutput("up")
             #expect(try await tool.run("renew", "--ttl", "1h", lease).exitCode == 0)
+            // The step's next renewal restores the TTL of one day (86,400 s).
             try await waitUntil("a renewal") { try await remaining(tool, lease) > 80_000 }
             #expect(try await tool.run("release", lease).exitCode == 0)
             #expect(try await step.finished().exitCode == 80)
@@ -67,7 +73,7 @@ import Testing
             let lease = try await acquire(tool, "--ttl", "10m", "deploy")
             let step = try tool.start("run", "--lease", lease, "--", "sh", "-c", "echo up; exec sleep 600")
             try await step.waitForOutput("up")
-            // The command, and the guard, which releases the lock of any other run.
+            // The command, and the guard: the watchdog that releases the lock of a killed `dlock`, except in a step.
             let processes = children(of: step.processID)
             #expect(processes.count == 2)
             step.signal(signal)
@@ -77,6 +83,8 @@ import Testing
         }
     }
 
+    /// The step's command kills itself (137). `sleep` shares a process group with `dlock`, and must live until the
+    /// script's own TERM (143).
     @Test func `A step that is killed takes no other process of the pipeline along`() async throws {
         try await TestedStore.redis.with { tool in
             let script = """
@@ -136,6 +144,7 @@ import Testing
         #expect(finished.exitCode == 64 && finished.errors.contains(text), "\(finished)")
     }
 
+    /// "db" is taken first. If it had its 14 days at once, a waiter that dies would block it for that long.
     @Test(arguments: stores)
     func `An acquire holds its first lock with an ordinary lease while it waits`(_ store: TestedStore) async throws {
         try await store.with { tool in
@@ -150,6 +159,7 @@ import Testing
         }
     }
 
+    /// The stopped waiter cannot renew "db", so that lock expires; `dlock wait` returns once it is free.
     @Test func `An acquire queues again if its first lock expires while it waits`() async throws {
         try await TestedStore.redis.with { tool in
             let blocker = try await acquire(tool, "--ttl", "1h", "web")
