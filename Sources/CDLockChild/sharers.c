@@ -12,12 +12,21 @@
 #include "numbers.h"
 #include "prompt.h"
 
-// Finds the processes that have to end if the lock of `dlock hold` is lost: the "sharers" of the script's descriptor,
-// and their descendants. A byte is locked through that descriptor, and /proc/PID/fdinfo shows the lock for exactly the
-// processes that share its open file description. The user's interactive shell and its unrelated jobs are "bystanders":
-// they may have the descriptor, but must survive.
+// Finds the "work" of `dlock hold`: the processes that have to end if its lock is lost. This file only adds them to a
+// record, and held_work.c sends them TERM and KILL.
 //
-// The keeper and its guard run this code. The "front" is the `dlock hold` process that the script has started.
+// A script opens a file (`exec 9>>FILE`), runs `dlock hold --fd 9 NAME`, and has the lock until the last copy of that
+// descriptor is closed. The "front" is the `dlock hold` process that the script waits for. Its child, the "keeper",
+// holds the lock in the background. The keeper's "guard" is a process that ends the work if the keeper is killed or
+// stopped. Both run this code, and share the record.
+//
+// The work is the "sharers", which have the script's open file description, and their descendants. They are recognized
+// by a lock on one byte of the file, taken through the script's descriptor: /proc/PID/fdinfo shows it for exactly the
+// sharers. Each hold has its own bytes, from the random offset `handle.base`. The keeper locks BYTE_PROBE for a moment
+// before it waits for the lock, to find the script. It locks BYTE_WANTED only once it has the lock, for the whole hold.
+//
+// The user's interactive shell and its unrelated jobs are "bystanders": they may have the descriptor, but must survive.
+// Parameters named `proc` are descriptors of /proc, and LIVES means that a process exists and is no zombie.
 
 static bool is_same(const struct process_view *one, const struct process_view *other) {
     return one->pid == other->pid && one->start == other->start;
@@ -43,6 +52,9 @@ static bool can_inspect_and_signal(pid_t pid) {
     return kill(pid, 0) == 0;
 }
 
+/// Walks up from the front through the ancestors that have the descriptor, the `callers`. The last one is the `script`,
+/// and its child on that path the `job`. The walk stops at an interactive shell, which sets `is_at_prompt`. If no
+/// ancestor has the descriptor, the script is the front's parent. Returns whether the keeper could end the script.
 bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
     if (!find_parent(proc, &sharers->front, &sharers->script) || !can_inspect_and_signal(sharers->script.pid)) {
         return false;
@@ -82,7 +94,7 @@ static bool shares(const struct sharers *sharers, const struct process_view *vie
     return view->start >= sharers->script.start && dlock_process_has_lock(view->pid, offset);
 }
 
-/// Whether the script is an interactive shell, and has not replaced itself with work.
+/// Whether the script is still an interactive shell. After `exec PROGRAM` it is no bystander, and enters the record.
 static bool is_at_prompt(const struct scan *scan) {
     return scan->sharers->is_at_prompt && dlock_record_find(scan->record, &scan->sharers->script) == NULL;
 }
@@ -107,8 +119,11 @@ static bool may_share(const struct scan *scan, const struct process_view *view) 
 }
 
 /// Whether a process is, or descends from, a job of the interactive shell that is unrelated to the hold: one from
-/// before the hold, or from after the loss. Where the ancestors do not lead to the shell, the process counts as such a
-/// job if it or an ancestor is a sharer from before the hold.
+/// before the hold, or from after the loss. `is_lost` is set only after the scans at the loss have recorded the running
+/// jobs, so a job that is not in the record by then is a later one.
+///
+/// An orphan's ancestors do not lead to the shell. It is unrelated if it, or an ancestor, is a sharer that is older
+/// than the front.
 static bool is_of_other_job(int proc, const struct scan *scan, struct process_view view) {
     const struct sharers *sharers = scan->sharers;
     bool is_earlier = false;
@@ -160,7 +175,8 @@ static bool is_in_group_of_other_job(int proc, const struct scan *scan, pid_t gr
     return search.is_found && is_of_other_job(proc, scan, search.member);
 }
 
-/// Whether a process is spared even if it has the descriptor, or a parent in the work.
+/// Whether a process is spared even if it has the descriptor, or a parent in the work. That includes the keeper of any
+/// hold, which has a lock to release.
 static bool is_bystander(int proc, const struct scan *scan, const struct process_view *view) {
     const struct sharers *sharers = scan->sharers;
     if (view->is_keeper || (is_older(view, &sharers->front) && dlock_prompt_is_interactive(view))) {
@@ -180,6 +196,8 @@ static void add_if_work(int proc, struct scan *scan, const struct process_view *
     if (dlock_record_find(scan->record, view) != NULL) {
         return;
     }
+    // A guard is never work for having the descriptor. That of a nested `dlock` is recorded as a child of work, but
+    // gets no signal: it has its own lock to release.
     bool is_sharer = !view->is_guard && may_share(scan, view);
     if (!is_sharer && !dlock_record_has_living(proc, scan->record, view->parent)) {
         return;
@@ -188,7 +206,8 @@ static void add_if_work(int proc, struct scan *scan, const struct process_view *
         scan->found.has_bystander |= is_sharer;
         return;
     }
-    // The record needs parents first, but the scan has not reached a parent with a higher pid yet.
+    // Signals go out in the order of the record. Parents must come first, so that a script cannot start its next step
+    // when a child dies. But the scan has not reached a parent with a higher pid yet.
     struct process_view parent;
     if (depth < most_ancestors && find_parent(proc, view, &parent)) {
         add_if_work(proc, scan, &parent, depth + 1);
@@ -205,6 +224,8 @@ static bool scan_process(int proc, const char *pid_text, void *context) {
     return true;
 }
 
+/// Scans /proc once. `has_new_work` tells the caller that another scan may find more. `has_bystander` tells it that
+/// BYTE_WANTED may stay locked even after all work has ended.
 struct sharers_found dlock_sharers_find(const struct sharers *sharers, struct work_record *record) {
     struct scan scan = {sharers, record, {false, false}};
     dlock_each_number("/proc", scan_process, &scan);

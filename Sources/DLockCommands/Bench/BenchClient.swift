@@ -1,11 +1,15 @@
 import DistributedLocks
 import Synchronization
 
-/// One task of a benchmark: repeats the operation of a scenario until the end.
+/// One task of `dlock bench`: repeats the operation of a scenario until `end`, and counts the results.
+///
+/// A task that does not compete measures its own latencies. Tasks that compete for a lock report each step to a shared
+/// referee, which times the hand-overs and checks exclusion and queue order.
 struct BenchClient: Sendable {
     /// The counts and latencies of one task, or the sum of several tasks.
     struct Tally: Sendable {
         var operations = 0
+        /// Releases that were not confirmed, and fencing tokens that did not increase.
         var violations = 0
         /// How many of the tasks in this sum have completed at least one operation.
         var active = 0
@@ -19,6 +23,7 @@ struct BenchClient: Sendable {
         }
     }
 
+    /// Identifies this task to the referee.
     let number: Int
     let service: LockService
     let name: String
@@ -38,6 +43,8 @@ struct BenchClient: Sendable {
         }
     }
 
+    /// Acquires and releases without contention. `fresh` takes a new name each time; `scoped` and `yielding` use
+    /// `withLock`, the latter with a body that suspends once.
     private func cycle(_ scenario: BenchScenario, among clients: Int) async throws -> Tally {
         var lock = try scenario.lock(name, of: service, clients: clients)
         let clock = service.clock

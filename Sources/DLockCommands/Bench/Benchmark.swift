@@ -2,13 +2,16 @@ import DistributedLocks
 import Logging
 import SystemCLibrary
 
-/// Runs one scenario on one store for some time.
+/// One measurement of `dlock bench`: `clients` tasks repeat the operation of a scenario on one store for `duration`.
+///
+/// Connecting, warming up and closing lie outside the measured time. The lock names are random, so that a run does not
+/// meet the locks of other programs.
 struct Benchmark: Sendable {
     let store: StoreChoice
     let scenario: BenchScenario
     let clients: Int
     let duration: Duration
-    /// Whether the tasks run on the executors of the stores.
+    /// Whether each task runs on its store's executor, the event loop of the connection.
     let isBesideConnection: Bool
     /// The size of the pool.
     let resources: Int
@@ -72,7 +75,8 @@ struct Benchmark: Sendable {
         )
     }
 
-    /// Holds all resources of the pool but one. The leases need no renewal during a short measurement.
+    /// Holds all resources of the pool but one, so that the clients compete for the last. The leases are long, and need
+    /// no renewal during a short measurement.
     private func occupy(_ name: String, _ service: LockService) async throws -> LeaseGroup? {
         guard resources > 1 else { return nil }
         let options = LockOptions(ttl: lease(upTo: .seconds(600), service.capabilities))
@@ -80,7 +84,8 @@ struct Benchmark: Sendable {
         return try await pool.acquire(count: resources - 1, .unlimited)
     }
 
-    /// The wanted TTL, or the longest that the store allows. A restart grace, for example, allows only short leases.
+    /// The wanted TTL, or the longest that the store allows. A restart grace, the time for which a restarted Redis
+    /// server grants no locks, allows only short leases.
     private func lease(upTo wanted: Duration, _ capabilities: StoreCapabilities) -> Duration {
         guard case .expiring(let possible) = capabilities.lifetime else { return wanted }
         return min(wanted, possible.upperBound)

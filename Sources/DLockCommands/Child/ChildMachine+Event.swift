@@ -1,5 +1,6 @@
 extension ChildMachine {
-    /// An event of a supervised run.
+    /// An input of ``ChildMachine``, the pure state machine with which `dlock` ("this process") supervises the command
+    /// that it runs under a lock. The "child" is the command's first process, and has a process group of its own.
     ///
     /// `isForeground` tells whether the process group of this process, not that of the child, is the foreground group
     /// of the terminal at that moment.
@@ -19,7 +20,8 @@ extension ChildMachine {
         /// The group has had as long to end as the user allows, as an answer to ``Effect/limitGroup`` or
         /// ``Effect/limitGrace``.
         case groupLimitReached
-        /// The holder of the lock has given an order.
+        /// The code that watches the lock has ordered a signal for the child, for example TERM because the lock is
+        /// lost.
         case ordered(ChildOrder)
         /// This process has been resumed, as an answer to ``Effect/stopSelf``, ``Effect/stopJob`` or
         /// ``Effect/checkResumption``.

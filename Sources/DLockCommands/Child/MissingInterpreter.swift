@@ -8,7 +8,8 @@ enum MissingInterpreter: Sendable, Hashable {
     /// The loader of a program that was made for another system.
     case loader
 
-    /// What is missing for the first of these files that may be executed; `nil` if there is none.
+    /// Diagnoses an `exec` that has failed with `ENOENT`. `candidates` are the paths that the search in `PATH` tries,
+    /// and the first executable one decides. `nil` if there is none: then the command itself is missing.
     init?(candidates: [ByteString]) {
         for path in candidates {
             guard let beginning = Self.beginning(of: path) else { continue }

@@ -3,11 +3,12 @@ import DistributedLocks
 import Synchronization
 import SystemCLibrary
 
-/// Phase 2 of a ``Keeper``: the lock is held, and the script works under it.
+/// Phase 2 of a ``Keeper``, the background process that holds the lock of `dlock hold --fd N` for a shell script: the
+/// lock is held, and the script works under it.
 ///
-/// The work is the processes that share the script's descriptor, and their descendants. Throughout this phase a guard
-/// process exists, which ends the work if the keeper dies or is stopped past the deadlines. ``finish()`` dismisses the
-/// guard, and leads to phase 3.
+/// The work is the processes that share the script's descriptor N, and their descendants. Throughout this phase a guard
+/// process exists, which ends the work if the keeper dies, or is stopped past the deadlines for TERM and KILL.
+/// ``finish()`` dismisses the guard, and leads to phase 3.
 final class HeldWork: GuardedWork {
     /// Phase 3 of a ``Keeper``: the work has ended, and a `dlock release --fd` may be waiting for the result.
     struct Ended {

@@ -1,6 +1,9 @@
 import ArgumentParser
 
-/// The help of `dlock hold`. ``HoldArguments`` reads its command line.
+/// Declares `dlock hold` to ArgumentParser, only for the help and the shell completions.
+///
+/// ``HoldArguments`` reads the real command line, so the values of these properties are never used. An argument such as
+/// `.wait` names a shared ``CommandOption``, which supplies the option's names and help text.
 struct HoldCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "hold",

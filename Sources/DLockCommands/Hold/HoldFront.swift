@@ -3,10 +3,11 @@ import DistributedLocks
 import Synchronization
 import SystemCLibrary
 
-/// The keeper's connection to the front: the `dlock hold` process that the script waits for.
+/// The keeper's connection to the front. `dlock hold` forks into these two processes: the front is the one that the
+/// calling script waits for, and its child, the keeper, acquires the lock and holds it in the background.
 ///
-/// The front is the parent of the keeper. It runs until the keeper dismisses it or exits, so the script continues only
-/// once the lock is held or refused. If the front dies before that, the keeper has to stop waiting for the lock.
+/// The front exits with 0 only when the keeper dismisses it, so the script continues only once the lock is held. If the
+/// front dies before that, the keeper has to stop waiting for the lock.
 final class HoldFront: Sendable {
     private let socket: Int32
     private let wasDismissed = Atomic(false)

@@ -4,8 +4,9 @@ import SystemCLibrary
 
 /// The descriptor that a script passes to `dlock hold --fd` and `dlock release --fd`.
 ///
-/// A hold lasts until the last copy of this descriptor is closed. The keeper learns of that through byte locks on the
-/// file, so the descriptor must be a regular file that is open for writing.
+/// A background process, the keeper, holds the lock until the last copy of this descriptor is closed. The keeper learns
+/// of that through byte locks on the file, which the kernel drops at the last close. So the descriptor must be a
+/// regular file that is open for writing.
 struct HoldHandle: Sendable {
     /// The process that others see as the holder.
     struct Script {
@@ -13,6 +14,7 @@ struct HoldHandle: Sendable {
         let name: String
         /// Whether the script has the descriptor, or only `dlock hold` itself has.
         let hasDescriptor: Bool
+        /// The offset of the hold's locked byte, by which an operator finds the processes that have the descriptor.
         let mark: HoldMark
     }
 
@@ -33,7 +35,8 @@ struct HoldHandle: Sendable {
         isOwnFile = info.st_uid == geteuid()
     }
 
-    /// Ends the hold, if there is one, and blocks until its keeper has released the lock.
+    /// Ends the hold, if there is one, and blocks until its keeper has released the lock. Throws `lost` if the lock was
+    /// lost before the release.
     func release() throws(HoldError) {
         var wasLost = false
         let error = dlock_hold_release(descriptor, &wasLost)

@@ -1,10 +1,11 @@
 import DistributedLocks
 import SystemCLibrary
 
-/// The background process of one `dlock hold`, which holds a lock for a shell script.
+/// The background process of one `dlock hold --fd N`, which holds a lock for a shell script.
 ///
-/// The script waits for this process's parent, the ``HoldFront``. The keeper goes through three phases. Each has a type
-/// that offers only the calls of that phase, and is made from the one before:
+/// The script waits for this process's parent, the front (``HoldFront``). Its "work" is the processes that share
+/// descriptor N, and their descendants. The keeper goes through three phases. Each has a type that offers only the
+/// calls of that phase, and is made from the one before:
 ///
 /// ```
 /// PreparedHold ──▶ HeldWork ──────────────────────▶ HeldWork.Ended
@@ -12,8 +13,9 @@ import SystemCLibrary
 /// lock             wait for the end of its work     `dlock release --fd`
 /// ```
 ///
-/// The script continues only when the lock is held and a guard process watches the keeper. The lock is released only
-/// after the script's work has ended. If the lock is lost first, the keeper ends that work.
+/// The script continues only when the lock is held and a guard exists: a process that ends the work if the keeper dies,
+/// or is stopped until the lease runs out. The lock is released only after the work has ended. If the lock is lost
+/// first, the keeper ends the work.
 struct Keeper {
     private let arguments: HoldArguments
     private let front: HoldFront
@@ -61,6 +63,7 @@ struct Keeper {
         if let signal { return .signalled(signal) }
         // From here on a signal is meant for the script, so none may interrupt the release.
         let held = HeldLocks(leases: try leases.get(), requester: requester, limits: arguments.limits, signals: nil)
+        // `handOut` declares that work begins under the leases, and fails if one is already lost.
         if let loss = held.leases.handOut() { throw loss }
         if arguments.printsEnvironment { try printVariables(of: held) }
         leaveFolder()
@@ -68,6 +71,7 @@ struct Keeper {
         // Phase 2: start the guard, let the script continue, and wait for the end of its work.
         let work = try HeldWork(prepared, lockReturn: held.lockReturn)
         requester.heir.dismiss()
+        // The watch orders TERM and KILL when a lease runs out, and keeps the guard informed of those deadlines.
         let watch = held.makeWatch()
         watch.inform(work)
         var isLost = false

@@ -2,19 +2,21 @@ import CDLockChild
 import DistributedLocks
 import SystemCLibrary
 
-/// Phase 1 of a ``Keeper``: the script has been found, and the lock is not held yet.
+/// Phase 1 of a ``Keeper``, the background process that holds the lock of `dlock hold --fd N` for a shell script: the
+/// script has been found among the ancestors, and the lock is not held yet.
 ///
-/// This value exists only if the keeper could end the script's work on a loss. It owns the keeper's state in C, and
-/// hands that on to phase 2, ``HeldWork``.
+/// This value exists only if the keeper could end the script's processes on a loss of the lock. It owns the keeper's
+/// state in C, and hands that on to phase 2, ``HeldWork``.
 struct PreparedHold: Sendable {
-    /// Another keeper whose release takes longer is stopped, or its store has an outage.
+    /// How long to wait for the release by another keeper. One that takes longer is stopped, or its store has an
+    /// outage.
     private static let longestRelease = Duration.seconds(10)
 
     let keeper: dlock_keeper
     let descriptor: Int32
     let script: HoldHandle.Script
 
-    /// Finds the script that has opened `handle`.
+    /// Finds the script that has opened `handle`. `random` picks the bytes of that file which this hold locks.
     init(_ handle: HoldHandle, random: RandomSource) throws {
         descriptor = handle.descriptor
         var keeper = dlock_keeper()

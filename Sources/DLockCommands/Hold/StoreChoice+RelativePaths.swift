@@ -1,6 +1,9 @@
 import DistributedLocks
 import SystemCLibrary
 
+// The background process of `dlock hold` changes to `/`, so that it keeps no file system from being unmounted. This
+// file decides whether the store's settings forbid that.
+
 extension StoreChoice {
     /// The variables that can name a file of a store. Some hold lists of paths, separated by colons.
     private static let pathVariables = [
@@ -18,6 +21,7 @@ extension StoreChoice {
         environment: (String) -> String? = EnvironmentVariable.value,
         exists: (String) -> Bool = { access($0, F_OK) == 0 }
     ) -> Bool {
+        // Any value in the URL's query counts as a path if such a file exists.
         let options = text.withoutUnseenEnds.drop { $0 != "?" }.split(separator: "&")
         let values = options.compactMap { option in PercentCoding.decode(option.drop { $0 != "=" }.dropFirst()) }
         let lists = Self.pathVariables.compactMap(environment)

@@ -1,11 +1,15 @@
 import DistributedLocks
 
+// Finds out whether the locks have protected the work (a command or a script) to its end, and tells the user if not.
+// Work that `dlock` has "ordered" to end, ahead of an expiry or at `--hold-at-most`, counts as a loss even if every
+// lease is still valid.
+
 extension HeldLocks {
     /// What the release after the work has shown.
     struct End {
         /// Why the work was not protected to its end, or was ended.
         let loss: LossReason?
-        /// Whether this process has to stay for `--hold-at-least`.
+        /// Whether a release was put off for `--hold-at-least`, so that this process has to stay.
         let isDeferred: Bool
     }
 
@@ -14,7 +18,8 @@ extension HeldLocks {
         let lease: Lease
     }
 
-    /// Releases the locks, and reports a loss. `wasOrdered` is ``LossWatch/hasOrdered`` at the end of the work.
+    /// Releases the locks, and reports a loss. `wasOrdered` says whether the work was ordered to end
+    /// (``LossWatch/hasOrdered``).
     func releaseAfterWork(wasOrdered: Bool) async -> End {
         let states = leases.leases.map(\.state)
         // Report a known loss before the release: during an outage the release takes long, and nothing else would say

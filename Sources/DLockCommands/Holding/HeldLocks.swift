@@ -1,13 +1,16 @@
 import DistributedLocks
 
-/// The locks of a request, from their grant until their release.
+/// The locks under which `dlock` runs a command or a script (the "work"), from their grant until their release.
+///
+/// The release is retried through an outage of the store, and the user is told of each lock that may stay locked.
 struct HeldLocks: Sendable {
     let leases: LeaseGroup
     let requester: CommandRequester
     let limits: HoldLimits
     /// The signals that end a wait for the store; `nil` if none does.
     let signals: SignalSource?
-    /// Whether the leases come from `--lease`, and therefore stay held after the work.
+    /// Whether the leases come from an earlier `dlock acquire`, through `--lease`, and therefore stay held after the
+    /// work.
     var isBorrowed = false
 
     var request: Request { requester.request }
@@ -38,7 +41,7 @@ struct HeldLocks: Sendable {
         let names = leases.leases.map { "\"\($0.name)\"" }.joined(separator: ", ")
         let results = await waitingForStore(to: "release \(names)") { await leases.releaseThroughOutage() }
         for (lease, result) in zip(leases.leases, results) where result == .pending {
-            // Without a lease the lock ends with this process.
+            // A lock without an expiry, such as a file lock, ends with this process.
             guard lease.validUntil != nil else { continue }
             let reason = (lease.releaseFailure ?? lease.renewalFailure)?.description ?? "the store has not answered"
             Console.error("\"\(lease.name)\" may stay locked until its lease ends; the release has failed: \(reason)")
@@ -55,8 +58,8 @@ struct HeldLocks: Sendable {
         guard leases.validUntil != nil else { return await work() }
         let notice = Task {
             try await requester.clock.sleep(for: CommandRequester.silentWait)
-            // The guard process has ended with the command, so start an heir: a process that releases the locks if this
-            // one is killed during the wait.
+            // The guard process, which would release the locks if this one were killed, has ended with the command.
+            // Start an heir: a process that does the same during this wait.
             if let lockReturn { requester.heir.appoint(lockReturn) }
             let advice = signals == nil ? "" : "; a signal ends the wait"
             if !request.quiet { Console.error("waiting for the store to \(purpose)\(advice)") }

@@ -1,6 +1,7 @@
 import DistributedLocks
 
-/// The store requests of a command that takes several locks or leases. Every request is sent, even if another fails.
+/// Sends the store requests of a command that is given several locks or leases, such as `dlock release` or
+/// `dlock renew`. Every request is sent, even if another fails.
 enum Batch {
     private static let maximumConcurrency = 256
 
@@ -13,6 +14,7 @@ enum Batch {
     ) async {
         var tasks: [Task<Value, any Error>] = []
         for (index, item) in items.enumerated() {
+            // Keep a window of tasks started, beginning with the one whose result is due next.
             for next in items[tasks.count..<min(items.count, index + maximumConcurrency)] {
                 tasks.append(Task { try await work(next) })
             }
@@ -20,9 +22,9 @@ enum Batch {
         }
     }
 
-    /// Asks the store about each lease.
+    /// Sends `request` for each lease from `dlock acquire`, and passes the replies to `handle`.
     ///
-    /// - Returns: The failures.
+    /// - Returns: The failures. A lease that the store does not have fails with ``UnknownLease``.
     static func ask<Value: Sendable>(
         _ store: some StoreNaming,
         about leases: [DetachedLease],

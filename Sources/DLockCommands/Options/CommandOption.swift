@@ -14,7 +14,8 @@ struct CommandOption<Arguments: Sendable>: Sendable {
     let value: String?
     /// The help, in whole sentences.
     let help: String
-    /// Stores the value, which is ``ForeignText``. Throws `ValidationError`, or `LockError` for a bad name.
+    /// Parses the value, and stores it in the arguments. Bytes of the value that are not UTF-8 are escaped
+    /// (``ForeignText``). Throws `ValidationError`, or `LockError` for a bad name.
     let take: @Sendable (_ value: String, _ arguments: inout Arguments) throws -> Void
 }
 
@@ -41,6 +42,7 @@ extension CommandOption {
         }
     }
 
+    /// Parses an integer, ignoring invisible characters at its ends.
     static func number<Number: FixedWidthInteger>(_ text: String) throws -> Number {
         guard let number = Number(text.withoutUnseenEnds) else { throw ValidationError("it must be a number") }
         return number

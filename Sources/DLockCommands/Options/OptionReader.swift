@@ -10,11 +10,13 @@ struct OptionReader<Arguments: Sendable> {
 
     private let command: String
     private let options: [Option]
+    /// The options in the order of the command line. A flag has an empty value.
     private(set) var given: [(option: Option, value: String)] = []
     /// The words after the options.
     private(set) var operands: [ByteString] = []
     /// Whether `--` has ended the options.
     private(set) var hasDashes = false
+    /// A value that looks like an option, as in `--label $EMPTY --shared`. The caller warns of it.
     private(set) var swallowed: SwallowedOption?
 
     /// Reads the words after the name of a command.

@@ -1,4 +1,5 @@
-/// An option that the one before has taken as its value, as in `--label $EMPTY --shared`.
+/// An option that the preceding option has taken as its value. In `--label $EMPTY --shared` the shell drops the empty
+/// word, so the label becomes "--shared" and the lock is exclusive. The value may be meant, so this is only a warning.
 struct SwallowedOption: Sendable {
     /// The swallowed option, with its dashes.
     let option: String

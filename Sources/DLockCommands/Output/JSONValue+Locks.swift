@@ -1,8 +1,10 @@
 import DistributedLocks
 
-/// What the commands print with `--json`. Unknown members are left out; ages are counted from `now`.
+/// The JSON that the commands print with `--json`: the state of locks, leases, histories and jobs. A member whose value
+/// is `nil` is left out, and ages are counted up to `now`.
 extension JSONValue {
-    /// One name, with its last run and its sequence number, where they were read.
+    /// The state of one lock. `lastRun` is the last run of a run-once job under it, and `sequence` the highest
+    /// `--sequence` that has started; the caller passes them if it has read them.
     init(_ status: LockStatus, now: UnixTime, lastRun: OnceRun? = nil, sequence: UInt64? = nil) {
         self = .object([
             "name": .string(status.name.text),
@@ -16,7 +18,8 @@ extension JSONValue {
         ])
     }
 
-    /// A holder or a waiter, with its claim.
+    /// A holder or a waiter, with what it has requested. `owner` is the random ID of that request, and `token` its
+    /// fencing token.
     init(_ participant: LockStatus.Participant, now: UnixTime) {
         let permits: Int? = if case .permit(let limit) = participant.mode { limit } else { nil }
         let claim = Self.members([
@@ -34,7 +37,7 @@ extension JSONValue {
         self = .object(Self.members(of: participant.holder, now: now) + claim)
     }
 
-    /// The holders from which a lock was taken.
+    /// The holders that a forced release has removed.
     init(released holders: [Holder], of name: LockName, now: UnixTime) {
         self = .object([
             "name": .string(name.text),
@@ -58,7 +61,7 @@ extension JSONValue {
         ])
     }
 
-    /// An entry of a history.
+    /// An entry of the history that `--record` keeps: one run under the lock.
     init(_ record: HoldRecord) {
         let (state, code): (String, Int32?) =
             switch record.outcome {
@@ -81,14 +84,14 @@ extension JSONValue {
         self = .object(Self.process(of: record.holder) + members)
     }
 
-    /// The bytes of a name in hexadecimal digits, if its text is not the whole name.
+    /// The bytes of a name in hexadecimal; `nil` if the name is valid text, so that `name` already shows it exactly.
     init?(bytesOf name: LockName) {
         guard !name.isText else { return nil }
         self = .string(name.bytes.map { $0.hexadecimal(digits: 2) }.joined())
     }
 
-    /// The last run of a job. A period is named by the time at which it begins. The state is unknown if an earlier
-    /// version has recorded the run.
+    /// The last run of a run-once job. Its slot is the name or period for which the job runs once, and a period is
+    /// named by its start. The state is unknown if an earlier version of dlock has recorded the run.
     init(_ run: OnceRun) {
         let state =
             run.isUnderWay ? "running" : run.end != nil ? "ended" : run.isInterrupted ? "interrupted" : "unknown"

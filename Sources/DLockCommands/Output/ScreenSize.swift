@@ -19,7 +19,7 @@ struct ScreenSize: Hashable, Sendable {
 }
 
 extension String {
-    /// The number of columns that the text takes, without colours and weights.
+    /// The number of columns that the text takes. ANSI styles, from ESC to the next `m`, have no width.
     var width: Int {
         var isStyle = false
         return unicodeScalars.reduce(0) { width, scalar in
@@ -29,7 +29,8 @@ extension String {
         }
     }
 
-    /// The text, cut to a number of columns. `…` stands for the missing rest. Colours and weights have no width.
+    /// The text, cut to a number of columns. `…` stands for the missing rest. ANSI styles have no width, and are reset
+    /// after a cut.
     func fitting(columns: Int) -> String {
         var result = String.UnicodeScalarView()
         var width = 0
@@ -60,7 +61,8 @@ extension Unicode.Scalar {
     fileprivate var columns: Int {
         switch properties.generalCategory {
         case .nonspacingMark, .enclosingMark: 0
-        // Hangul, East Asian signs and emoji.
+        // From U+1100 on, assume the double width of Hangul, East Asian scripts and emoji, except in the blocks of
+        // punctuation, arrows and box drawing.
         default: value < 0x1100 ? 1 : (0x2000..<0x2600).contains(value) ? 1 : 2
         }
     }

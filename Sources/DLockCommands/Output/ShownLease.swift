@@ -1,7 +1,10 @@
 import DistributedLocks
 
-/// A detached lease as the commands print it. A reserved resource has two leases, its own and that of its entry in the
-/// pool, which are shown as one.
+/// A detached lease as the commands print it. Such a lease comes from `dlock acquire`, and has no process: the user
+/// passes its text to later commands.
+///
+/// A reserved resource of a pool has two leases: the lock of the resource, and an "entry" under the pool's name, which
+/// shows the resource as taken. The two are printed as one, and have to be passed on together.
 struct ShownLease {
     let lease: DetachedLease
     private(set) var resource: String?
@@ -10,6 +13,7 @@ struct ShownLease {
     var name: LockName { entry?.name ?? lease.name }
     var text: String { [lease, entry].compactMap(\.?.description).joined(separator: " ") }
 
+    /// Pairs each resource's lease with its entry. Other leases are shown as they are.
     static func all(of leases: [DetachedLease]) -> [ShownLease] {
         let resources = HeldResource.all(in: leases)
         let entries = Set(resources.map(\.entry))

@@ -1,4 +1,5 @@
-/// `dlock release --fd`.
+/// `dlock release --fd N`, which ends the hold that a script has begun with `dlock hold --fd N`. The hold's background
+/// process, the keeper, releases the lock, and this command waits for that.
 extension ReleaseCommand {
     /// The descriptor, if the command line is exactly `release --fd N`. This shortcut skips ArgumentParser, which would
     /// take longer than the release.
@@ -7,6 +8,7 @@ extension ReleaseCommand {
         return arguments.dropFirst(2).first.flatMap { Int32($0.text) }
     }
 
+    /// Ends the hold. A lock that was lost before is an error, except with `ifHeld` (`--if-held`).
     static func release(_ descriptor: Int32, ifHeld: Bool = false) throws {
         do {
             try HoldHandle(descriptor).release()

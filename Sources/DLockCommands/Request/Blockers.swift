@@ -1,6 +1,7 @@
 import DistributedLocks
 
-/// The holders and waiters of one name that keep a request from it: a value without I/O.
+/// Picks from a lock's status the holders and waiters that keep a refused request from it, so that `--alert-after`
+/// blames only those. Waiters are picked only for a pool: a set of resources, of which a request wants some.
 struct Blockers {
     var holders: [LockStatus.Participant] = []
     var waiters: [LockStatus.Participant] = []
@@ -15,6 +16,7 @@ struct Blockers {
         }
     }
 
+    /// Whether the request could join the current holders at once, as a reader or with a free permit.
     private static func admits(_ request: Request, _ status: LockStatus) -> Bool {
         guard status.waiters.isEmpty, !status.holders.contains(where: { $0.mode == .exclusive }) else { return false }
         if let permits = request.permits { return status.holders.count < permits }
@@ -23,6 +25,7 @@ struct Blockers {
 
     private mutating func find(for pool: PoolArguments, in status: LockStatus) {
         let wanted = Set(pool.resources)
+        // A waiter without a count is a "drain": it wants the whole pool, and no new holder is admitted meanwhile.
         let isDraining = status.waiters.contains { $0.wantedCount == nil }
         // A drain waits for all holders. A holder without a resource has the whole pool.
         holders = status.holders.filter { isDraining || $0.resource.map(wanted.contains) ?? true }

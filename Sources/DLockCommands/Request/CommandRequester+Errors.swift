@@ -1,12 +1,16 @@
 import DistributedLocks
 
-/// What a command says when it does not get its locks.
+/// The message and the exit code of a command that does not get its locks.
+///
+/// `--quiet` hides the expected outcomes, such as a busy lock, but not those that need the user's action. An
+/// "enclosing" `dlock` is one whose command has started this process.
 extension CommandRequester {
     /// Prints an error, unless the user expects it. Returns the exit code.
     func report(_ error: any Error) async -> Int32 {
         switch error {
         case let error as LockError:
             return await report(lockError: error)
+        // A run with a higher `--sequence` has made this one obsolete.
         case let error as SupersededError:
             if !request.quiet { error.report() }
             return request.sequence.exitCode ?? 0
@@ -27,6 +31,7 @@ extension CommandRequester {
             if await alerts(of: name, knownHolders: contention.holders, also: request.names) {
                 return DLockExit.conflict
             }
+            // A restart grace, in which a restarted Redis server grants no locks, is reported even with --quiet.
             if !isNested, !request.quiet || error.restartGrace != nil {
                 Console.error(error.description + (await leaseEnd(of: name)))
             }
@@ -46,7 +51,11 @@ extension CommandRequester {
         return "; an enclosing dlock removes its password from \(variable) and DLOCK_STORE, so use ?password-file="
     }
 
-    /// Reports what has been in the way for longer than `--alert-after`, even with `--quiet`. Returns whether it has.
+    /// Reports a holder or waiter that has blocked the request for longer than `--alert-after`, even with `--quiet`.
+    /// Returns whether there was one.
+    ///
+    /// `refused` is the lock at which the request gave up, `knownHolders` are those that the refusal has named, and
+    /// `others` the request's further locks. The status is read only where the refusal does not tell enough.
     func alerts(of refused: LockName, knownHolders: [Holder] = [], also others: [LockName] = []) async -> Bool {
         guard let limit = request.alertAfter else { return false }
         func alerts(_ name: LockName, _ holders: [Holder], areWaiters: Bool = false) -> Bool {

@@ -1,7 +1,10 @@
 import DistributedLocks
 import Synchronization
 
-/// Carries out the ``Request`` of a command: opens its store, waits for its locks, and keeps the user informed.
+/// Carries out the ``Request`` of a `dlock` command: opens its store, waits for its locks, and keeps the user informed.
+///
+/// Locks that are already held while others are awaited must not outlast a killed `dlock`. For that time a helper
+/// process, the heir, stands ready to release them.
 struct CommandRequester: Sendable {
     /// How long the store may be silent before `dlock` says that it waits, and a signal can end the wait.
     static let silentWait = Duration.seconds(2)
@@ -10,11 +13,13 @@ struct CommandRequester: Sendable {
     let choice: StoreChoice
     let opened: OpenedStore
     let locks: RequestedLocks
+    /// The locks of the enclosing `dlock` processes, whose command has started this one.
     let surroundings = SurroundingHolds(.inherited)
     let nesting: NestingWarnings
-    /// Manages the process that releases the locks if this one dies. The caller dismisses it when the work has a guard,
-    /// and when the locks are released or detached.
+    /// The caller dismisses the heir when the locks are released or detached, or when the guard process of the command
+    /// or script has taken over its job.
     let heir = LockHeir()
+    /// The pid that other clients see as the holder's.
     private let shownProcessID: Int32?
 
     var service: LockService { opened.service }
@@ -45,6 +50,7 @@ struct CommandRequester: Sendable {
             configuration.releaseTimeout = Self.silentWait
         }
         shownProcessID = processID
+        // A detached lease is first acquired for at most the default TTL.
         var firstTTL: Duration?
         if detaches, let ttl = request.ttl {
             try opened.service.checkDetaching()

@@ -1,6 +1,10 @@
 import DistributedLocks
 
-/// A holder, or a waiter of a pool, that has been in the way for longer than `--alert-after`.
+/// The warning of `--alert-after`: the client that keeps a request from its lock has been there for longer than the
+/// limit, and may hang.
+///
+/// That client is a holder, or a waiter of a pool (a set of resources, such as GPUs) that stays in the queue although
+/// resources are free. The caller decides who blocks the request (``Blockers``), and this type only compares the ages.
 struct HolderAlert: CustomStringConvertible {
     private let name: LockName
     private let holder: Holder
@@ -8,9 +12,11 @@ struct HolderAlert: CustomStringConvertible {
     private let age: Duration
     private let limit: Duration
 
-    /// An alert about the oldest holder; `nil` if none is known to be older than `limit`.
+    /// An alert about the oldest of `holders`; `nil` if none is known to be older than `limit`. With `areWaiters`, the
+    /// list has waiters instead, which ``Holder`` describes too.
     init?(_ name: LockName, holders: [Holder], areWaiters: Bool = false, limit: Duration, at now: UnixTime) {
-        // ZooKeeper stores only the time of the request.
+        // A waiter's age counts from its request. So does a holder's on ZooKeeper, which stores no time of the grant;
+        // that age includes the time in the queue.
         let ages = holders.map { (holder: $0, age: $0.timeHeld(at: now) ?? $0.timeWaited(at: now) ?? .zero) }
         guard let oldest = ages.max(by: { $0.age < $1.age }), oldest.age > limit else { return nil }
         self.name = name

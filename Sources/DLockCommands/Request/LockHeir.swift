@@ -1,10 +1,11 @@
 import CDLockChild
 import Synchronization
 
-/// Manages the heir: a helper process that releases this process's locks if this process dies.
+/// Manages the heir: a helper process that releases this process's locks if this process dies, so that others need not
+/// wait for the leases to expire. There is at most one heir at a time.
 ///
-/// The guard process does that while a command runs. The heir covers the times without a guard: when some locks are
-/// held while others are awaited, and when this process waits for the store after the work.
+/// While a command runs, its watchdog process, the guard, does that. The heir covers the times without a guard: when
+/// some locks are held while others are awaited, and when this process waits for the store after the command.
 final class LockHeir: Sendable {
     private let process = Mutex<dlock_heir?>(nil)
 

@@ -12,6 +12,7 @@ extension LockReturn {
         guard leases.validUntil != nil else { return nil }
         var environment = ChildEnvironment.inherited
         if let store { environment["DLOCK_STORE"] = store }
+        // An owner is the random ID of one acquire. Naming the owners keeps `--force` from removing a later holder.
         let owners = leases.leases.flatMap { ["--owner", $0.owner.description] }
         let arguments = ["dlock", "release", "--force", "--retry-for=\(time.writtenText)"] + owners + ["--"]
         self.init(

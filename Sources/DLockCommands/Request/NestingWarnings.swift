@@ -1,9 +1,14 @@
 import DistributedLocks
 
-/// The messages of a `dlock run` or `dlock acquire` that waits inside the command of another `dlock`.
+/// The warnings of a `dlock` that runs inside the command of another, "enclosing" one, as in
+/// `dlock run a -- dlock run a -- job`.
+///
+/// The enclosing `dlock` keeps its lock until its command ends, so the inner one may wait for ever. This type explains
+/// such a wait to the user, and does not end it.
 struct NestingWarnings: Sendable {
     /// The locks that enclosing `dlock` processes hold in the same store.
     let outerHolds: [OuterHold]
+    /// Whether the request is for resources of a pool (`--one-of`), whose users share the lock of the pool's name.
     let isForPool: Bool
     let quiet: Bool
 

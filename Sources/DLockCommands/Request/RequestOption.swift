@@ -1,4 +1,8 @@
-/// An option that sets a part of a ``Request``. The table below declares each of them once, for all commands that lock.
+/// An option that sets a part of a ``Request``: what a `dlock` command locks, and how it waits.
+///
+/// The table below declares each option once, for the parsers and the help of all commands that lock. An entry has the
+/// long name, any short letters, the name of the value (none for a flag) and the help. Its closure parses the value,
+/// `$0`, into the request, `$1`.
 typealias RequestOption = CommandOption<Request>
 
 extension RequestOption {

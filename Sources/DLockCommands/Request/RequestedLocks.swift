@@ -1,12 +1,13 @@
 import DistributedLocks
 
-/// The locks of a ``Request`` in a service. Prints nothing.
+/// Turns the options of a ``Request`` into the library's locks, and acquires them, all or none. Prints nothing, so that
+/// the commands and `dlock serve` can share it.
 enum RequestedLocks: Sendable {
     /// The named lock and those of `--also`.
     case group(LockGroup)
-    /// The same with `--sequence`.
+    /// The same with `--sequence`, which keeps a run from starting after one with a higher number.
     case sequenced(SequencedRequest)
-    /// Resources of `--one-of`.
+    /// `count` of the named resources that `--one-of` lists.
     case pool(PoolLocks, name: LockName, count: Int, service: LockService)
 
     /// Without `ttl` and `label`, those of the service apply.
@@ -31,8 +32,8 @@ enum RequestedLocks: Sendable {
         self = sequenced.map(Self.sequenced) ?? .group(group)
     }
 
-    /// Waits for all locks. The caller calls `handOut()` when its work has started, since `--hold-at-least` must not
-    /// keep a lock under which no work has run.
+    /// Waits for all locks. The caller calls `handOut()` on the result when its work starts. `--hold-at-least` applies
+    /// only from then on, since it must not keep a lock under which no work has run.
     ///
     /// `beforeWaiting` gets the locks that are held while others are awaited.
     func acquire(

@@ -1,6 +1,8 @@
 import DistributedLocks
 
-/// The locks that are held around this process, as each `dlock run` tells its command in `DLOCK_HELD`.
+/// The locks of the enclosing `dlock` processes. Each `dlock run` adds its own to `DLOCK_HELD` for its command, so that
+/// a nested `dlock` can notice that it waits for one of them. An entry has the store, the lock's name, and its owner:
+/// the random ID of that acquire.
 ///
 /// The list is a hint, not a proof: a process that a command has left behind keeps its variables, and runs on when the
 /// lock has another holder. Only the store knows who holds a lock.

@@ -1,15 +1,18 @@
 import DistributedLocks
 
-/// The command, from its launch to its end.
+/// Launches the command of `dlock run` or `dlock lead` under its locks, and supervises it to its end.
+///
+/// The command does not start under a lost lease. While it runs, a ``LossWatch`` orders TERM and KILL if a lease runs
+/// out. A separate process, the guard, ends the command if this process dies, or is stopped past those deadlines.
 extension CommandRunner {
     /// How a command has ended.
     struct CommandEnd {
         let exit: ChildExit
         /// Whether the command was ended because a lease or `--hold-at-most` ran out.
         let wasOrdered: Bool
-        /// Whether the command was sent the signal of `--yield-signal`.
+        /// Whether the command was sent the signal of `--yield-signal`, which tells it that another client waits.
         let wasAskedToYield: Bool
-        /// Whether the command was ended because of `--replaceable`.
+        /// Whether the command was ended to make way for a waiter (`--replaceable`).
         let wasReplaced: Bool
     }
 
@@ -24,7 +27,7 @@ extension CommandRunner {
             ending: ending(held, watch),
             clock: service.clock
         )
-        // A lease may have been lost while the slot's mark was written.
+        // A lease may have been lost while the start of a run-once job was recorded in the store.
         if let loss = leases.lossError { throw loss }
         beginTerm(leases)
         defer { candidacy?.endTerm() }
@@ -37,11 +40,12 @@ extension CommandRunner {
             orders: watch.orders,
             onLaunch: { child in
                 launched = child
-                // From here on the command's guard releases the locks if this process dies, so the heir can go.
+                // From here on the guard releases the locks if this process dies. The heir, a process that has had that
+                // job so far, can go.
                 requester.heir.dismiss()
                 watch.inform(child)
                 yielding = startYielding(leases, child, watch)
-                // The result can be ignored, since the watch handles a lost lease.
+                // Declare that work has begun. A loss that this returns can be ignored, since the watch handles it.
                 _ = leases.handOut()
             },
             mayContinue: { leases.state.isValid }
@@ -54,12 +58,14 @@ extension CommandRunner {
         )
     }
 
+    /// For `dlock lead`: reports the start of a term of leadership to systemd, and after a standby to the user.
     private func beginTerm(_ leases: LeaseGroup) {
         guard let candidacy, let token = leases[name]?.fencingToken else { return }
         let hasStoodBy = candidacy.beginTerm(token)
         if hasStoodBy, !request.quiet { Console.error("now leading \"\(name)\" in term \(token)") }
     }
 
+    /// How the supervisor and the guard are to end the command. The closure warns of processes that outlive it.
     private func ending(_ held: HeldLocks, _ watch: LossWatch) -> CommandEnding {
         let limit = invocation.limits.killAfter
         return CommandEnding(
@@ -68,8 +74,8 @@ extension CommandRunner {
             includesBackground: invocation.verb == .lead,
             deadlines: { watch.deadlines },
             lockReturn: held.lockReturn,
-            // The mark identifies this command's processes. Under `--lease` the owner would not do: it is a part of the
-            // lease, which the pipeline and its other steps have too.
+            // The mark is a text in the environment that identifies this command's processes: normally the lease's
+            // owner ID. Under `--lease` all steps of a pipeline share that ID, so each step has its own random one.
             mark: held.isBorrowed ? step.description : held.main?.owner.description
         ) { [quiet = request.quiet] in
             guard !quiet else { return }
@@ -85,7 +91,7 @@ extension CommandRunner {
         held.setVariables(in: &environment)
         if held.isBorrowed { environment["DLOCK_STEP"] = ByteString(step.description) }
         if let schedule = marker?.schedule {
-            // A named slot has no period, and must not inherit that of an enclosing job.
+            // A job that runs once for a name (`--slot`) has no period, and must not inherit that of an enclosing job.
             environment["DLOCK_PERIOD_START"] = period.map { ByteString(schedule.localText(of: $0.start)) }
             environment["DLOCK_PERIOD_END"] = period.map { ByteString(schedule.localText(of: $0.end)) }
         }

@@ -1,6 +1,11 @@
 import DistributedLocks
 
-/// `--yield-signal` and `--replaceable`: what happens to the command when another client waits.
+/// What `dlock run` does when another client waits for its lock. `--yield-signal` sends the command a signal, and
+/// leaves the decision to it. `--replaceable` ends the command.
+///
+/// The store reports a waiter to the lease (`onContention`). Waiters of a resource pool queue for the pool and not for
+/// one resource, so they cause no such report. A holder therefore publishes an "offer" to give its resource up, and a
+/// waiter then queues for that resource's lock.
 extension CommandRunner {
     /// How long others wait before `dlock` warns that the command has no handler for the signal.
     private static let handlerPatience = Duration.seconds(3)
@@ -67,6 +72,8 @@ extension CommandRunner {
         resources.forEach(service.offer)
     }
 
+    /// Orders TERM once a waiter replaces this run, and KILL after `--kill-after`. With `--sequence`, only a waiter
+    /// with an equal or higher number counts.
     private func makeWayForWaiter(_ leases: LeaseGroup, _ watch: LossWatch) async throws {
         let successors = request.sequence.number.map { SuccessorWatch(service: service, name: name, number: $0) }
         let lock = try await firstAwaited(of: leases, by: successors)

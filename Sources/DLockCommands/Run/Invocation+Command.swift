@@ -2,13 +2,16 @@ import ArgumentParser
 import DistributedLocks
 import SystemCLibrary
 
-/// The command of `dlock run`, which is in the words after the name (`[--] COMMAND [ARGUMENT ...]`, or `-c LINE`), or
-/// in the option `-c`.
+/// Finds the command in `dlock run [OPTIONS] NAME ...`. It is in `words`, the words after the lock's name
+/// (`[--] COMMAND [ARGUMENT ...]`, or `-c LINE`), or in `shellLine`, the value of an option `-c` before the name.
+///
+/// A user who forgets the name has the command's first word taken for it, so several properties detect such mistakes
+/// for messages. With `--lease`, which fills `leases`, no name is expected.
 extension Invocation {
     private static let shellOptions: Set<ByteString> = ["-c", "--command"]
     private static let shells: Set<Substring> = ["sh", "ash", "bash", "dash", "ksh", "zsh", "csh", "tcsh", "fish"]
 
-    /// Every store takes a label of this length.
+    /// The limit for a command's name as the holder's label, in bytes. Every store takes a label of this length.
     private static let longestCommandName = 256
 
     /// The command and its arguments, byte for byte; none if there is no command.
@@ -47,6 +50,7 @@ extension Invocation {
         let program = ofLine.map { Array($0.utf8) } ?? commandBytes.first?.bytes ?? []
         let name = program.split(separator: UInt8(ascii: "/")).last ?? []
         let text = String(decoding: name, as: UTF8.self)
+        // Cut between characters.
         var end = text.startIndex
         while end < text.endIndex, text[...end].utf8.count <= Self.longestCommandName { end = text.index(after: end) }
         return end == text.startIndex ? nil : String(text[..<end])

@@ -1,6 +1,7 @@
 import DistributedLocks
 
-/// The message and the exit code of `dlock run` if the command has already run in its slot.
+/// The message and the exit code of `dlock run` when it skips a run-once job, because `run` has already begun in the
+/// same slot: the period or name for which the job runs once.
 struct OnceReport {
     let name: LockName
     let run: OnceRun
@@ -10,7 +11,8 @@ struct OnceReport {
         "\"\(name)\" \(run.isUnderWay ? "is still running" : "has already run") \(StatusText.run(run))"
     }
 
-    /// The exit code: with `--wait-for-end` that of the run, otherwise the same for every run.
+    /// The exit code, which is `alreadyDone` as a rule. With `--wait-for-end`, a run that has failed passes on its
+    /// code, and one that has not reached its end counts as a lost lock.
     ///
     /// - Parameters:
     ///   - waitsForEnd: Whether `--wait-for-end` was given.
@@ -20,7 +22,7 @@ struct OnceReport {
         guard waitsForEnd else { return alreadyDone }
         if run.isInterrupted || run.isUnderWay { return DLockExit.lost }
         guard let end = run.end, end.code != 0 else { return alreadyDone }
-        // Another program may have written the mark, with a code outside the range of exit codes.
+        // Another program may have recorded the run, with a code outside the range of exit codes.
         return (1...255).contains(end.code) ? end.code : 1
     }
 }

@@ -1,6 +1,9 @@
 import Synchronization
 
-/// Collects the events of one turn of the store's event loop, so that they share a write and wake the owner once.
+/// Batches the events that `dlock serve` writes to its owner, the process for which it holds locks.
+///
+/// The events of one turn of the store's event loop (`executor`) share a write, and so wake the owner only once. They
+/// keep the order in which they were sent.
 final class EventBatcher: Sendable {
     private let executor: (any TaskExecutor)?
     private let write: @Sendable ([ServeEvent]) -> Void

@@ -2,9 +2,11 @@ import DistributedLocks
 import Synchronization
 import SystemCLibrary
 
-/// Writes events without blocking the caller. While the pipe is full, a thread writes them.
+/// Writes the events of `dlock serve`, one JSON line each, to the process for which it holds locks.
 ///
-/// The descriptor is not made non-blocking, since other processes may share it. If it has no reader, events are dropped.
+/// `send` never blocks, even if that process does not read: while the pipe is full, events collect in a backlog, which
+/// a separate thread writes. The descriptor is not made non-blocking, since other processes may share it. If it has no
+/// reader, events are dropped.
 final class EventOutput: Sendable {
     private let descriptor: Int32
     /// The events that wait for the writer thread; `nil` while there is no such thread.
@@ -15,6 +17,7 @@ final class EventOutput: Sendable {
         self.descriptor = descriptor
     }
 
+    /// Whether the backlog is over its limit. `send` still accepts events, but no further requests should be read.
     var isFull: Bool { backlog.withLock { $0?.byteCount ?? 0 } > ServeLimits.unreadBytes }
 
     func send(_ event: ServeEvent) {
@@ -46,7 +49,7 @@ final class EventOutput: Sendable {
             var count = 0
             for event in events {
                 let line = event.line
-                // A pipe that has any room takes this much at once.
+                // A pipe that has any room takes `PIPE_BUF` bytes without blocking. A longer line goes to the backlog.
                 guard text.utf8.count + line.utf8.count <= PIPE_BUF else { break }
                 text += line
                 count += 1
@@ -66,6 +69,7 @@ final class EventOutput: Sendable {
         }
     }
 
+    /// Takes the waiting events. If there are none, leaves `backlog` as `nil`, and the writer thread has to end.
     private func takeBacklog() -> EventBacklog? {
         backlog.withLock { backlog in
             guard let events = backlog.take(), events.byteCount > 0 else { return nil }

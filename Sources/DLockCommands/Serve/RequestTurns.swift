@@ -1,8 +1,11 @@
 import DistributedLocks
 import Synchronization
 
-/// Makes each request of `dlock serve` wait for its turn, so that the requests for one name reach the store in the
-/// order of the input. ``RequestOrder`` decides that order; this type adds the waiting and the timeouts.
+/// Makes each lock request of `dlock serve` wait for its turn, so that the requests for one name reach the store in the
+/// order of the input. A request's turn comes when the store has answered the one before it, not when that one is
+/// released. A "try" is a request with a timeout of zero, which never queues for the lock.
+///
+/// ``RequestOrder`` decides the order; this type adds the waiting and the timeouts.
 final class RequestTurns: Sendable {
     /// The place of a request among those for its name.
     struct Turn: Sendable {
@@ -33,7 +36,8 @@ final class RequestTurns: Sendable {
 
     var isEmpty: Bool { state.withLock { $0.order.isEmpty && $0.admissions.isEmpty } }
 
-    /// Gives a request its turn. Call it in the order of the input lines. Groups and pools have no turn.
+    /// Gives a request its turn. Call it in the order of the input lines. A request for several locks, or for resources
+    /// of a pool, is not ordered and gets `nil`.
     func add(_ id: Int64, _ request: Request) -> Turn? {
         guard request.also.isEmpty, !request.pool.isGiven else { return nil }
         let entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
@@ -46,18 +50,22 @@ final class RequestTurns: Sendable {
         return Turn(id: id, name: request.name, admission: admission)
     }
 
+    /// The client has asked to release the lock. Later tries wait until that is done, or they would find it busy.
     func release(_ turn: Turn) {
         state.withLock { $0.order.release(turn.id, of: turn.name) }
     }
 
+    /// The store has queued or granted the request.
     func answered(_ turn: Turn) {
         admit { $0.order.answered(turn.id, for: turn.name, at: service.clock.now) }
     }
 
+    /// The store has refused a try, since the lock is busy.
     func refused(_ turn: Turn) {
         admit { $0.order.refused(turn.id, for: turn.name, at: service.clock.now) }
     }
 
+    /// The request has ended, in any state. Call it for every turn.
     func ended(_ turn: Turn) {
         admit { state in
             state.admissions[turn.id] = nil
@@ -96,6 +104,8 @@ final class RequestTurns: Sendable {
         }
     }
 
+    /// Waits for the turn until `deadline`. If the store has answered an earlier request since `start`, it works, and
+    /// missing the deadline is a timeout. Otherwise it gets ``grace`` more, and then counts as unreachable.
     private func wait(
         for admission: Latch<Void>,
         _ turn: Turn,
@@ -137,6 +147,7 @@ final class RequestTurns: Sendable {
         .unreachable(store: service.storeLabel, reason: "no answer in time to an earlier request for \"\(name)\"")
     }
 
+    /// Applies a change, and wakes the requests whose ids it returns.
     private func admit(after change: (inout State) -> [Int64]) {
         let admissions = state.withLock { state in
             change(&state).compactMap { state.admissions.removeValue(forKey: $0) }

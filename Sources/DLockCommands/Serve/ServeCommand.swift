@@ -3,7 +3,11 @@ import DistributedLocks
 import Logging
 import SystemCLibrary
 
-/// `dlock serve`. This command starts no ``SignalSource``, so the signals stay blocked.
+/// `dlock serve`: holds locks for another process, its "owner", which sends requests as JSON lines and gets events
+/// back. This file connects the input, the store and the output; ``ServeSession`` handles the requests.
+///
+/// The locks have to last as long as the owner's work, so a signal such as Ctrl-C must not end this command. `dlock`
+/// starts with those signals blocked, and they stay so, since this command starts no ``SignalSource`` to receive them.
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve",
@@ -57,6 +61,7 @@ struct ServeCommand: AsyncParsableCommand {
         let session = ServeSession(opened.service, store: opened.store, logger: logger, send: events.send)
         let inputEnded = Latch<Void>()
         let error = BlockingThread.start {
+            // `hello` must be the first event, so warnings are held back until it is sent.
             output.send(.hello(isDefaultStore: choice.isDefault))
             warnings.beginEvents()
             owner.readRequests(pausingWhile: { output.isFull }, session.receive)
@@ -76,6 +81,7 @@ struct ServeCommand: AsyncParsableCommand {
             configuration.holder.processID = owner.processID
             configuration.holder.label = label.isEmpty ? nil : label.cut(to: Self.labelLimit)
         }
+        // File locks would end with this process if it were killed. A guard process keeps them for the owner.
         if let files = opened.store as? FileStore { owner.guardSessions(of: files) }
         return opened
     }

@@ -2,7 +2,10 @@ import CDLockChild
 import DistributedLocks
 import SystemCLibrary
 
-/// The process for which `dlock serve` holds locks, and its requests on standard input.
+/// The "owner": the process for which `dlock serve` holds locks, and which sends its requests to standard input.
+///
+/// The locks have to last until the owner closes that input or dies. Both are watched, since a child of the owner can
+/// keep the input open after the owner's death.
 struct ServeOwner: Sendable {
     private let process: dlock_owner
 
@@ -14,16 +17,22 @@ struct ServeOwner: Sendable {
         process = dlock_owner_watch(processID ?? getppid())
     }
 
-    /// `nil` if the owner is outside this process namespace.
+    /// `nil` if the owner is a parent outside this pid namespace, for which getppid(2) returns 0. Then only the input
+    /// is watched.
     var processID: Int32? { process.pid > 0 ? process.pid : nil }
 
+    /// The name of the owner's script or program, as the default label of its locks; empty if it is unknown.
     var programName: String {
+        // `dlock serve` cuts a label to 80 bytes anyway.
         var name = [CChar](repeating: 0, count: 80)
         dlock_owner_name(process, &name, name.count)
         return ByteString(cString: name).text
     }
 
-    /// Blocks until the input has closed or the owner has died.
+    /// Passes each line of input to `receive`, and blocks until the input has closed or the owner has died. Blank lines
+    /// are skipped, and malformed ones arrive as `.bad`.
+    ///
+    /// `isPaused` applies back-pressure: while it is true nothing is read, and it is polled every 100 ms.
     func readRequests(pausingWhile isPaused: () -> Bool, _ receive: (ServeRequest) -> Void) {
         var buffer = [UInt8](repeating: 0, count: 16_384)
         var splitter = LineSplitter()
@@ -39,10 +48,14 @@ struct ServeOwner: Sendable {
         }
     }
 
-    /// Shares each session of a file store with a guard process. Otherwise the kernel would release the locks when this
-    /// process is killed, while the owner's work still runs.
+    /// Keeps the locks of a file store held if this process is killed while the owner's work still runs.
+    ///
+    /// Those locks belong to a "session", which lasts as long as its two descriptors, `lock` and `pipe`, are open. For
+    /// each session this forks a guard process, which keeps copies of them until the input closes or the owner dies.
+    /// The guard never signals the owner, and is dismissed when the session ends normally.
     func guardSessions(of store: FileStore) {
         store.shareSessions { [label = store.label] lock, pipe throws(LockError) in
+            // `dlock_heir` is the C handle of a forked helper process, here the guard.
             var heir = dlock_heir()
             let error = dlock_owner_guard(process, lock, pipe, &heir)
             guard error == 0 else {

@@ -2,14 +2,18 @@ import DistributedLocks
 import Logging
 import Synchronization
 
-/// The open requests of one owner. Each is a task, and `release` cancels it.
+/// The open requests of `dlock serve`, which holds locks for another process, its "owner".
+///
+/// The owner gives each request an id. A request runs as a task, which waits for its lock and holds it until the
+/// owner's `release` cancels the task. Each request ends with exactly one event `ended`, and its id is in use until
+/// then.
 final class ServeSession: Sendable {
     private struct OpenRequest {
         /// `nil` while the task is being started.
         var task: Task<Void, any Error>?
         let turn: RequestTurns.Turn?
         var isReleased = false
-        /// The outcome that the first `release` has reported.
+        /// For a run-once job: how its work went, according to the first `release`.
         var outcome: RunOutcome?
     }
 
@@ -17,13 +21,16 @@ final class ServeSession: Sendable {
     /// `nil` for a store without a server.
     let servers: (any Reconnecting)?
     let timers: Timers
+    /// Keeps the acquires of one name in the order of the input.
     let turns: RequestTurns
+    /// Translates deadlines to the owner's clock, from the readings that come with its requests.
     let ownerClock = Mutex(OwnerClock())
     /// Sends an event to the owner. Must not block.
     let send: @Sendable (ServeEvent) -> Void
     private let logger: Logger
     /// On the store's executor, a request needs the fewest thread switches.
     private let executor: (any TaskExecutor)?
+    /// The most requests that may be open at once.
     private let limit: Int
     private let closing = Latch<Void>()
     private let requests = Mutex<[Int64: OpenRequest]>([:])
@@ -105,6 +112,8 @@ final class ServeSession: Sendable {
 
     private func isOpen(_ id: Int64) -> Bool { requests.withLock { $0[id] != nil } }
 
+    /// Answers a bad request with its `ended`. Without an id, or with that of an open request, which must not seem to
+    /// have ended, the answer is a general `error`.
     private func refuse(_ id: Int64?, _ message: String) {
         let failure = ServeFailure(LockError.invalid(message))
         guard let id, !isOpen(id) else { return send(.error(failure)) }

@@ -1,10 +1,12 @@
 import DistributedLocks
 import Synchronization
 
-/// Sends the warnings of `dlock serve` to an owner that has asked for them, and else to standard error.
+/// Routes the warnings of `dlock serve`. If its owner, the process for which it holds locks, has asked for that, they
+/// become `warning` events of the protocol. Otherwise, and whenever the owner does not read events, they go to standard
+/// error.
 final class ServeWarnings: Sendable {
     private enum Route {
-        /// `hello` has to be the first event, so these wait for it.
+        /// The protocol's first event has to be `hello`, so these warnings wait for it.
         case beforeHello([String])
         case events
         case standardError

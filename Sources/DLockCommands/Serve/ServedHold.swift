@@ -1,7 +1,10 @@
 import DistributedLocks
 import Synchronization
 
-/// The locks of one request of `dlock serve`, from their grant to their release. ``HoldMachine`` decides what the owner
+/// The locks of one request of `dlock serve`, from their grant to their release.
+///
+/// The work runs in another process, the "owner", which has to stop it in time. So the owner is sent `held` with a
+/// deadline, `renewed` when the deadline moves, and `lost` when it has to stop. ``HoldMachine`` decides what the owner
 /// is told and when; this type sends the events and sets the timers.
 struct ServedHold {
     private let id: Int64
@@ -9,6 +12,7 @@ struct ServedHold {
     private let leases: LeaseGroup
     private let holdAtMost: Duration?
     private let session: ServeSession
+    /// Why the locks were lost; `nil` while they are held.
     private(set) var loss: ServeFailure?
     /// Whether the owner was sent `held`, so that its work may have begun.
     private(set) var isReported = false
@@ -45,14 +49,17 @@ struct ServedHold {
                 let failure = failure(reason)
                 loss = failure
                 session.send(.lost(id: id, failure))
+            // Lost before `held` was sent, so the owner learns of it only from `ended`.
             case .refuse(let reason):
                 loss = failure(reason)
                 return
+            // `holdAtMost` has passed, so the locks go without the owner's `release`.
             case .release:
                 await leases.release()
             case nil:
                 break
             }
+            // `released` tells the owner that no lock is left, so that its `release` cannot free one too early.
             if loss != nil, !hasReportedRelease, leases.leases.allSatisfy({ !$0.state.isValid }) {
                 hasReportedRelease = true
                 session.send(.released(id: id))

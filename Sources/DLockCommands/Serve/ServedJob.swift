@@ -1,6 +1,10 @@
 import DistributedLocks
 
-/// One `once`: the steps of the library's `once`, with the body in the owner's process.
+/// One `once` request of `dlock serve`: a job that runs once for each period or name, across all clients.
+///
+/// The job's "mark", a record stored beside its lock, tells whether it has run. This type acquires the lock, reads the
+/// mark, and records the start if the job is due. The work itself runs in the "owner", the process that has sent the
+/// request. The owner's `release` brings the outcome, which is written to the mark before the lock is released.
 struct ServedJob {
     let id: Int64
     let request: OnceRequest
@@ -13,6 +17,7 @@ struct ServedJob {
         let lock = session.service.lock(request.lock.name, options: options)
         let marker = try OnceMarker(lock, schedule, request.guarantee)
         switch try await lock.awaitTurn(marker, timeout: request.timeout) {
+        // The mark already shows a run, so the lock is not needed.
         case .obsolete(let run):
             return alreadyDone(run)
         case .granted(let leases):
@@ -28,6 +33,7 @@ struct ServedJob {
     private func runIfDue(under leases: LeaseGroup, _ marker: OnceMarker) async throws -> ServeEvent {
         let lease = leases.leases[0]
         let due: OnceMarker.DueRun
+        // Read the mark under the lock: the previous holder may just have run the job.
         switch try await marker.look(under: lease) {
         case .done(let run):
             await leases.release()
@@ -96,6 +102,7 @@ struct ServedJob {
         }
     }
 
+    /// Restores the previous mark, since the work has not begun and the job is still due.
     private func takeBack(_ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async {
         do {
             try await marker.takeBack(due, lease)

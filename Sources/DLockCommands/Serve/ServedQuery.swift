@@ -1,6 +1,7 @@
 import DistributedLocks
 
-/// One `status` or `connect`. Neither holds a lock, so its only event is `ended`.
+/// One `status` or `connect` request of `dlock serve`, which a client in another language has sent. Neither holds a
+/// lock, so its only event is the final one, `ended`.
 struct ServedQuery {
     /// The lock name that picks the node to connect to in a Redis Cluster. No request is sent for this name.
     private static let connectionName = "dlock"
@@ -10,6 +11,7 @@ struct ServedQuery {
 
     private var service: LockService { session.service }
 
+    /// Answers with the holders and waiters of a lock, and with the last run of a run-once job under it.
     func status(of name: LockName) async throws -> ServeEvent {
         async let runRead = readLastRun(of: name)
         let status = try await service.status(of: name)
@@ -20,14 +22,16 @@ struct ServedQuery {
         return .answered(id: id, JSONValue.Member(name: "status", value: json.withTokensAsStrings))
     }
 
+    /// Waits until the store is connected. A store without a server succeeds at once.
     func connect(timeout: Duration?) async throws -> ServeEvent {
         let limit = timeout.map { service.waitLimit(timeout: $0) } ?? service.outages.requestLimit
         try await session.servers?.awaitConnection(for: LockName(Self.connectionName), waitLimit: limit)
+        // The credentials have worked, so a later denial is retried.
         service.recordAcceptedLogin()
         return .ended(id: id, nil)
     }
 
-    /// A mark that cannot be read must not hide the holders, so its error is kept for a warning.
+    /// Returns an error as a value, for a warning: a last run that cannot be read must not hide the holders.
     private func readLastRun(of name: LockName) async -> Result<OnceRun?, any Error> {
         do {
             return .success(try await service.lock(name).lastRun())

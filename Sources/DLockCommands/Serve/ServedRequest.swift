@@ -1,10 +1,12 @@
 import DistributedLocks
 
-/// One `acquire`, from its wait to its release.
+/// One `acquire` request of `dlock serve`, which holds locks for another process, its "owner": waits for the locks,
+/// reports them, and releases them when the owner's `release` cancels the task.
 struct ServedRequest {
     let id: Int64
     let acquire: ServeAcquireRequest
-    /// `nil` for a group or a pool.
+    /// The request's place among the owner's requests for the same name, which must reach the store in the order of the
+    /// input. `nil` for several locks or a resource pool, which are not ordered.
     let turn: RequestTurns.Turn?
     /// When the request's line was read. The timeout counts from then.
     let start: LeaseClock.Instant
@@ -26,6 +28,7 @@ struct ServedRequest {
         let turns = session.turns
         let timeout = try await turns.wait(for: turn, timeout: request.timeout, since: start)
         do {
+            // The next request may be sent as soon as the store has queued, granted or refused this one.
             let leases = try await locks.acquire(timeout: timeout, onQueued: { _, _ in turns.answered(turn) })
             turns.answered(turn)
             return leases
@@ -33,11 +36,12 @@ struct ServedRequest {
             turns.refused(turn)
             throw LockError.busy(name, contention)
         } catch LockError.timedOut(let name, _, let contention) where !turn.isImmediate {
-            // The owner has waited for the turn too.
+            // Report the whole wait, including that for the turn.
             throw LockError.timedOut(name, after: start.duration(to: session.service.clock.now), contention)
         }
     }
 
+    /// The fencing tokens for the owner: one for each name in the order of the request, or one for each resource.
     private func grant(of leases: LeaseGroup) -> ServeEvent.Grant {
         let resources = acquire.request.pool.isGiven ? HeldResource.all(in: leases) : nil
         let fenced = resources?.map(\.lease) ?? acquire.request.names.compactMap { leases[$0] }

@@ -1,7 +1,8 @@
 import DistributedLocks
 
-/// Reads one JSON object (RFC 8259) of a limited depth. `JSONDecoder` has no such option, and took up to a fifth of the
-/// time of `dlock serve`.
+/// Parses one request line of `dlock serve`: a JSON object (RFC 8259) of a limited depth, in strict UTF-8.
+///
+/// `JSONDecoder` is not used: it has no option for the depth, and took up to a fifth of the time of `dlock serve`.
 struct JSONReader {
     private static var malformed: LockError { .invalid("a request must be one JSON object on one line, in UTF-8") }
 
@@ -106,6 +107,7 @@ struct JSONReader {
         return text
     }
 
+    /// Reads the character after a backslash, such as the `n` of `\n`, and returns the code unit that it stands for.
     private mutating func namedUnit() throws(LockError) -> UInt16 {
         for (name, unit) in zip(#""\/bfnrt"#.unicodeScalars, "\"\\/\u{8}\u{C}\n\r\t".utf16) where take(name) {
             return unit
@@ -137,6 +139,7 @@ struct JSONReader {
         guard take(byte) else { throw Self.malformed }
     }
 
+    /// Skips whitespace. A line feed cannot occur, since it ends the request.
     private mutating func skipSpace() {
         while take(" ") || take("\t") || take("\r") {}
     }
@@ -144,6 +147,7 @@ struct JSONReader {
     private func text(since start: Int) throws(LockError) -> String {
         let part = bytes[start..<position]
         let text = String(decoding: part, as: UTF8.self)
+        // Decoding replaces invalid UTF-8, so a difference reveals it.
         guard text.utf8.elementsEqual(part) else { throw Self.malformed }
         return text
     }

@@ -1,6 +1,7 @@
 import DistributedLocks
 
-/// Keeps one owner's requests for a name in the order of their lines: a value without I/O.
+/// Decides when `dlock serve` may send a lock request to the store, so that the requests for one name arrive in the
+/// order in which its client process, the "owner", has written them. A value without I/O.
 ///
 /// ```
 /// waiting ──▶ sent ──▶ answered ──▶ ended

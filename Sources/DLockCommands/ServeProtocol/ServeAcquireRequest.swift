@@ -1,9 +1,12 @@
 import DistributedLocks
 
-/// The fields of an `acquire`. The library checks what depends on the store.
+/// An `acquire` line that a client has sent to `dlock serve`, parsed into the ``Request`` that the command line uses
+/// too. This type refuses fields that contradict each other; the library checks what depends on the store.
 struct ServeAcquireRequest: Sendable {
     private(set) var request: Request
+    /// How long the locks may be held, even if the client never releases them.
     let holdAtMost: Duration?
+    /// The client's clock when it wrote the line, in seconds. Deadlines are reported on that clock.
     let clock: Double
 
     init(_ fields: inout RequestFields) throws(LockError) {
@@ -21,6 +24,7 @@ struct ServeAcquireRequest: Sendable {
         try validate()
     }
 
+    /// Reads a request for `count` of the resources in `one_of`, such as GPUs. `pick` chooses among the free ones.
     private static func readPool(_ fields: inout RequestFields) throws(LockError) -> PoolArguments {
         let count = try fields.count("count")
         let pickName = try fields.string("pick")

@@ -1,9 +1,12 @@
 import DistributedLocks
 
-/// One line to the owner of `dlock serve`.
+/// One line of JSON from `dlock serve` to its "owner", the process for which it holds locks. An `id` is that of the
+/// owner's request. The events of one request come in the order of the cases below, and `ended` comes exactly once.
+/// docs/reference/serve.md has the protocol.
 enum ServeEvent: Equatable, Sendable {
     struct Grant: Equatable, Sendable {
         let tokens: [FencingToken]
+        /// The tokens as the store knows them, without `DLOCK_TOKEN_OFFSET`, for a write that the store itself checks.
         let guardTokens: [FencingToken]
         /// `nil` outside a pool.
         let resources: [String]?
@@ -18,20 +21,26 @@ enum ServeEvent: Equatable, Sendable {
         }
     }
 
+    /// When the owner has to stop its work unless a renewal comes, and the reason of the loss in that case.
     struct Deadline: Equatable, Sendable {
         /// On the owner's clock.
         let seconds: Double
         let reason: LossReason
     }
 
+    /// The first line. `isDefaultStore` says that no store was named.
     case hello(isDefaultStore: Bool)
     case held(id: Int64, Grant, Deadline?)
     case renewed(id: Int64, Deadline)
+    /// The owner has to stop its work, and then send `release`.
     case lost(id: Int64, ServeFailure)
+    /// After `lost`: the locks are gone from the store, although the owner has not sent `release` yet.
     case released(id: Int64)
+    /// The request is over. `isPending` says that the store has not confirmed the release yet.
     case ended(id: Int64, ServeFailure?, isPending: Bool = false)
     /// An `ended` without an error, with the answer as its further field.
     case answered(id: Int64, JSONValue.Member)
+    /// A failure that ends no request: a bad line, or a failed start.
     case error(ServeFailure)
     case warning(String)
 

@@ -1,8 +1,10 @@
 import DistributedLocks
 
-/// An error, in the words of the protocol.
+/// An error as `dlock serve` reports it to a client in another language. `kind` and `reason` are fixed words of the
+/// protocol (docs/reference/serve.md), and several of the library's cases share one. `message` is for people.
 struct ServeFailure: Equatable, Sendable {
     let kind: String
+    /// Refines `kind`, for example with the cause of a lost lock.
     private(set) var reason: String?
     let message: String
     /// What is wrong with the URL in `DLOCK_STORE`. The text does not name the variable, which a client may have set
@@ -28,8 +30,8 @@ struct ServeFailure: Equatable, Sendable {
         self.message = message
     }
 
-    /// The failure to record a job that has succeeded. A `loss` explains it better than `error` does, since the store
-    /// knows only that the lock is gone.
+    /// A run-once job has succeeded, but could not be marked as done in the store. A `loss` of its lock explains that
+    /// better than `error` does, since the store knows only that the lock is gone.
     init(notRecorded error: OnceMarkError, after loss: ServeFailure?) {
         kind = "not_recorded"
         if let loss {
@@ -45,6 +47,7 @@ struct ServeFailure: Equatable, Sendable {
         return failure
     }
 
+    /// The text of an error about the URL in `DLOCK_STORE`, without the part that names the variable; otherwise `nil`.
     private static func urlProblem(in error: any Error) -> String? {
         if var disabled = error as? DisabledStoreError, disabled.source == "DLOCK_STORE" {
             disabled.source = nil

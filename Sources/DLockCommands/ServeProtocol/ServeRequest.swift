@@ -1,13 +1,20 @@
 import DistributedLocks
 
-/// One line from the owner of `dlock serve`.
+/// One line of JSON to `dlock serve` from its "owner", the process for which it holds locks.
+///
+/// The owner chooses an `id` for each request that it opens, and the event `ended` closes that id. Parsing never
+/// throws: a malformed line, or one with an unknown field, becomes `bad`.
 enum ServeRequest: Sendable {
     case acquire(id: Int64, ServeAcquireRequest)
+    /// Acquires the lock of a job, unless the job has already run for this period or name.
     case once(id: Int64, OnceRequest)
+    /// Campaigns for one term of leadership.
     case lead(id: Int64, ExclusiveRequest)
     case status(id: Int64, LockName)
     case connect(id: Int64, timeout: Duration?)
+    /// Ends the open request `id`, whether it waits or holds. For `once`, the outcome says how the job went.
     case release(id: Int64, RunOutcome?)
+    /// A reading of the owner's clock, in seconds. Deadlines are reported on that clock.
     case clock(Double)
     /// `id` is that of a bad request that would have been opened, if it has a readable one.
     case bad(id: Int64?, message: String)

@@ -2,7 +2,8 @@ import DistributedLocks
 import Synchronization
 import SystemCLibrary
 
-/// Whether `dlock lead` stands by or leads, and what it reports of that to systemd.
+/// Tracks whether `dlock lead` stands by or leads, and reports that to systemd (sd_notify(3)). `dlock lead` runs its
+/// command only while it holds the lock; one such period is a "term", numbered by the fencing token.
 ///
 /// A standby has no command that could report, so `dlock` reports for it. While the command runs, only the command
 /// feeds the watchdog: otherwise systemd could not notice that it hangs.
@@ -14,6 +15,7 @@ final class Candidacy: Sendable {
         case leader
     }
 
+    /// How often a standby reads who leads, for its status line.
     private static let statusInterval = Duration.seconds(5)
 
     private let name: LockName
@@ -28,6 +30,7 @@ final class Candidacy: Sendable {
         watchdog = Self.watchdog(in: environment)
     }
 
+    /// The timeout of systemd's watchdog; `nil` if there is none, or if it is meant for another process.
     private static func watchdog(in environment: ChildEnvironment) -> Duration? {
         if let addressee = environment["WATCHDOG_PID"], addressee.text != "\(getpid())" { return nil }
         guard let text = environment["WATCHDOG_USEC"]?.text, let timeout = Int64(text), timeout > 0 else { return nil }

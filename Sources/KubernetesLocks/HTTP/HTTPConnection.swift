@@ -4,8 +4,8 @@ import NIOHTTP1
 import NetworkSupport
 import Synchronization
 
-/// One HTTP/1.1 connection to the API server, with one request at a time. Errors are `ConnectionFailure` or
-/// `CancellationError`.
+/// One HTTP/1.1 connection to the Kubernetes API server. The caller sends only one request at a time. Errors are
+/// `CancellationError` or `ConnectionFailure`, whose kind `passing` means transient: a later attempt may succeed.
 ///
 /// A timeout, a cancellation or any other failure closes the connection for good. So a late reply is never taken for
 /// that of the next request.
@@ -25,10 +25,11 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         var channel: (any Channel)?
         var endpoint: Endpoint?
         var failure: ConnectionFailure?
-        /// Opens when connecting, or the current request, has ended.
+        /// A one-shot signal that wakes the caller when connecting, or the current request, has succeeded or failed.
         var done = Latch<Void>()
         /// Whether a request awaits its reply. Anything that arrives at another time ends the connection.
         var isAwaited = false
+        /// The reply so far. While it is streamed, its body holds only the unfinished line.
         var response: Response?
         var onLine: LineReader?
     }
@@ -36,6 +37,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
     /// The size limit of a body, or of one line of a stream.
     private static let longestReply = 16 << 20
 
+    /// The TLS settings of the dialer, which does the handshake. The pool drops the connection when they change.
     let tls: ServerTLS?
     private let platform: ClientPlatform
     private let timers: Timers
@@ -53,9 +55,11 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
             let opener = ConnectionOpener(
                 to: .host(address),
                 timeout: timeout,
+                // Only for the texts of errors.
                 tlsScheme: "https",
                 on: platform.dialing(by: dialer),
                 timers: timers,
+                // After `install`, the bytes go to `channelRead`, and the receiver gets only the end of the connection.
                 receiver: TransportReceiver(onBytes: { _ in }, onEnd: { self.end($0) })
             )
             let bound = NIOLoopBound(opener, eventLoop: platform.executor.eventLoop)
@@ -71,6 +75,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
 
     private func opened(_ result: Result<ConnectionOpener.Opened, ConnectionFailure>) {
         do {
+            // The opener tries the host's addresses, and the first to connect wins.
             let winner = try result.get()
             let endpoint = winner.endpoint
             let decoder = Self.handler(for: HTTPResponseDecoder())
@@ -87,8 +92,9 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         }
     }
 
-    /// Not inlined, so that the decoder's metadata is complete before the handler's is made. The Swift 6.3 runtime
-    /// crashes if it checks a conformance of a root class whose generic arguments another thread is still completing.
+    /// Works around a race in the Swift 6.3 runtime, which crashes if it checks a conformance of a root class (here
+    /// `ByteToMessageHandler`) whose generic arguments another thread is still completing. Since this function is not
+    /// inlined, the decoder's type metadata is complete before the handler's is made.
     @inline(never)
     private static func handler(for decoder: HTTPResponseDecoder) -> any ChannelHandler {
         ByteToMessageHandler(decoder)
@@ -114,6 +120,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         try await wait(until: deadline)
         return try state.withLock { state in
             state.onLine = nil
+            // A complete reply counts even if the connection has closed since, as it does without keep-alive.
             guard !state.isAwaited, let response = state.response.take() else { throw state.failure ?? Self.closed }
             return response
         }
@@ -128,12 +135,16 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         }
     }
 
+    /// Adds a part to the reply under the mutex, and then acts outside it. `lines` are for the `LineReader`, and `done`
+    /// is set only at the end of the reply. `isValid` is false for data that is unrequested or too long. `keepsAlive`
+    /// is false only if a complete reply forbids reusing the connection.
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         var (lines, done) = ([ByteBuffer](), Latch<Void>?.none)
         let (onLine, isValid, keepsAlive) = state.withLock { state -> (LineReader?, Bool, Bool) in
             guard state.isAwaited, state.failure == nil else { return (nil, false, false) }
             switch Self.unwrapInboundIn(data) {
             case .head(let head):
+                // The empty buffer announces the stream. The body of an error is not streamed, but collected.
                 (state.response, lines) = (Response(head: head), [ByteBuffer()])
                 if head.status != .ok { state.onLine = nil }
             case .body(var bytes):
@@ -162,6 +173,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
 
     /// Closes the connection, and wakes the caller. Only the first failure is kept.
     private func end(_ error: any Error) {
+        // A `ConnectionFailure` passes through this initializer unchanged. `at` adds the server's address.
         let failure = ConnectionFailure(dialing: error, tlsScheme: "https")
         let (opener, channel, done) = state.withLock { state in
             state.failure = state.failure ?? state.endpoint.map { failure.at("\($0)") } ?? failure

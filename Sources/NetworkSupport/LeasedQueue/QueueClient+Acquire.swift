@@ -1,18 +1,23 @@
 package import DistributedLocks
 import Synchronization
 
-// The acquire loop: send the request, wait in the server's queue if the lock is taken, and send the request again
-// whenever the outcome is in doubt. Repeating is safe, since the server knows a claim by its owner ID.
+// The acquire loop of the stores with a queue on the server (Redis, PostgreSQL and Kubernetes): send the request, wait
+// in that queue if the lock is taken, and send the request again whenever the outcome is in doubt. A "claim" is one
+// such acquire until its release. Repeating is safe, since the server knows a claim by its random owner ID.
 //
-// An acquire that returns `unavailable` has left nothing on the server. One that throws may have, so its record stays
-// in the table as `failed` until the caller releases the claim.
+// No claim may stay on the server unknown to the client, where it would block others. An acquire that returns
+// `unavailable` has left nothing there. One that throws may have, so its record stays in the table as `failed` until
+// the caller releases the claim.
+//
+// A queue position is a time of the server. `retries.attempt` carries it to the next request, so that a repeated
+// request keeps its place, and `advance` updates it.
 
 extension QueueClient {
     /// Acquires a lock, and waits in its queue if the request allows that; see `LockStore.acquire`.
     package func acquire(_ request: LockRequest, on store: any QueueStore) async throws -> Acquisition {
         let record = try begin(request)
         var retries = AcquireRetries()
-        // A waiter of a pool returns to the queue position of its previous claim.
+        // A waiter for a pool of resources makes several claims in turn, and each takes the position of the one before.
         if let time = record.place?.beginRequest() { retries.attempt.advance(queuedAt: time) }
         var onQueued = request.onQueued
         do {
@@ -23,7 +28,11 @@ extension QueueClient {
                 case .granted(let grant): outcome = .granted(grant)
                 case .queued: outcome = try await wait(record, on: store, onQueued.take(), &retries.attempt)
                 case .busy(let contention): outcome = .outOfTime(contention)
+                // The server has changed nothing, and the next attempt gets further. Either the store has found the
+                // queue position to ask with (for `--next`, or after a Redis batch that takes only free locks), or
+                // Kubernetes first had to promote an earlier waiter. Each attempt is a round trip with a deadline.
                 case .declined: continue
+                // A concurrent release of this claim has reached the server first.
                 case .withdrawn: throw CancellationError()
                 case .otherLimit(let limit): throw Self.otherLimit(limit, record.claim)
                 }
@@ -47,6 +56,8 @@ extension QueueClient {
 
     /// Adds the claim to the table before its first request, so that closing knows of it.
     private func begin(_ request: borrowing LockRequest) throws(LockError) -> ClaimRecord {
+        // The effort derives the deadline of each step from the caller's wait limit. The nonce is a secret of this
+        // client and the server, which tells a real grant message from one that another client has forged.
         let effort = AcquireEffort(request.waitLimit, now: clock.now, requestTimeout: requestTimeout)
         let record = ClaimRecord(request, nonce: random.next(), effort: effort)
         try whileOpen { $0.records.add(record) }
@@ -62,8 +73,8 @@ extension QueueClient {
         record.state.withLock { $0.acquireEnd }?.open(())
     }
 
-    /// Sends the request, with retries, until the server replies. Marks the record as stored as soon as an attempt may
-    /// have taken effect.
+    /// Sends the request, with retries, until the server replies. Marks the record as "stored", which means that the
+    /// server may have the claim, as soon as an attempt may have taken effect.
     @inline(__always)
     private func ask(_ record: ClaimRecord, on store: any QueueStore, _ retries: inout AcquireRetries) async throws
         -> QueueAnswer
@@ -86,7 +97,10 @@ extension QueueClient {
                 }
                 return answer
             } catch {
+                // `isCertain` means that the request has certainly had no effect.
                 if wasSent, !store.classify(error, of: record).isCertain { record.markStored() }
+                // Like `retry`, this returns if another attempt is allowed. It also turns a reply that is overdue at
+                // the end of the wait into a timeout, if the server is otherwise responsive.
                 try await retryAsking(after: error, record, on: store, &retries)
             }
         }
@@ -94,6 +108,7 @@ extension QueueClient {
 
     private func connect(_ record: ClaimRecord, on store: any QueueStore) async throws {
         let wait = record.effort.connectionWait(at: clock.now)
+        // The interruption ends this step, like the wait in the queue, when the service closes.
         try await record.interruption.running { try await store.connect(for: record, wait) }
     }
 
@@ -110,6 +125,8 @@ extension QueueClient {
         _ onQueued: (@Sendable (Contention) -> Void)?,
         _ attempt: inout QueueAttempt
     ) async throws -> WaitOutcome<ServerGrant> {
+        // Before it returns `queued`, the store registers the waiter with `admit`, which leaves this admission: the
+        // queue position, and a one-shot `slot` for the outcome. The server's grant and the timer race to fill it.
         guard let admission = record.state.withLock({ $0.admission.take() }) else { return .again }
         onQueued?(admission.contention)
         attempt.advance(queuedAt: admission.queuedAt)
@@ -138,7 +155,7 @@ extension QueueClient {
     private func withdraw(_ record: ClaimRecord, on store: any QueueStore) async throws -> Contention {
         let last = removeWaiter(record)?.contention ?? Contention()
         do {
-            // A reconnect would take too long. The acquire fails, and its cleanup releases the claim later.
+            // A reconnect would take too long. The acquire fails, and the caller releases the claim later.
             guard store.isConnected(for: record) else { throw RequestFailure.overdue }
             return try await store.withdraw(record, until: clock.now.advanced(by: AcquireEffort.grace)) ?? last
         } catch {
